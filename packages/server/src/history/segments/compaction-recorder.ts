@@ -50,13 +50,20 @@ export class CompactionRecorder implements VersionRecording {
   /** The purges that are applied to the segments. */
   readonly #appliedPurges: readonly Purge[];
   readonly #slicer: TimeSlicer;
+  readonly #timeMs: number;
   readonly #pause: MaybeYield = () => this.#slicer.pause();
 
   constructor(options: CompactionRecorderOptions) {
-    const { purges, clock, context } = options;
+    const { purges, clock, context, job, revisionMeta, segments } = options;
     this.#options = options;
     this.#appliedPurges = purges.all;
     this.#slicer = new TimeSlicer(clock, context.scheduler);
+    // Cap at the current time: a future timestamp would put all later segments in one merge window.
+    const timeMs = Math.min(
+      revisionMeta.highWaterFrom(job.revision) ?? Infinity,
+      Math.floor(clock.wallMs()),
+    );
+    this.#timeMs = timeMs === segments.all.at(-1)?.timeMs ? timeMs + 1 : timeMs;
   }
 
   async persist(isVerified: boolean): Promise<void> {
@@ -139,13 +146,8 @@ export class CompactionRecorder implements VersionRecording {
     versions: DroppedVersions,
     mayLink: boolean,
   ): Promise<boolean> {
-    const { context, guard, segments, clock, revisionMeta } = this.#options;
-    // Cap at the current time: a future timestamp would put all later segments in one merge window.
-    const timeMs = Math.min(
-      revisionMeta.highWaterFrom(revision) ?? Infinity,
-      Math.floor(clock.wallMs()),
-    );
-    const span = { previous, revision, timeMs };
+    const { context, guard, segments, revisionMeta } = this.#options;
+    const span = { previous, revision, timeMs: this.#timeMs };
     const writeWith =
       (linked: LinkedRecords): WriteSegment =>
       async (writer) => {

@@ -7,13 +7,13 @@ import type { MaybeYield } from "../../lib/key-order.ts";
 import { SlabArena } from "../../lib/slab-arena.ts";
 import type { SlabPool } from "../../lib/slab-pool.ts";
 import { RecordBuffer, createRecordSlabPool } from "../../mvcc/records/record-buffer.ts";
-import { sortAllPositions } from "../../mvcc/range/sort-by-revision.ts";
+import { sortAllPositions, sortByRevision } from "../../mvcc/range/sort-by-revision.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 
 /** Maximum record bytes per part. */
 const PART_BYTES = 32 * 1024 * 1024;
 /** Each part reads the blocks of small records again, so those get at least this much, and few parts. */
-const SMALL_RECORDS_PART_BYTES_MIN = 8 * 1024 * 1024;
+const SMALL_RECORDS_PART_BYTES_MIN = 16 * 1024 * 1024;
 const SMALL_RECORDS_PARTS = 4;
 /** Records of this size hardly share blocks, so a larger part would only take more memory. */
 const LARGE_RECORD_BYTES = 2048;
@@ -23,7 +23,7 @@ const FIRST_PART_VERSIONS = 256;
 /** Parts target this fraction of the limit, because record sizes vary. */
 const TARGET_FILL = 0.8;
 /** Maximum factor by which the version count grows from one part to the next. */
-const GROWTH_MAX = 256;
+const GROWTH_MAX = 1024;
 /** Initial and maximum number of records per read. */
 const FIRST_BATCH = 16;
 const BATCH_MAX = 128;
@@ -113,7 +113,8 @@ export class RecordPart {
   ): Promise<boolean> {
     const { start } = this;
     const length = this.end - start;
-    const order = await sortAllPositions(length, (pos) => versions.mainAt(start + pos), pause);
+    const bySub = await sortAllPositions(length, (pos) => versions.subAt(start + pos), pause);
+    const order = await sortByRevision(bySub, (pos) => versions.mainAt(start + pos), pause);
     for (let pos = 0; pos < length; pos++) {
       this.#records.push(undefined);
       if (pos % YIELD_INTERVAL === 0) await pause();
@@ -140,17 +141,19 @@ export class RecordPart {
     versions: VersionList,
     positions: Uint32Array,
   ): Promise<number> {
-    const puts = [...positions].filter((pos) => versions.needsRecord(this.start + pos));
-    const records = await source.readRecords(
-      puts.map((pos) => versions.mainAt(this.start + pos)),
-      puts.map((pos) => versions.subAt(this.start + pos)),
-      this.#memory,
-    );
+    const [puts, mains, subs]: [number[], number[], number[]] = [[], [], []];
+    for (const pos of positions) {
+      if (!versions.needsRecord(this.start + pos)) continue;
+      puts.push(pos);
+      mains.push(versions.mainAt(this.start + pos));
+      subs.push(versions.subAt(this.start + pos));
+    }
+    const records = await source.readRecords(mains, subs, this.#memory);
     let bytes = 0;
-    for (const [i, pos] of puts.entries()) {
+    for (let i = 0; i < puts.length; i++) {
       const record = records[i];
       if (record === undefined) continue;
-      this.#records.set(pos, record);
+      this.#records.set(puts[i]!, record);
       bytes += record.length;
     }
     this.#memory.release();

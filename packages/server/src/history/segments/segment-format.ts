@@ -149,7 +149,7 @@ export interface SegmentSpan {
   readonly previous: number;
   /** A compaction to this revision drops all of the versions. */
   readonly revision: number;
-  /** Timestamp of that revision, in ms since the Unix epoch. */
+  /** Timestamp of the compaction's revision, in ms since the Unix epoch. Adjacent segments that share it expire together. */
   readonly timeMs: number;
 }
 

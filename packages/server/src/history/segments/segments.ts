@@ -212,9 +212,13 @@ export class Segments {
     const { files, limits, expiredRevision } = this.#options;
     let excess = segments.reduce((sum, { bytes }) => sum + bytes, 0) - limits().bytesMax;
     let toFree = segments.length === 0 ? 0 : await bytesToFree(files);
+    const lastExpired = segments.findLastIndex(
+      ({ revision, timeMs }, index) =>
+        revision <= expiredRevision() && timeMs !== segments[index + 1]?.timeMs,
+    );
     let count = 0;
-    for (const { revision, bytes, links } of segments) {
-      if (revision > expiredRevision() && excess <= 0 && toFree <= 0) break;
+    for (const { bytes, links } of segments) {
+      if (count > lastExpired && excess <= 0 && toFree <= 0) break;
       excess -= bytes;
       toFree -= bytes + (links?.bytes ?? 0);
       count++;

@@ -8,6 +8,7 @@ import { nodeClock } from "../../env/node-env.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import type { Prng } from "../../lib/testing/prng.ts";
 import { HistoryReader } from "../../history/query/history-reader.ts";
+import { openBlobEngine } from "../../storage/blobs/blob-engine.ts";
 import { MemoryEngines } from "../../storage/testing/memory-engine.ts";
 import { openBackend } from "../../storage/open-backend.ts";
 import type { LongApply } from "../../member/log/apply-queue.ts";
@@ -22,6 +23,7 @@ export interface ReplicaOptions {
   readonly elapsedMs?: () => number;
   readonly retentionMs?: number;
   readonly bytesMax?: number;
+  readonly usesBlobFiles?: boolean;
   /** Wraps the history's file system, to inject faults. */
   readonly wrapFs?: (fs: FileSystem) => FileSystem;
 }
@@ -103,8 +105,14 @@ export class Replica {
 
   async #open(): Promise<void> {
     const { retentionMs = DAY_MS, bytesMax = 1e9, wrapFs = (fs) => fs } = this.#options;
+    const engine = await new MemoryEngines(this.fs).open("/store");
+    const blobs = { clock: this.#clock, fs: this.fs, holdsAllBlocks: true };
     this.state = await StateMachine.load({
-      backend: await openBackend(await new MemoryEngines(this.fs).open("/store")),
+      backend: await openBackend(
+        this.#options.usesBlobFiles === true
+          ? await openBlobEngine(engine, "/store", blobs)
+          : engine,
+      ),
       clock: this.#clock,
       leaseTtlSecondsMin: 1,
       longDeleteKeysMin: 20,
