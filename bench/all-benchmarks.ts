@@ -1,3 +1,4 @@
+import { agedStoreBenchmark } from "./rows/aged-store.ts";
 import { backupBenchmarks } from "./rows/backup.ts";
 import { bulkCommandsBenchmark } from "./rows/bulk-commands.ts";
 import { cliBenchmark } from "./rows/cli.ts";
@@ -44,6 +45,7 @@ export const benchmarks: readonly Benchmark[] = [
   historyDayBenchmark,
   millionKeysBenchmark,
   snapshotsBenchmark,
+  agedStoreBenchmark,
   manyKeysBenchmark,
   bulkCommandsBenchmark,
   cliBenchmark,

@@ -76,7 +76,7 @@ export interface RunConfig {
   /** Replace the default round-trip times and bandwidth of the benchmarks that emulate a link. */
   readonly delaysMs?: readonly number[] | undefined;
   readonly megabits?: number | undefined;
-  /** Replace the default size of the store in the `snapshots` benchmark. */
+  /** Replace the default size of the store in the `snapshots` and `aged-store` benchmarks. */
   readonly keys?: number | undefined;
   readonly valueBytes?: number | undefined;
 }
