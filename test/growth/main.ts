@@ -18,7 +18,7 @@ const { values } = parseArgs({
 const kinds = values.kinds
   .split(",")
   .map((name) => KINDS.find((kind) => kind === name) ?? assert.fail(`kinds are ${KINDS.join()}`));
-const flags = { "quota-backend-bytes": String(2 ** 34) };
+const flags = { "quota-backend-bytes": String(2 ** 34), "election-timeout": "5000" };
 const cluster = await Cluster.create({ size: Number(values.members), flags });
 await fillAndRecover({
   cluster,

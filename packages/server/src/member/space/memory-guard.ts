@@ -184,7 +184,7 @@ export class MemoryGuard implements MemoryPressure {
       this.#bytesToEvict = (meter.ratio - CANCEL_TO_RATIO) * meter.tightest.budgetBytes;
       log.warn("canceling watchers of the largest streams to free memory", {
         "watcher-bytes": watches.watcherBytes,
-        remedy: 'find the client that leaks them with "kvorumctl client list"',
+        remedy: 'find the client that leaks them with "kvorumctl top --sort watchers"',
       });
     }
     if (this.#bytesToEvict > 0) {
