@@ -174,7 +174,7 @@ const test: Tasks = {
   "memory-sizes": {
     summary: "measure the memory of a key, a version, a lease and a watcher",
     needs: "bundle",
-    programs: [["test/growth/sizes.ts"]],
+    programs: [["test/growth/sizes.ts"], ["--expose-gc", "test/growth/version-size.ts"]],
   },
   "small-member": {
     usage: "[--minutes N] [--limit-mib N] [--data-mb N]",

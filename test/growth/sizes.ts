@@ -52,7 +52,6 @@ const put = (keys: string[], lease = 0n): Promise<unknown> =>
 
 await measure("warm-up", 150_000, (ids) => put(ids.map((id) => key("a", id))));
 await measure("key", 100_000, (ids) => put(ids.map((id) => key("b", id))));
-await measure("version", 200_000, (ids) => put(ids.map((id) => key("c", id % BATCH))));
 await measure("lease", 15_000, (ids) =>
   Promise.all(ids.map((id) => client.lease.grant({ ID: BigInt(id), TTL: 3600 }))),
 );

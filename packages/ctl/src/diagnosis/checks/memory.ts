@@ -60,7 +60,10 @@ function toFinding(where: string, details: MemoryDetails, revision: number | und
     return {
       ...base,
       problem: `rejects new watchers: it ${usage}, about ${humanizeBytes(details.watcherBytes)} for watchers`,
-      next: ["find the client that leaks watchers, and restart it: kvorumctl top --sort watchers", raise],
+      next: [
+        "find the client that leaks watchers, and restart it: kvorumctl top --sort watchers",
+        raise,
+      ],
     };
   }
   return {

@@ -32,8 +32,8 @@ const LIVE_CHANGES_MAX = 1024;
 const LIVE_EVENTS_MAX = 16_384;
 const LIVE_BYTES_MAX = 8 * 1024 * 1024;
 /** The measured heap of a watcher without its keys, and of a stream with its call. */
-const WATCHER_BYTES = 500;
-const STREAM_BYTES = 4000;
+const WATCHER_BYTES = 280;
+const STREAM_BYTES = 8500;
 const EVICTIONS_MAX = 4096;
 
 function estimateBytes({ start, end }: Watcher): number {
