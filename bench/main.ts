@@ -10,6 +10,7 @@
  *   --keys    the number of keys in the `snapshots` benchmark, instead of 300,000, or of versions in `aged-store`
  *   --bytes   the size of each of its values, up to 15,000, instead of 3,000
  *   --against run that commit or release of Kvorum in etcd's place; the results are only printed
+ *   --archive measure the release archive on its own Node.js, as every run that publishes does
  *   --fresh   discard the saved results of this mode (quick or full)
  *   --publish publish the benchmarks of `--row` after measuring them, if the other published results are from this release
  *   --report  publish the saved full-length results without measuring; with `--row`, only those
@@ -18,8 +19,10 @@
  * Without `--row`, benchmarks that have a saved result for the same mode, release and host are skipped. Results are saved in
  * bench/results/*.json, and a complete full run also publishes them (see publish.ts).
  */
+import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { unpackArchive } from "../test/harness/unpacked-archive.ts";
 import { replaceEtcd } from "../test/harness/server-kind.ts";
 import { buildBaseline } from "./baseline.ts";
 import { parseCount } from "./parse-count.ts";
@@ -43,6 +46,7 @@ const { values: options } = parseArgs({
     keys: { type: "string" },
     bytes: { type: "string" },
     against: { type: "string" },
+    archive: { type: "boolean", default: false },
     fresh: { type: "boolean", default: false },
     publish: { type: "boolean", default: false },
     report: { type: "boolean", default: false },
@@ -55,6 +59,8 @@ const { against } = options;
 if (against !== undefined && (options.publish || options.report || options.fresh)) {
   throw new Error("--against saves no results: omit --publish, --report and --fresh");
 }
+const isPublishing =
+  options.publish || (!options.quick && options.row.length === 0 && against === undefined);
 const mode = options.quick ? "quick" : "full";
 const runs = parseCount("runs", options.runs);
 const seconds = parseCount("seconds", options.seconds);
@@ -126,7 +132,7 @@ async function measureAll(selected: readonly Benchmark[]): Promise<void> {
   }
   const measured = selected.map((benchmark) => results.get(benchmark.name)).filter(isPresent);
   console.log(terminalTable(measured));
-  if (options.publish || (!options.quick && options.row.length === 0)) publish(measured);
+  if (isPublishing) publish(measured);
 }
 
 async function compareWith(commit: string, selected: readonly Benchmark[]): Promise<void> {
@@ -140,12 +146,21 @@ async function compareWith(commit: string, selected: readonly Benchmark[]): Prom
   console.log(terminalTable(results, commit));
 }
 
+/** Members run on the runtime of this process, so the benchmarks start again on the archive's. */
+async function rerunOnArchive(): Promise<number> {
+  const { node, env } = await unpackArchive();
+  const args = [...process.execArgv, ...process.argv.slice(1)];
+  return spawnSync(node, args, { env: { ...process.env, ...env }, stdio: "inherit" }).status ?? 1;
+}
+
 if (options.list) {
   for (const benchmark of benchmarks) {
     console.log(`${benchmark.name}${benchmark.isSlow === true ? " (full only)" : ""}`);
   }
 } else if (options.report) {
   writeReport();
+} else if ((options.archive || isPublishing) && !("KVORUM_TEST_PROGRAMS" in process.env)) {
+  process.exit(await rerunOnArchive());
 } else if (against !== undefined) {
   await compareWith(against, selectBenchmarks());
 } else {

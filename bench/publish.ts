@@ -5,7 +5,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { renderChart } from "./chart.ts";
-import { markdownTable } from "./report.ts";
+import { markdownTable, overviewTable } from "./report.ts";
 import type { BenchmarkResult } from "./results.ts";
 import { summarize, type Summary } from "./summary.ts";
 
@@ -15,6 +15,20 @@ const CHART_PATH = join(import.meta.dirname, "../docs/benchmarks.svg");
 
 /** Matches a generated table in the page. The opening marker lists the benchmarks to include. */
 const TABLE = /^(<!-- rows: (.+) -->)\n[\s\S]*?^(<!-- end -->)$/gm;
+const OVERVIEW = /^(<!-- overview -->)\n[\s\S]*?^(<!-- end -->)$/m;
+
+/** The metrics of the overview, by benchmark and index. A benchmark appears once it has been published. */
+const OVERVIEW_METRICS: Readonly<Record<string, readonly number[]>> = {
+  "secure-put-256": [0],
+  "secure-put-leader": [0],
+  "secure-get": [0],
+  "watch-fan-out": [0],
+  "lease-grant": [0],
+  failover: [0],
+  "million-keys": [2, 4, 6],
+  snapshots: [2],
+  cli: [0],
+};
 
 interface PublishedResult {
   readonly setup: string;
@@ -26,6 +40,20 @@ type Published = Record<string, PublishedResult>;
 
 function readPublished(): Published {
   return JSON.parse(readFileSync(DATA_PATH, "utf8")) as Published;
+}
+
+function formatSetups(rows: readonly PublishedResult[]): string {
+  return `<sub>${[...new Set(rows.map(({ setup }) => setup))].join("; ")}</sub>`;
+}
+
+function renderOverview(published: Published): string {
+  const rows = Object.entries(OVERVIEW_METRICS).flatMap(([name, indexes]) => {
+    const row = published[name];
+    return row
+      ? [{ ...row, metrics: row.metrics.filter((_, index) => indexes.includes(index)) }]
+      : [];
+  });
+  return `${overviewTable(rows.flatMap(({ metrics }) => metrics))}\n\n${formatSetups(rows)}`;
 }
 
 /**
@@ -44,12 +72,16 @@ export function renderPublished(): ReadonlyMap<string, string> {
     if (!names.includes(" ") && !(names in published)) return [open, close].join("\n");
     for (const name of names.split(" ")) unused.delete(name);
     const rows = names.split(" ").map(getResult);
-    const setups = [...new Set(rows.map(({ setup }) => setup))].join("; ");
     const table = markdownTable(rows.flatMap(({ metrics }) => metrics));
-    return [open, table, `<sub>${setups}</sub>`, close].join("\n\n");
+    return [open, table, formatSetups(rows), close].join("\n\n");
   };
+  const overview = `$1\n\n${renderOverview(published)}\n\n$2`;
   const pages = PAGES.map((page) => join(import.meta.dirname, "..", page)).map(
-    (path) => [path, readFileSync(path, "utf8").replace(TABLE, renderTable)] as const,
+    (path) =>
+      [
+        path,
+        readFileSync(path, "utf8").replace(TABLE, renderTable).replace(OVERVIEW, overview),
+      ] as const,
   );
   if (unused.size > 0) {
     throw new Error(

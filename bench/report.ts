@@ -100,7 +100,20 @@ export function terminalTable(
 }
 
 export function markdownTable(summaries: readonly Summary[]): string {
-  const [headings = [], ...lines] = withHeadings(HEADINGS, summaries.map(toCells));
+  return toMarkdown(withHeadings(HEADINGS, summaries.map(toCells)));
+}
+
+/** Formats only each server's median and their ratio. */
+export function overviewTable(summaries: readonly Summary[]): string {
+  const lines = summaries.map(({ title, unit, etcd, kvorum }) => [
+    title,
+    ...[etcd, kvorum].map((spread) => (spread ? `${formatNumber(spread.typical)} ${unit}` : "")),
+    formatRatio(kvorum, etcd),
+  ]);
+  return toMarkdown([HEADINGS.slice(0, 4), ...lines]);
+}
+
+function toMarkdown([headings = [], ...lines]: readonly string[][]): string {
   return [headings, headings.map(() => "---"), ...lines]
     .map((line) => `| ${line.join(" | ")} |`)
     .join("\n");

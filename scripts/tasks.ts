@@ -223,7 +223,7 @@ const test: Tasks = {
 const bench: Tasks = {
   "": {
     usage:
-      "[--quick] [--list] [--row NAME] [--runs N] [--seconds N] [--delay MS] [--mbit N] [--keys N] [--bytes N] [--against COMMIT] [--fresh] [--publish] [--report]",
+      "[--quick] [--list] [--row NAME] [--runs N] [--seconds N] [--delay MS] [--mbit N] [--keys N] [--bytes N] [--against COMMIT] [--archive] [--fresh] [--publish] [--report]",
     summary: "Kvorum against etcd on this host",
     needs: "bundle",
     programs: [["bench/main.ts"]],

@@ -83,8 +83,9 @@ async function measureAdd({ cluster, ctl }: Server): Promise<number> {
   flags["initial-cluster"] = cluster.members
     .map(({ name, peerUrl }) => `${name}=${peerUrl}`)
     .join();
-  for (const [flag, value] of Object.entries(flags))
+  for (const [flag, value] of Object.entries(flags)) {
     flags[flag] = value.replaceAll("http:", "https:");
+  }
   const peerUrls = `--peer-urls=${flags["listen-peer-urls"]}`;
   let output = "";
   const seconds = await secondsOf(async () => {
@@ -121,8 +122,9 @@ async function measure(
   }
   const rounds = servers.map((): Round[] => []);
   for (let round = 0; round < runs; round++) {
-    for (const [position, server] of servers.entries())
+    for (const [position, server] of servers.entries()) {
       rounds[position]!.push(await measureRound(server));
+    }
   }
   const toMetric = (field: keyof Round, title: string, goals: Goal[], unit = "s"): Metric => {
     const [etcd = [], kvorum = [], rocksdb] = rounds.map((ofServer) =>
@@ -135,7 +137,7 @@ async function measure(
   return [
     toMetric("save", `${size}: snapshot save`, [{ of: "value", atMost: 0.6 }]),
     toMetric("restore", "… snapshot restore", [{ of: "value", atMost: 1 }]),
-    toMetric("add", "… member add, until the member serves", [{ of: "value", atMost: 1 }]),
+    toMetric("add", `${size}: member add, until the member serves`, [{ of: "value", atMost: 1 }]),
     toMetric("status", "… snapshot status", []),
     toMetric("statusPerHash", "… snapshot status ÷ one SHA-256 pass", [hashGoal], ""),
   ];
