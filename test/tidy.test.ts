@@ -256,7 +256,7 @@ test("no file uses a banned API or pattern", () => {
 
 /** Entry points, which no other file imports. */
 const ENTRY =
-  /\.d\.ts$|(^|\/)(main|index)\.tsx?$|-thread\.ts$|^packages\/server\/src\/(offline|env\/(code-cache|tune-gc))\.ts$|^test\/(unit|suite|run)\.ts$|^scripts\/|^test\/(harness\/transpiled-loader|etcd\/print-log|deploy\/helm\/scenario|soak\/small-member)\.ts$|^test\/(bench|e2e|sim|fuzz|platform)\/[^/]+$/;
+  /\.d\.ts$|(^|\/)(main|index)\.tsx?$|-thread\.ts$|^packages\/server\/src\/(offline|env\/(code-cache|tune-gc))\.ts$|^test\/(unit|suite|run)\.ts$|^scripts\/|^test\/(harness\/transpiled-loader|etcd\/print-log|deploy\/helm\/scenario|soak\/small-member|growth\/(sizes|version-size))\.ts$|^test\/(bench|e2e|sim|fuzz|platform)\/[^/]+$/;
 
 test("unit test hooks are inside a `describe`, because top-level hooks run for every test of all files", () => {
   const violations = listFiles(join(root, "packages"), /\.test\.tsx?$/).filter((file) =>

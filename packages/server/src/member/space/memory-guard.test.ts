@@ -166,7 +166,7 @@ test("leaked watchers are rejected, then canceled, and never stop writes", async
 
 test("a full member rejects only the deletions that would not fit", async () => {
   const { a, run } = createPair();
-  a.heap = 375;
+  a.heap = 350;
   await run();
   const size = (mib: number) => ({ keys: 1000 * mib, heapBytes: mib * MIB, totalBytes: mib * MIB });
   a.guard.checkDeletion(size(50));
