@@ -27,16 +27,22 @@ async function setUp(t: TestContext, size: number) {
     endpoints,
   );
   const restarted: string[] = [];
-  const hooks = { afterStop: (_member: Member): unknown => undefined };
+  const hooks = {
+    endpoints,
+    beforeStop: (_member: Member): unknown => undefined,
+    afterStop: (_member: Member): unknown => undefined,
+  };
   const service = await startRestartService(async (wanted) => {
     const member = cluster.members.find((candidate) => candidate.name === wanted)!;
+    await hooks.beforeStop(member);
     if (member.running) await member.stop();
     restarted.push(wanted);
     await hooks.afterStop(member);
     member.spawn();
   });
   t.after(service.close);
-  const roll = (...flags: string[]) => ctl.run([...ROLL, ...flags, ...service.command], WAIT);
+  const roll = (...flags: string[]) =>
+    new Ctl(name, ctl.command, hooks.endpoints).run([...ROLL, ...flags, ...service.command], WAIT);
   return { cluster, ctl, restarted, hooks, roll };
 }
 
@@ -126,3 +132,51 @@ for (const signal of ["SIGTERM", "SIGKILL"] as const) {
     },
   );
 }
+
+test(
+  "a roll resumes, with a password, although its only endpoint is the failed member",
+  OPTIONS,
+  async (t) => {
+    const { cluster, ctl, restarted, hooks, roll } = await setUp(t, 3);
+    await ctl.out("user", "add", "root:secret");
+    await ctl.out("auth", "enable");
+    hooks.endpoints = cluster.members[0]!.endpoint;
+    hooks.afterStop = ({ name }) => assert.notEqual(name, "m0");
+    assert.match((await roll("--user=root:secret")).stdout, /Failed: m0/);
+    hooks.afterStop = () => undefined;
+    const { code, stderr } = await roll("--user=root:secret");
+    assert.deepEqual([code, restarted.toSorted()], [0, ["m0", "m0", "m1", "m2"]], stderr);
+  },
+);
+
+for (const size of [1, 2]) {
+  test(
+    `a roll resumes although its failure has left a cluster of ${size} without a leader`,
+    OPTIONS,
+    async (t) => {
+      const { restarted, hooks, roll } = await setUp(t, size);
+      hooks.afterStop = () => assert.notEqual(restarted.length, 1);
+      assert.equal((await roll("--allow-downtime")).code, 1);
+      const { code, stderr } = await roll("--allow-downtime");
+      assert.deepEqual([code, restarted.length], [0, size + 1], stderr);
+    },
+  );
+}
+
+test(
+  "during a roll, ok-to-stop agrees only for the member whose turn it is, and for a hook",
+  OPTIONS,
+  async (t) => {
+    const { ctl, hooks, roll } = await setUp(t, 3);
+    const ask = async (...args: string[]) =>
+      (await ctl.run(["member", "ok-to-stop", ...args])).code;
+    const codes: unknown[] = [];
+    hooks.beforeStop = async ({ name }) => {
+      const other = name === "m0" ? "m1" : "m0";
+      codes.push(await ask(name), await ask(other), await ask(other, "--quorum-only"));
+      throw new Error("the roll ends here");
+    };
+    await roll();
+    assert.deepEqual([...codes, await ask("m0"), await ask("m1")], [0, 7, 0, 0, 0]);
+  },
+);

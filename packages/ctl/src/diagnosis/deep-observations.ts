@@ -1,7 +1,7 @@
 /** Collects the observations that `doctor` needs beyond those of `status`. They put some load on the members. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { allKeys, type CallOptions, type Client } from "@kvorum/client";
-import { Auth, EtcdError, GrpcCode } from "@kvorum/proto";
+import { Auth, EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import { withOffline } from "../offline.ts";
 import {
   responsiveMembers,
@@ -132,17 +132,36 @@ function probeAuthEnabled(prober: Prober): Promise<Observation<boolean>> {
     const request = { key: "\0", countOnly: true, serializable: true };
     try {
       await client.kv.range(request, { ...options, withoutToken: true });
-      // The read also succeeds if the client certificate names a user. etcd before 3.5 lacks AuthStatus.
-      const status = client.call(Auth.authStatus, {}, options);
-      return await status.then(
-        ({ enabled }) => enabled,
-        () => false,
-      );
+      // The read also succeeds if the client certificate names a user.
+      return await requestAuthStatus(client, options);
     } catch (error) {
       if (error instanceof EtcdError && AUTH_ERROR_CODES.has(error.code)) return true;
       throw error;
     }
   });
+}
+
+/** etcd before 3.5 lacks AuthStatus, but its reason for rejecting a login without a name tells the same. */
+export async function requestAuthStatus(
+  client: Pick<Client, "call">,
+  options: CallOptions,
+): Promise<boolean> {
+  try {
+    return (await client.call(Auth.authStatus, {}, options)).enabled;
+  } catch (error) {
+    if (!(error instanceof EtcdError && error.code === GrpcCode.Unimplemented)) throw error;
+  }
+  try {
+    await client.call(
+      Auth.authenticate,
+      { name: "", password: "" },
+      { ...options, withoutToken: true },
+    );
+  } catch (error) {
+    if (error instanceof EtcdError && error.is(EtcdErrors.authNotEnabled)) return false;
+    if (!(error instanceof EtcdError && error.is(EtcdErrors.authFailed))) throw error;
+  }
+  return true;
 }
 
 async function sampleLeases(client: Client, options: CallOptions): Promise<LeaseSample> {

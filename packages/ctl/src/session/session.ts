@@ -302,7 +302,10 @@ async function connect(
       : expectedCluster(hasEndpointOverride ? undefined : context, endpoints, io);
   const { client, createExtra } = await createAuthenticatedClient(
     { ...baseOptions, ...cluster, guard: writeGuard.guard },
-    isDiagnostic ? flags.number("dial-timeout") / MILLISECOND : undefined,
+    // A roll can resume through other members than the given ones.
+    isDiagnostic || commandName === "cluster roll"
+      ? flags.number("dial-timeout") / MILLISECOND
+      : undefined,
   ).catch((error: unknown) => explainLoginFailure(error, commandName, io));
   if (context?.isReadOnly === true && !hasEndpointOverride) {
     await recordClusterId(context, client, io);

@@ -3,11 +3,14 @@ import { MILLISECOND } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
 import { CtlError, SilentExit } from "../../ctl-error.ts";
 import { QUICK_CHECKS } from "../../diagnosis/diagnose.ts";
+import { CLUSTER } from "../../diagnosis/finding.ts";
 import type { ClusterState, MemberState } from "../../diagnosis/observations.ts";
-import { judgeStop } from "../../diagnosis/stop-safety.ts";
+import { judgeStop, type Obstacle } from "../../diagnosis/stop-safety.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { hexId } from "../../printers/table-data.ts";
 import type { Listing } from "../../report.ts";
+import { summarizeError } from "../../session/error-summary.ts";
+import type { Session } from "../../session/session.ts";
 import { skipChecks } from "../shared/skip-checks.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { checkOutputFormat } from "../shared/result.ts";
@@ -19,6 +22,7 @@ import {
   pausePolling,
   type Sample,
 } from "./roll/cluster-observer.ts";
+import { isRollingOthers } from "./roll/roll-lock.ts";
 
 /** Looks up a member by ID, falling back to the name. */
 function findMember({ members }: ClusterState, argument: string): MemberState {
@@ -32,6 +36,38 @@ function findMember({ members }: ClusterState, argument: string): MemberState {
   }
   const names = members.map(({ name }) => name).join(", ");
   throw new CtlError(ExitCode.error, `no member is named ${argument}; the members are ${names}`);
+}
+
+/** A roll may stop its next member at any moment, so the quorum that remains now is no evidence. */
+async function findRoll(
+  { client, call }: Session,
+  memberIds: readonly bigint[],
+  { remaining }: GuardVerdict,
+): Promise<Obstacle[]> {
+  const endpoint = remaining.find(({ status }) => "value" in status)?.endpoint;
+  try {
+    const isRolling = await isRollingOthers(memberIds, (ID) =>
+      call((options) => client.lease.timeToLive({ ID }, { ...options, endpoint })),
+    );
+    return isRolling
+      ? [{ where: CLUSTER, problem: "a roll is restarting the members; wait until it has ended" }]
+      : [];
+  } catch (error) {
+    return [
+      {
+        where: CLUSTER,
+        problem: `cannot tell whether a roll is running: ${summarizeError(error)}`,
+      },
+    ];
+  }
+}
+
+/** A roll's command may ask about any member. Behind ssh it lacks the variable, and only its own member passes. */
+function listTurns(state: ClusterState, args: readonly string[], env: NodeJS.ProcessEnv): bigint[] {
+  const caller = state.members.find(({ id }) => hexId(id) === env["KVORUM_MEMBER_ID"]);
+  return caller === undefined
+    ? args.map((argument) => findMember(state, argument).id)
+    : [caller.id];
 }
 
 function toReport(names: readonly string[], verdict: GuardVerdict): Listing {
@@ -68,7 +104,8 @@ export const memberOkToStop: Command = async (context) => {
   if (flags.changed("timeout") && !flags.bool("wait")) throw badArguments("--timeout needs --wait");
   const checks = skipChecks(context, QUICK_CHECKS);
   await checkOutputFormat(context);
-  const observer = new ClusterObserver(await context.session(), checks);
+  const session = await context.session();
+  const observer = new ClusterObserver(session, checks);
   const guard = flags.bool("quorum-only") ? new QuorumGuard() : undefined;
   const judge = ({ state, diagnosis }: Sample): GuardVerdict => {
     const listed = state.memberListError === undefined ? args : [];
@@ -77,9 +114,19 @@ export const memberOkToStop: Command = async (context) => {
       guard?.judge(state, stopping, performance.now()) ?? judgeStop(state, diagnosis, stopping)
     );
   };
+  const decide = async (): Promise<GuardVerdict> => {
+    const sample = await observer.sampleFor((next) => judge(next).obstacles.length === 0);
+    const verdict = judge(sample);
+    // A roll may be waiting for the very stop that a hook delays.
+    if (guard !== undefined || verdict.obstacles.length > 0) return verdict;
+    return {
+      ...verdict,
+      obstacles: await findRoll(session, listTurns(sample.state, args, io.env), verdict),
+    };
+  };
   const deadlineMs = performance.now() + (timeoutMs || Infinity);
   for (let printed = ""; ; await pausePolling()) {
-    const verdict = judge(await observer.sampleFor((next) => judge(next).obstacles.length === 0));
+    const verdict = await decide();
     const [obstacle] = verdict.obstacles;
     if (obstacle === undefined) return toReport(args, verdict);
     if (!flags.bool("wait") || performance.now() >= deadlineMs) {

@@ -84,6 +84,12 @@ function findMemberProblems(state: ClusterState, { findings, gaps }: Diagnosis):
     etcd.some(({ status }) => valueOf(status)?.downgradeInfo?.enabled === true);
   return [
     ...hidden,
+    // The roll waits after each conversion until every member votes.
+    ...state.members
+      .filter(
+        ({ isLearner, isReadReplica, hasStarted }) => isLearner && !isReadReplica && hasStarted,
+      )
+      .map(({ name }) => `${name} is still a learner: promote or remove it before you switch`),
     ...listUnsafe({ findings: [], gaps }),
     ...(isUpgrading ? ["an upgrade or downgrade of etcd is in progress: complete it"] : []),
   ];

@@ -66,17 +66,26 @@ export function findVersionProblems(
   return [...versions].flatMap((version) => findEtcdVersionProblem(version, role, usage) ?? []);
 }
 
+export const FLAGS_DIFFER = "its flags differ from etcd's";
+
+/** Compares a word of etcd's command line with Kvorum's report, which has decimal numbers and only the type of tokens. */
+export function hasFlagValue(
+  own: ReadonlyMap<string, string>,
+  name: string,
+  value: string,
+): boolean {
+  const [reported, given] = [own.get(name) ?? value, value].map((text) => text.split(",")[0]);
+  return reported === given || Number(reported) === Number(given);
+}
+
 /** Returns the flags, in command-line syntax, that every etcd member sets and this member lacks. */
 export function findMissingFlags(member: MemberState, state: ClusterState): string[] {
   const [first, ...others] = listEtcdMembers(state).map(readMatchedFlags);
   const own = readMatchedFlags(member);
-  // Kvorum reports only the type of its tokens.
-  const isEqual = (name: string, value: string): boolean =>
-    (own.get(name) ?? value) === value.split(",")[0];
   return [...(first ?? [])]
     .filter(
       ([name, value]) =>
-        others.every((flags) => flags.get(name) === value) && !isEqual(name, value),
+        others.every((flags) => flags.get(name) === value) && !hasFlagValue(own, name, value),
     )
     .map(([name, value]) => `--${name}=${value}`);
 }
@@ -209,7 +218,7 @@ function examineReadiness(member: MemberState, state: ClusterState): Finding[] {
   const { verifiedRevision, mismatchRevision } = about.migration;
   const findings = [
     flags.length > 0 && {
-      problem: "its flags differ from etcd's",
+      problem: FLAGS_DIFFER,
       next: [`restart it with ${flags.join(" ")}`],
     },
     verifiedRevision === 0 &&

@@ -69,7 +69,16 @@ function readEtcd(state: ClusterState, name: SecuritySetting): Reading[] {
   });
 }
 
-function compare(state: ClusterState, name: SecuritySetting): Finding[] {
+/** Returns the differences in which all members have the setting, but its files or lists have different contents. */
+export function listContentDifferences(state: ClusterState): Finding[] {
+  return NAMES.filter(
+    (name) => SECURITY_DEFAULTS[name] === "none" && compare(state, name, false).length === 0,
+  ).flatMap((name) => compare(state, name));
+}
+
+const sortList = (list: string): string => [...new Set(list.split(","))].sort().join();
+
+function compare(state: ClusterState, name: SecuritySetting, withContents = true): Finding[] {
   const reports = state.members.map((member) => ({
     member,
     about: member.about ?? member.relayed?.about,
@@ -82,9 +91,12 @@ function compare(state: ClusterState, name: SecuritySetting): Finding[] {
     const value = about?.security?.[name];
     return value === undefined ? [] : { member, value };
   });
+  const etcd = readEtcd(state, name);
+  const isList = /-allowed-|^cipher-suites$/.test(name);
   const groups = [
-    groupBy(exact, ({ value }) => value),
-    groupBy([...exact, ...readEtcd(state, name)], ({ value }) => simplify(name, value)),
+    groupBy(withContents ? exact : [], ({ value }) => value),
+    groupBy([...exact, ...etcd], ({ value }) => simplify(name, value)),
+    groupBy(withContents && isList ? etcd : [], ({ value }) => sortList(value)),
   ].find(({ size }) => size > 1);
   if (groups === undefined) return [];
   const parts = [...groups].map(

@@ -53,6 +53,17 @@ export class ClusterObserver {
     return this.#session.endpoints;
   }
 
+  /** Observes the cluster through these endpoints from now on. */
+  use(endpoints: readonly string[]): Promise<Collector> {
+    const session = this.#session;
+    this.#session = {
+      ...session,
+      endpoints,
+      createExtraClient: (overrides) => session.createExtraClient({ endpoints, ...overrides }),
+    };
+    return (this.#collector = openCollector(this.#session));
+  }
+
   /**
    * Switches to the members' own addresses, because the given endpoint may be the member that restarts, or a load
    * balancer.
@@ -67,24 +78,18 @@ export class ClusterObserver {
       throw new CtlError(ExitCode.error, text);
     }
     const found = responsiveMembers(state).map(([member]) => member);
-    const use = (endpoints: readonly string[]): Promise<Collector> => {
-      this.#session = {
-        ...session,
-        endpoints,
-        createExtraClient: (overrides) => session.createExtraClient({ endpoints, ...overrides }),
-      };
-      return (this.#collector = openCollector(this.#session));
-    };
     const voters = found.filter(({ isLearner }) => !isLearner);
     const own = voters.filter(isAdvertised).map(({ endpoint }) => endpoint);
     if (own.length > 0 && own.length < voters.length) {
-      const direct = await (await use(own)).collect();
+      const direct = await (await this.use(own)).collect();
       if (responsiveMembers(direct).length === state.members.length) {
-        await use(direct.members.flatMap(({ isLearner, endpoint }) => (isLearner ? [] : endpoint)));
+        await this.use(
+          direct.members.flatMap(({ isLearner, endpoint }) => (isLearner ? [] : endpoint)),
+        );
         return direct;
       }
     }
-    await use([...new Set([...voters.map(({ endpoint }) => endpoint), ...session.endpoints])]);
+    await this.use([...new Set([...voters.map(({ endpoint }) => endpoint), ...session.endpoints])]);
     return state;
   }
 

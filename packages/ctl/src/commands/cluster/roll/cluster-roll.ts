@@ -13,6 +13,7 @@ import {
 import { ExitCode } from "../../../exit-codes.ts";
 import { isInteractive, promptYesNo } from "../../../io/confirm.ts";
 import { trapSignals } from "../../../io/signals.ts";
+import { hexId } from "../../../printers/table-data.ts";
 import type { Listing } from "../../../report.ts";
 import { skipChecks } from "../../shared/skip-checks.ts";
 import { badArguments } from "../../shared/arguments.ts";
@@ -26,6 +27,7 @@ import {
   requireDistinct,
   STOP_SIGNALS,
 } from "./member-command.ts";
+import { reachCluster } from "./reach-cluster.ts";
 import { RollJournal } from "./roll-journal.ts";
 import { RollLock } from "./roll-lock.ts";
 import {
@@ -184,24 +186,42 @@ async function rollUnderLock(context: CommandContext, prepared: Preparation): Pr
 export const clusterRoll: Command = async (context) => {
   const { flags, io } = context;
   const template = readTemplate(context);
-  readTimes(context);
+  const { timeoutMs } = readTimes(context);
   const checks = skipChecks(context, QUICK_CHECKS);
   await checkOutputFormat(context);
   const session = await context.session();
   if (!flags.bool("dry-run")) await session.checkWritable();
   const observer = new ClusterObserver(session, checks);
+  let consent: Promise<void> | undefined;
+  const acceptDowntime = async (current: ClusterState): Promise<boolean> => {
+    const downtime = describeDowntime(current, flags.bool("all-at-once"));
+    if (downtime !== undefined) await (consent ??= requireConsent(context, downtime));
+    return downtime !== undefined;
+  };
+  await reachCluster({
+    io,
+    observer,
+    template,
+    timeoutMs,
+    acceptDowntime,
+    isStructured: session.printer.format !== "simple",
+    mayRunCommands: !flags.bool("dry-run"),
+  });
   const state = await observer.discover();
   const commands = expandForMembers(template, state, io);
   await requireDistinct(template, commands);
   await requireEvidence(observer, state);
   const clusterIds = responsiveMembers(state).map(([, { header }]) => header?.clusterId ?? 0n);
-  const journal = new RollJournal(io, clusterIds.find((id) => id !== 0n) ?? 0n, template);
+  const journal = new RollJournal(io, clusterIds.find((id) => id !== 0n) ?? 0n, template, {
+    endpoints: session.endpoints,
+    members: state.members.flatMap(({ id, name, endpoint, peerUrls, isLearner, hasStarted }) =>
+      hasStarted ? { id: hexId(id), name, endpoint, peerUrls, isLearner } : [],
+    ),
+  });
   if (flags.bool("dry-run")) {
     await journal.load(Date.now(), flags.bool("start-over"));
     return showPlan(context, await observer.sample(true), commands, journal);
   }
-  const downtime = describeDowntime(state, flags.bool("all-at-once"));
-  const allowsDowntime = downtime !== undefined;
-  if (allowsDowntime) await requireConsent(context, downtime);
+  const allowsDowntime = await acceptDowntime(state);
   return rollUnderLock(context, { observer, commands, journal, allowsDowntime });
 };

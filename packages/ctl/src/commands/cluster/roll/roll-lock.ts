@@ -13,7 +13,8 @@ import { pausePolling } from "./cluster-observer.ts";
 
 /** "kvrmroll" in ASCII. */
 export const LOCK_ID = 0x6b76726d726f6c6cn;
-const LOCK_TTL = 35;
+/** The lock of Kvorum 0.5.0, whose rolls announce no turns, is recognized by its TTL of 35. */
+const LOCK_TTL = 36;
 /**
  * Renewing the lock would also succeed after it has expired and another roll has taken it. A second lease, which is
  * renewed first and expires first, therefore proves that this process still owns it.
@@ -26,11 +27,26 @@ type Leases = Pick<Client["lease"], "grant" | "revoke" | "timeToLive" | "keepAli
 const isError = (error: unknown, status: Parameters<EtcdError["is"]>[0]): boolean =>
   error instanceof EtcdError && error.is(status);
 
+/** A lease with this ID tells the roll's own command, on whichever host it runs, that it may stop the member. */
+const getTurnId = (memberId: bigint): bigint => BigInt.asUintN(63, LOCK_ID ^ memberId);
+
+/** Reports whether a roll is running in which it is not the turn of all these members. */
+export async function isRollingOthers(
+  memberIds: readonly bigint[],
+  readLease: (id: bigint) => ReturnType<Leases["timeToLive"]>,
+): Promise<boolean> {
+  const lock = await readLease(LOCK_ID);
+  if (lock.TTL < 0 || lock.grantedTTL < LOCK_TTL) return false;
+  const turns = await Promise.all(memberIds.map((id) => readLease(getTurnId(id))));
+  return turns.some(({ TTL }) => TTL < 0);
+}
+
 export class RollLock {
   readonly #leases: Leases;
   readonly #call: Session["call"];
   readonly #stop = new AbortController();
   #ownerId: bigint | undefined;
+  #turnIds: readonly bigint[] = [];
   #isLost = false;
 
   constructor(leases: Leases, call: Session["call"]) {
@@ -62,12 +78,32 @@ export class RollLock {
     throw new CtlError(ExitCode.error, text);
   }
 
+  /** Begins the turn of these members, and ends that of the others. Resolves to the reason for a failure. */
+  async announce(memberIds: readonly bigint[]): Promise<string | undefined> {
+    const previous = this.#turnIds;
+    this.#turnIds = memberIds.map(getTurnId);
+    for (const id of previous) if (!this.#turnIds.includes(id)) await this.#revoke(id);
+    for (const ID of this.#turnIds) {
+      try {
+        await this.#call((options) => this.#leases.grant({ ID, TTL: OWNER_TTL }, options));
+      } catch (error) {
+        // A full cluster grants no lease, and the roll may be what raises its quota.
+        if (isError(error, EtcdErrors.leaseExists) || isError(error, EtcdErrors.noSpace)) continue;
+        return `the next turn cannot be announced: ${summarizeError(error)}`;
+      }
+    }
+    return undefined;
+  }
+
   /** Resolves to false if the lock was lost. A lock that cannot be revoked expires. */
   async release(): Promise<boolean> {
     this.#stop.abort();
     if (this.#ownerId === undefined) return true;
     const isHeld = (await this.#renew()) === undefined;
-    if (isHeld) await this.#revoke(LOCK_ID);
+    if (isHeld) {
+      await this.announce([]);
+      await this.#revoke(LOCK_ID);
+    }
     if (isHeld || this.#isLost) await this.#revoke(this.#ownerId);
     return !this.#isLost;
   }
@@ -94,6 +130,12 @@ export class RollLock {
     try {
       for (const id of [this.#ownerId!, LOCK_ID]) {
         await this.#call((options) => this.#leases.keepAliveOnce(id, options));
+      }
+      for (const id of this.#turnIds) {
+        // A turn may begin or end during this renewal.
+        await this.#call((options) => this.#leases.keepAliveOnce(id, options)).catch(
+          () => undefined,
+        );
       }
       return undefined;
     } catch (error) {

@@ -3,6 +3,7 @@ import { formatDuration, MILLISECOND } from "@kvorum/proto/go";
 import type { Client } from "@kvorum/client";
 import { CtlError } from "../../../ctl-error.ts";
 import { findCatchUp } from "../../../diagnosis/checks/catch-up.ts";
+import { withoutInheritedDifferences } from "../../../diagnosis/inherited-differences.ts";
 import type { MemberState } from "../../../diagnosis/observations.ts";
 import { findMemberProblem, getCommitIndex, judgeStop } from "../../../diagnosis/stop-safety.ts";
 import { ExitCode } from "../../../exit-codes.ts";
@@ -18,12 +19,11 @@ import {
   pausePolling,
   type Sample,
 } from "./cluster-observer.ts";
-import { type MemberCommand, runMemberCommand, type RunOptions } from "./member-command.ts";
+import type { MemberCommand, RunOptions } from "./member-command.ts";
 import { findProcess, hasRestarted, type MemberProcess, START_ERROR_MS } from "./member-process.ts";
 import type { RollJournal } from "./roll-journal.ts";
 import type { RollLock } from "./roll-lock.ts";
 import {
-  beginAttempt,
   findRecoveryProblem,
   findRemainingWork,
   hasSpareVoter,
@@ -33,11 +33,12 @@ import {
   mayStillRestart,
   orderMembers,
 } from "./roll-plan.ts";
+import { runAttempt } from "./run-attempt.ts";
 
 export interface RollOptions extends RunOptions {
   readonly commands: readonly MemberCommand[];
   readonly observer: Pick<ClusterObserver, "sample" | "sampleFor">;
-  readonly lock: Pick<RollLock, "confirm">;
+  readonly lock: Pick<RollLock, "confirm" | "announce">;
   readonly journal: Pick<RollJournal, "get" | "set" | "previous">;
   readonly client: Pick<Client, "maintenance">;
   readonly call: Session["call"];
@@ -181,6 +182,7 @@ export class Roller {
   async #awaitNextBatch(): Promise<readonly MemberState[]> {
     const { observer, lock, isAllAtOnce } = this.#options;
     let batch: readonly MemberState[] = [];
+    await lock.announce([]);
     for (let mayMoveLeader = !isAllAtOnce; ; mayMoveLeader = false) {
       let sample: Sample | undefined;
       await this.#poll("Waiting to continue", async (reporter) => {
@@ -189,7 +191,8 @@ export class Roller {
         sample = await observer.sampleFor((next) => this.#choose(next).reason === undefined);
         const choice = this.#choose(sample);
         batch = choice.batch;
-        const reason = choice.reason ?? lockProblem;
+        const reason =
+          choice.reason ?? lockProblem ?? (await lock.announce(batch.map(({ id }) => id)));
         if (reason !== undefined) reporter.update(reason, undefined, performance.now());
         return reason;
       });
@@ -239,10 +242,12 @@ export class Roller {
     const failures = await Promise.all(
       batch.map(async (member) => {
         const { id, name } = member;
-        const attempt = beginAttempt(member, journal.get(id), Date.now());
-        await journal.set(id, attempt);
-        const failure = await runMemberCommand(this.#outcomes.get(id)!.command, this.#options);
-        if (!signal.aborted) await journal.set(id, { ...attempt, hasSucceeded: !failure });
+        const failure = await runAttempt(
+          member,
+          this.#outcomes.get(id)!.command,
+          journal,
+          this.#options,
+        );
         if (failure === undefined) return [];
         const { message } = failure;
         this.#mark(id, "failed", message);
@@ -330,7 +335,14 @@ export class Roller {
         `the command exited with 0, but ${name} did not restart within ${formatMs(limitMs)}`,
       );
     }
-    const problem = findRecoveryProblem(member, sample, attempt, targetIndex);
+    const { state } = sample;
+    const diagnosis = withoutInheritedDifferences(
+      sample.diagnosis,
+      state,
+      member,
+      attempt.etcdFlags,
+    );
+    const problem = findRecoveryProblem(member, { state, diagnosis }, attempt, targetIndex);
     return problem ?? (isRunning ? undefined : "its metrics do not show its start time");
   }
 }
