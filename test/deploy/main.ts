@@ -4,7 +4,7 @@
  *
  * Usage: `pnpm test deploy [part …]`, such as `pnpm test deploy helm`. A part whose prerequisites are
  * missing on this host is reported as skipped. With `--quick`, the chart's pods run this checkout on the host's root
- * file system, instead of the image.
+ * file system, instead of the image. `--cases REGEX` selects among the interrupted migrations, as in `--cases "revert .* reboot"`.
  */
 import { accessSync, constants } from "node:fs";
 import { join } from "node:path";
@@ -19,6 +19,7 @@ import { chartSkipReason, checkChart } from "./helm/check-chart.ts";
 import { checkImage } from "./image.ts";
 import { dockerfileImage, hostAsImage } from "./images.ts";
 import { KUBEADM_SCENARIOS, kubeadmSkipReason } from "./kubeadm/clusters.ts";
+import { checkInterruptions } from "./migrate-interruptions.ts";
 import { checkRollingSwitch, checkStoppedSwitch, switchSkipReason } from "./migrate-switch.ts";
 import { checkAlerts, checkDashboard } from "./monitoring.ts";
 import { checkSecureService } from "./secure-service.ts";
@@ -44,7 +45,7 @@ function missingBinary(name: string, debianPackage = name): string | undefined {
 }
 
 const { values, positionals: filters } = parseArgs({
-  options: { quick: { type: "boolean", default: false } },
+  options: { quick: { type: "boolean", default: false }, cases: { type: "string", default: "" } },
   allowPositionals: true,
 });
 
@@ -69,6 +70,11 @@ const CHECKS: readonly Check[] = [
   { name: "ansible archive", skipReason: ansibleSkipReason, run: checkPlaybookWithArchive },
   { name: "migrate rolling", skipReason: () => switchSkipReason(7), run: checkRollingSwitch },
   { name: "migrate stopped", skipReason: () => switchSkipReason(4), run: checkStoppedSwitch },
+  ...(["rolling", "stopped"] as const).map((route) => ({
+    name: `interrupted ${route}`,
+    skipReason: () => switchSkipReason(route === "rolling" ? 7 : 4),
+    run: () => checkInterruptions(route, new RegExp(values.cases)),
+  })),
   {
     name: "image",
     skipReason: imageSkipReason,

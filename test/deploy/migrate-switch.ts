@@ -1,7 +1,8 @@
 /** Takes over etcd services with mTLS and auth, with the commands of docs/migrate.md, and goes back once. */
 import assert from "node:assert/strict";
-import { chmodSync, readFileSync, writeFileSync } from "node:fs";
+import { chmodSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { debuglog } from "node:util";
 import { TestCa } from "../../packages/server/src/tls/testing/test-ca.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { runCommand } from "../harness/run-command.ts";
@@ -12,10 +13,12 @@ import { systemdSkipReason } from "../package/systemd.ts";
 import { findCgroupRoot, type Host, runOn, withHosts } from "./systemd-hosts.ts";
 
 const root = join(import.meta.dirname, "../..");
+/** `NODE_DEBUG=switch` prints each of the operator's commands with its output. */
+const trace = debuglog("switch");
 const DROP_IN = "/etc/systemd/system/etcd.service.d/zz-kvorum.conf";
 
 /** As in Debian's package: the settings are variables, in a file whose name follows from the unit's. */
-const DEBIAN_SERVICE = `
+export const DEBIAN_SERVICE = `
 Type=notify
 Environment=DAEMON_ARGS= ETCD_NAME=unused
 EnvironmentFile=-/etc/default/%p
@@ -32,7 +35,17 @@ MemoryDenyWriteExecute=yes
 ProtectSystem=full
 RuntimeDirectory=etcd`;
 
-interface Operator {
+/** It stops with etcd, as Patroni or kube-apiserver may. */
+const DEPENDENT = `[Unit]
+DefaultDependencies=no
+Requires=etcd.service
+After=etcd.service
+[Service]
+ExecStart=/bin/sleep infinity`;
+
+export interface Operator {
+  /** The working directory of the commands. */
+  readonly dir: string;
   readonly hosts: readonly Host[];
   /** Runs a shell command on the operator's machine. */
   readonly run: (command: string) => Promise<{ code: number | undefined; output: string }>;
@@ -50,12 +63,14 @@ export async function switchSkipReason(minor: number): Promise<string | undefine
   );
 }
 
-/** Writes a stand-in for ssh. */
-function writeSsh(dir: string, hosts: readonly Host[]): void {
+/** Writes a stand-in for ssh, which keeps the process group of its session in ADDRESS.pid. */
+export function writeSsh(dir: string, hosts: readonly Host[]): void {
   const cases = hosts.map(({ address, pid }) => `${address}) pid=${pid};;`).join(" ");
-  const ssh = `case $1 in ${cases} *) exit 255;; esac; shift
-exec nsenter --target $pid --all env -i PATH=/usr/local/bin:/usr/bin:/bin sh -c "$*"`;
-  writeFileSync(join(dir, "ssh"), `#!/bin/sh\n${ssh}\n`, { mode: 0o755 });
+  const ssh = `case $1 in ${cases} *) exit 255;; esac; file=${dir}/$1.pid; shift
+setsid nsenter --target $pid --all env -i PATH=/usr/local/bin:/usr/bin:/bin sh -c "$*" &
+echo $! >$file; wait $!; code=$?; rm -f $file; exit $((code > 128 ? 255 : code))`;
+  writeFileSync(join(dir, "ssh.new"), `#!/bin/sh\n${ssh}\n`, { mode: 0o755 });
+  renameSync(join(dir, "ssh.new"), join(dir, "ssh"));
 }
 
 async function installEtcd(
@@ -90,11 +105,12 @@ ln -s ${PROGRAMS_DIR}/kvorum ${PROGRAMS_DIR}/kvorumctl /usr/local/bin
 printf '#!/bin/sh\\nexec "$@"\\n' >/usr/local/bin/sudo; chmod 755 /usr/local/bin/sudo
 cat >/etc/default/etcd <<'END'\n${variables.join("\n")}\nEND
 cat >/etc/systemd/system/etcd.service <<'END'\n${unit}${service}\nEND
-systemctl daemon-reload; systemctl start --no-block etcd`,
+echo '${DEPENDENT}' >/etc/systemd/system/app.service
+systemctl add-wants idle.target etcd.service app.service; systemctl start --no-block etcd app`,
   );
 }
 
-function withEtcd(
+export function withEtcd(
   minor: number,
   services: readonly string[],
   work: (operator: Operator) => Promise<void>,
@@ -122,6 +138,7 @@ function withEtcd(
       const args = ["--target", hosts[0]!.pid, "--net", "sh", "-ec", command];
       const options = { env, cwd: dir, timeoutMs: 600_000 };
       const { code, stdout, stderr } = await runCommand("nsenter", args, options);
+      trace("%s %s: exit status %d\n%s", new Date().toISOString(), command, code, stdout + stderr);
       return { code, output: stdout + stderr };
     };
     const must = async (command: string): Promise<string> => {
@@ -134,24 +151,27 @@ function withEtcd(
     await waitFor(() => must("kvorumctl endpoint health --cluster"), "etcd", wait);
     await must(`kvorumctl put leased 1 --lease "$(kvorumctl lease grant 3600 | cut -d' ' -f2)"
 kvorumctl user add root:secret; kvorumctl user grant-role root root || true; kvorumctl auth enable`);
-    await work({ hosts, run, must });
+    await work({ dir, hosts, run, must });
   });
 }
 
 /** Returns the commands of the first shell block after this heading. */
-function readCommands(page: string, heading: string): string[] {
+export function readCommands(page: string, heading: string): string[] {
   const section = readFileSync(join(root, "docs", page), "utf8").split(`# ${heading}\n`)[1] ?? "";
   const commands = /```sh\n(.*?)\n```/s.exec(section)?.[1]?.split("\n") ?? [];
   assert.ok(commands.length > 0 && commands.length <= 5, `${page}: ${heading}`);
   return commands.map((line) => line.replace(/ finalize\b/, " finalize --yes"));
 }
 
-async function assertProgram({ hosts }: Operator, program: "etcd" | "node"): Promise<void> {
+export async function assertProgram({ hosts }: Operator, program: "etcd" | "node"): Promise<void> {
   for (const host of hosts) {
     const found = await runOn(host, "readlink /proc/$(systemctl show -P MainPID etcd)/exe");
     assert.equal(found.trim(), `/usr/local/bin/${program}`);
     await runOn(host, `test ${program === "etcd" ? "!" : ""} -e ${DROP_IN}`);
-    assert.equal(await runOn(host, "find /run /var/lib/etcd -name 'kvorum-migrate-*'"), "");
+    await runOn(host, "systemctl is-active app");
+    const leftovers =
+      "-name 'kvorum-migrate-*' -o -name 'kvorum-commit-*' -o -name 'kvorum-resume-*'";
+    assert.equal(await runOn(host, `find /run /etc/systemd /var/lib/etcd ${leftovers}`), "");
     assert.equal(await runOn(host, "find /var/lib/etcd ! -user etcd"), "");
   }
 }
@@ -178,6 +198,11 @@ async function checkRoundTrip(
   await edit("s/adopt-etcd-data/& --max-learners=1/");
   assert.match((await run("ssh 10.0.0.1 kvorumctl migrate revert")).output, /has other flags/);
   await edit("s/ --max-learners=1//");
+  if (back.some((command) => command.includes("--all-at-once"))) {
+    const { output } = await run(readCommands("migrate.md", "Go back").at(-1)!);
+    assert.match(output, /must go back together.*no member was stopped/s);
+  }
+  await must(`ssh 10.0.0.3 "rm ${DROP_IN}; systemctl daemon-reload"`);
   for (const command of back) await must(command);
   await assertProgram(operator, "etcd");
   assert.match(await must("kvorumctl get written"), /by-kvorum/);
@@ -199,6 +224,22 @@ async function checkFailures(operator: Operator): Promise<void> {
     await assertProgram(operator, "etcd");
   };
   await fails("kvorumctl migrate switch --unit etdc", /etdc.service is not a loaded service/);
+  await fails("kvorumctl migrate switch --cluster-id 1", /belongs to cluster \w+, not 1/);
+  await fails("kvorumctl migrate revert --member-id 1", /belongs to member \w+, not 1/);
+  const failsWith = (change: string, undo: string, pattern: RegExp): Promise<void> =>
+    fails(`trap "${undo}" EXIT; ${change}; kvorumctl migrate switch`, pattern);
+  await failsWith(
+    "sed -i.old /CLIENT_CERT_AUTH/d /etc/default/etcd",
+    "mv /etc/default/etcd.old /etc/default/etcd",
+    /other variables \(.*ETCD_CLIENT_CERT_AUTH/,
+  );
+  const snap = "/var/lib/etcd/default/member/snap";
+  await failsWith(`touch ${snap}/copy`, `rm ${snap}/copy`, /copy belongs to user 0/);
+  await failsWith(
+    "mount -o remount,size=350m /var/lib",
+    "mount -o remount,size=2g /var/lib",
+    /no room for the way back/,
+  );
   await fails(
     "rm /usr/local/bin/kvorum; kvorumctl migrate switch",
     /check that the service's user can run kvorum/,
@@ -211,6 +252,12 @@ async function checkFailures(operator: Operator): Promise<void> {
 test "$1" = --dry-run && exec ${PROGRAMS_DIR}/kvorum "$@"' >/usr/local/bin/kvorum; chmod 755 /usr/local/bin/kvorum`,
   );
   await fails("kvorumctl migrate switch", /nothing was converted, and etcd runs again/);
+  const lax = "unset ETCD_CLIENT_CERT_AUTH ETCD_TRUSTED_CA_FILE";
+  await runOn(
+    host,
+    `printf '#!/bin/sh\\n${lax}; exec ${PROGRAMS_DIR}/kvorum "$@"' >/usr/local/bin/kvorum`,
+  );
+  await fails("kvorumctl migrate switch", /without the certificate that etcd required/);
   await runOn(host, `ln -sf ${PROGRAMS_DIR}/kvorum /usr/local/bin`);
   await waitFor(() => operator.must("kvorumctl migrate check"), "etcd to settle");
 }

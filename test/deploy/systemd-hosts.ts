@@ -10,7 +10,8 @@ import { join } from "node:path";
 import { runCommand, startCommand } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
-const BOOT = `
+/** This process holds the disks and the network interface, which outlast a reboot. */
+const HARDWARE = `
 set -eu
 mount -t tmpfs tmpfs /run
 for dir in /etc /usr/local; do
@@ -18,9 +19,14 @@ for dir in /etc /usr/local; do
   mount -t overlay overlay -o lowerdir=$dir,upperdir=/run/upper$dir,workdir=/run/work$dir $dir
 done
 for dir in /var/lib /var/cache /var/log; do mount -t tmpfs -o mode=755 tmpfs $dir; done
-mount -t cgroup2 cgroup2 /sys/fs/cgroup
 rm -f /usr/local/bin/node
 cp "$1" /usr/local/bin/node
+`;
+
+const BOOT = `
+set -eu
+mount -t tmpfs tmpfs /run
+mount -t cgroup2 cgroup2 /sys/fs/cgroup
 mkdir -p /run/lock /run/home /run/systemd/system/kvorum.service.d
 cd /run/systemd/system
 printf '[Unit]\\nDefaultDependencies=no\\n' >idle.target
@@ -33,7 +39,7 @@ exec /lib/systemd/systemd --system --unit=idle.target --log-target=null --show-s
 /** Without a control group of its own, each systemd would manage the other hosts' services too. */
 const LAUNCH = `
 echo $$ >"$1/cgroup.procs"
-exec unshare --mount --pid --cgroup --ipc --uts --net --fork --kill-child --mount-proc sh -c "$2" boot "$3"
+exec nsenter --target "$3" --mount --net unshare --mount --pid --cgroup --ipc --uts --fork --kill-child --mount-proc sh -c "$2"
 `;
 
 export interface Host {
@@ -41,6 +47,8 @@ export interface Host {
   readonly address: string;
   /** The process ID of the host's systemd, for nsenter. */
   readonly pid: string;
+  /** Kills all of the host's processes, empties /run, and boots. This changes `pid`. */
+  readonly reboot: () => Promise<void>;
 }
 
 /** Returns the mount point of the cgroup2 file system, if there is one. */
@@ -68,15 +76,36 @@ function removeCgroup(path: string): true {
   return true;
 }
 
-/** Resolves to the ID of the network namespace's only process, once it has a bridge. */
-async function startSwitch(children: ChildProcess[]): Promise<string> {
-  const script = "ip link add name sw0 up type bridge && echo ready && exec sleep infinity";
-  const child = startCommand("unshare", ["--net", "sh", "-c", script]);
+/** Resolves to the ID of the only process in new network and mount namespaces, once it has run `setup`. */
+async function holdNamespaces(children: ChildProcess[], setup: string): Promise<string> {
+  const script = `${setup}\necho ready; exec sleep infinity`;
+  const child = startCommand("unshare", [
+    "--net",
+    "--mount",
+    "sh",
+    "-ec",
+    script,
+    "setup",
+    process.execPath,
+  ]);
   children.push(child);
   let output = "";
   child.stdout?.on("data", (chunk: Buffer) => (output += chunk.toString()));
-  await waitFor(() => output.includes("ready"), "the bridge");
+  await waitFor(() => output.includes("ready"), "the namespaces");
   return String(child.pid);
+}
+
+/** Resolves to the process ID of systemd. */
+async function boot(children: ChildProcess[], cgroup: string, holderPid: string): Promise<string> {
+  mkdirSync(cgroup);
+  const child = startCommand("sh", ["-ec", LAUNCH, "launch", cgroup, BOOT, holderPid]);
+  children.push(child);
+  const pid = await waitFor(async () => {
+    const { stdout } = await runCommand("pgrep", ["-x", "-P", String(child.pid), "systemd"]);
+    return stdout.trim();
+  }, `systemd in ${cgroup}`);
+  await waitFor(() => enter(pid, "--all", "systemctl is-active idle.target"), `${cgroup} to boot`);
+  return pid;
 }
 
 /** Runs `work` with the hosts m1, m2, … at 10.0.0.1, 10.0.0.2, …, which reach only one another. */
@@ -88,27 +117,27 @@ export async function withHosts(
   mkdirSync(cgroup);
   const children: ChildProcess[] = [];
   try {
-    const switchPid = await startSwitch(children);
+    const switchPid = await holdNamespaces(children, "ip link add name sw0 up type bridge");
     const hosts: Host[] = [];
     for (let n = 1; n <= count; n++) {
       const [name, address] = [`m${n}`, `10.0.0.${n}`];
-      mkdirSync(join(cgroup, name));
-      const args = ["-ec", LAUNCH, "launch", join(cgroup, name), BOOT, process.execPath];
-      const child = startCommand("sh", args);
-      children.push(child);
-      const pid = await waitFor(async () => {
-        const { stdout } = await runCommand("pgrep", ["-x", "-P", String(child.pid), "systemd"]);
-        return stdout.trim();
-      }, `systemd on ${name}`);
+      const pid = await holdNamespaces(children, HARDWARE);
       const veth = `ip link add name v${n} up master sw0 type veth peer name e0 netns ${pid}`;
       await enter(switchPid, "--net", veth);
       const links = `ip addr add ${address}/24 dev e0; ip link set e0 up; ip link set lo up`;
       await enter(pid, "--net", links);
-      await waitFor(
-        () => enter(pid, "--all", "systemctl is-active idle.target"),
-        `${name} to boot`,
-      );
-      hosts.push({ name, address, pid });
+      const group = join(cgroup, name);
+      const host = {
+        name,
+        address,
+        pid: await boot(children, group, pid),
+        async reboot(): Promise<void> {
+          process.kill(Number(host.pid), "SIGKILL");
+          await waitFor(() => removeCgroup(group), `${name} to stop`);
+          host.pid = await boot(children, group, pid);
+        },
+      };
+      hosts.push(host);
     }
     await work(hosts);
   } finally {

@@ -28,6 +28,8 @@ export interface ObservedCluster {
   ) => Promise<Observation<{ readonly text: string }>>;
 }
 
+export class NoMemberListError extends CtlError {}
+
 /** Rejects unless the member list can be read. `isDeep` adds the observations of `doctor`. */
 export async function observeCluster(
   context: CommandContext,
@@ -48,7 +50,7 @@ export async function observeCluster(
       failure && responsiveMembers(state).length === 0
         ? `${failure.name}: ${failure.missing}`
         : state.memberListError;
-    throw new CtlError(
+    throw new NoMemberListError(
       ExitCode.error,
       `cannot list the members: ${reason}; ${failure?.advice ?? "check --endpoints and the credentials"}`,
     );

@@ -60,6 +60,28 @@ const HOST_FLAGS: readonly FlagSpec[] = [
   { name: "unit", kind: "string", default: "etcd", usage: "etcd's systemd service" },
   { name: "dry-run", kind: "bool", usage: "run the checks, and change nothing" },
   {
+    name: "cluster-id",
+    kind: "string",
+    usage: "refuse a service of any other cluster (hexadecimal)",
+  },
+  {
+    name: "member-id",
+    kind: "string",
+    usage: "refuse a service of any other member (hexadecimal)",
+  },
+  {
+    name: "step",
+    kind: "string",
+    hidden: true,
+    usage: "the step that cluster roll or systemd runs",
+  },
+  {
+    name: "in-use",
+    kind: "string",
+    hidden: true,
+    usage: "auth, alarm, both with a comma, or none",
+  },
+  {
     name: "timeout",
     kind: "duration",
     unit: "seconds",
@@ -74,7 +96,8 @@ const switchUnit: CommandSpec = {
   short: "Replace etcd with Kvorum in this host's systemd service",
   long: `Test the conversion with the service's own flags, variables, user and sandbox. Then add a drop-in that runs Kvorum,
 and restart the service. If Kvorum exits before it has converted the data, etcd is started again.
-It requires root, and does not check the quorum: run it through cluster roll.`,
+systemd finishes the change even if this command is killed or the host reboots.
+It requires root, and does not check the quorum: run it through cluster roll, which prepares every host first.`,
   example: `  kvorumctl cluster exec -- ssh {host} sudo kvorumctl migrate switch --dry-run
   kvorumctl cluster roll -- ssh {host} sudo kvorumctl migrate switch`,
   flags: [
@@ -96,7 +119,14 @@ const revert: CommandSpec = {
   long: `Stop the member, convert its data back, remove Kvorum's drop-in, and start etcd as the same member. The migration
 must not be finalized. It requires root, and does not check the quorum: run it through cluster roll.`,
   example: `  kvorumctl cluster roll -- ssh {host} sudo kvorumctl migrate revert`,
-  flags: HOST_FLAGS,
+  flags: [
+    ...HOST_FLAGS,
+    {
+      name: "all-at-once",
+      kind: "bool",
+      usage: "confirm that all members go back together; cluster roll --all-at-once adds it",
+    },
+  ],
   argumentRule: noArguments,
   load: async () => (await import("./systemd/switch.ts")).migrateRevert,
 };

@@ -16,7 +16,8 @@ import { type ClusterState, isMigrating, valueOf } from "../../diagnosis/observa
 import { ExitCode } from "../../exit-codes.ts";
 import { alignCells, COLUMN_GAP } from "../../printers/columns.ts";
 import { hexId } from "../../printers/table-data.ts";
-import { observeCluster } from "./observe.ts";
+import { DOWN_ADVICE, listNextCommands } from "./next-commands.ts";
+import { NoMemberListError, observeCluster } from "./observe.ts";
 
 const HEADER = ["member", "role", "version", "behind", "revision", "verified"];
 
@@ -75,7 +76,11 @@ function getPhase(
 }
 
 export const migrateStatus: Command = async (context) => {
-  const { state } = await observeCluster(context);
+  const { state } = await observeCluster(context).catch((error: unknown) => {
+    if (error instanceof NoMemberListError) context.io.err(`${DOWN_ADVICE}\n`);
+    throw error;
+  });
+  const next = listNextCommands(state);
   const diagnosis = diagnose(state, [...QUICK_CHECKS, unpromoted]);
   const isSafe = listUnsafe(diagnosis).length === 0;
   const securityGaps = diagnosis.gaps.filter(({ check }) => check === "security");
@@ -107,12 +112,13 @@ export const migrateStatus: Command = async (context) => {
       ),
       "",
       text,
+      ...next,
       ...(isSafe && isHealthy(diagnosis)
         ? gapLines({ gaps: securityGaps }, style)
         : diagnosisLines(diagnosis, style)),
     ],
     table: () => ({ header: HEADER, rows }),
-    json: () => ({ phase, ...diagnosisJson(diagnosis), healthy: isSafe, members }),
+    json: () => ({ phase, ...diagnosisJson(diagnosis), healthy: isSafe, members, next }),
   });
   if (!isSafe) throw new SilentExit(ExitCode.attention);
   return undefined;

@@ -56,6 +56,19 @@ export async function verifyDisk(context: StartupContext, plan: StartPlan): Prom
     const remedy = plan.kind === "convert" ? ", or defragment etcd" : "";
     if (space.freeBytes < needed) return [obstacle(`${text}: free some space${remedy}`)];
     if (path !== walDir || config.flags["wal-dir"] !== "") findings.push(ok(text));
+    // etcd's outdated files stay until the way back has written and verified the new ones.
+    if (
+      plan.kind === "convert" &&
+      space.freeBytes < 2 * needed &&
+      findings.every(({ level }) => level === "ok")
+    ) {
+      const total = formatBytes(2 * needed);
+      findings.push(
+        warning(
+          `converting and going back to etcd take ${total} in ${shown}: free some space${remedy}`,
+        ),
+      );
+    }
   }
   const owner = (await tryStat(fs, `${dataDir}/member`))?.uid ?? fs.uid;
   if (context.isDryRun && owner !== fs.uid) {

@@ -16,6 +16,7 @@ import {
   runMemberCommand,
   STOP_SIGNALS,
 } from "./member-command.ts";
+import { MigrationSteps } from "./migration-steps.ts";
 
 export interface Outcome {
   readonly command: MemberCommand;
@@ -69,13 +70,16 @@ export const clusterExec: Command = async (context) => {
   const trap = trapSignals(STOP_SIGNALS);
   const { signal } = trap;
   const isStructured = session.printer.format !== "simple";
+  const options = { io, signal, isStructured };
+  const migration = MigrationSteps.recognize(template, state);
   const outcomes: Outcome[] = [];
   for (const command of commands) {
     if (signal.aborted) {
       outcomes.push({ command, result: "pending" });
       continue;
     }
-    const error = (await runMemberCommand(command, { io, signal, isStructured }))?.message;
+    const running = migration?.exec(command, options) ?? runMemberCommand(command, options);
+    const error = (await running)?.message;
     if (error !== undefined) io.err(`${command.name}: the command failed: ${error}\n`);
     outcomes.push({ command, result: error === undefined ? "done" : "failed", error });
   }

@@ -27,6 +27,7 @@ import {
   requireDistinct,
   STOP_SIGNALS,
 } from "./member-command.ts";
+import { MigrationSteps } from "./migration-steps.ts";
 import { reachCluster } from "./reach-cluster.ts";
 import { RollJournal } from "./roll-journal.ts";
 import { RollLock } from "./roll-lock.ts";
@@ -76,8 +77,7 @@ async function requireConsent({ flags, io }: CommandContext, downtime: string): 
 async function showPlan(
   { flags, print }: CommandContext,
   sample: Sample,
-  commands: readonly MemberCommand[],
-  journal: RollJournal,
+  { commands, journal, migration }: Pick<Preparation, "commands" | "journal" | "migration">,
 ): Promise<undefined> {
   const isAllAtOnce = flags.bool("all-at-once");
   const downtime = describeDowntime(sample.state, isAllAtOnce);
@@ -93,7 +93,7 @@ async function showPlan(
   await print(reportPlan(plan, ...notes));
   const batch = isAllAtOnce ? pending : pending.slice(0, 1);
   const obstacles = listObstacles(sample, batch, downtime !== undefined);
-  if (obstacles.length === 0) return undefined;
+  if (obstacles.length === 0 || migration?.endsSplit(sample.state) === true) return undefined;
   throw new CtlError(ExitCode.error, `the roll could not begin now: ${formatObstacles(obstacles)}`);
 }
 
@@ -123,6 +123,7 @@ interface Preparation {
   readonly observer: ClusterObserver;
   readonly commands: readonly MemberCommand[];
   readonly journal: RollJournal;
+  readonly migration: MigrationSteps | undefined;
   readonly allowsDowntime: boolean;
 }
 
@@ -204,13 +205,16 @@ export const clusterRoll: Command = async (context) => {
     template,
     timeoutMs,
     acceptDowntime,
+    isAllAtOnce: flags.bool("all-at-once"),
     isStructured: session.printer.format !== "simple",
     mayRunCommands: !flags.bool("dry-run"),
   });
   const state = await observer.discover();
   const commands = expandForMembers(template, state, io);
   await requireDistinct(template, commands);
-  await requireEvidence(observer, state);
+  const migration = MigrationSteps.recognize(template, state, flags.bool("all-at-once"));
+  migration?.checkRoute();
+  if (migration?.endsSplit(state) !== true) await requireEvidence(observer, state);
   const clusterIds = responsiveMembers(state).map(([, { header }]) => header?.clusterId ?? 0n);
   const journal = new RollJournal(io, clusterIds.find((id) => id !== 0n) ?? 0n, template, {
     endpoints: session.endpoints,
@@ -220,8 +224,8 @@ export const clusterRoll: Command = async (context) => {
   });
   if (flags.bool("dry-run")) {
     await journal.load(Date.now(), flags.bool("start-over"));
-    return showPlan(context, await observer.sample(true), commands, journal);
+    return showPlan(context, await observer.sample(true), { commands, journal, migration });
   }
   const allowsDowntime = await acceptDowntime(state);
-  return rollUnderLock(context, { observer, commands, journal, allowsDowntime });
+  return rollUnderLock(context, { observer, commands, journal, migration, allowsDowntime });
 };

@@ -10,6 +10,7 @@ import type { Io } from "../../../io/io.ts";
 import { trapSignals } from "../../../io/signals.ts";
 import { type ClusterObserver, pausePolling } from "./cluster-observer.ts";
 import { expandCommand, STOP_SIGNALS } from "./member-command.ts";
+import { MigrationSteps } from "./migration-steps.ts";
 import { findSavedCluster, RollJournal, type SavedCluster } from "./roll-journal.ts";
 import { runAttempt } from "./run-attempt.ts";
 
@@ -18,6 +19,7 @@ export interface ReachOptions {
   readonly observer: ClusterObserver;
   readonly template: readonly string[];
   readonly isStructured: boolean;
+  readonly isAllAtOnce: boolean;
   readonly timeoutMs: number;
   readonly mayRunCommands: boolean;
   /** Resolves to false if a roll of these members causes no downtime. Rejects unless the operator accepts it. */
@@ -86,9 +88,11 @@ async function repeatUnfinished(
   io.err("The cluster has no leader. Repeating the unfinished commands of the interrupted roll.\n");
   const trap = trapSignals(STOP_SIGNALS);
   const { signal } = trap;
+  const migration = MigrationSteps.recognize(template, state, options.isAllAtOnce);
   const runs = unfinished.map(async (member) => {
     const failure = await runAttempt(member, expandCommand(template, member), journal, {
       ...options,
+      migration,
       signal,
     });
     return failure === undefined

@@ -19,7 +19,7 @@ import {
   pausePolling,
   type Sample,
 } from "./cluster-observer.ts";
-import type { MemberCommand, RunOptions } from "./member-command.ts";
+import type { MemberCommand } from "./member-command.ts";
 import { findProcess, hasRestarted, type MemberProcess, START_ERROR_MS } from "./member-process.ts";
 import type { RollJournal } from "./roll-journal.ts";
 import type { RollLock } from "./roll-lock.ts";
@@ -33,9 +33,9 @@ import {
   mayStillRestart,
   orderMembers,
 } from "./roll-plan.ts";
-import { runAttempt } from "./run-attempt.ts";
+import { type AttemptOptions, runAttempt } from "./run-attempt.ts";
 
-export interface RollOptions extends RunOptions {
+export interface RollOptions extends AttemptOptions {
   readonly commands: readonly MemberCommand[];
   readonly observer: Pick<ClusterObserver, "sample" | "sampleFor">;
   readonly lock: Pick<RollLock, "confirm" | "announce">;
@@ -76,7 +76,7 @@ export class Roller {
 
   /** Rejects at the first failure. */
   async run(): Promise<void> {
-    const { observer, journal, io, isAllAtOnce } = this.#options;
+    const { observer, journal, io, isAllAtOnce, migration } = this.#options;
     await this.#awaitInterruptedCommands();
     const sample = await observer.sample();
     const select = (work: string): MemberState[] =>
@@ -92,6 +92,8 @@ export class Roller {
     if (!isAllAtOnce || select("run").length === 0) {
       await this.#awaitRecovery(this.#recovering.splice(0));
     }
+    const pending = this.#listPending(sample).map(({ id }) => this.#outcomes.get(id)!.command);
+    await migration?.prepare(pending, this.#options);
     while (this.outcomes.some(({ result }) => result !== "done")) {
       const batch = await this.#awaitNextBatch();
       await this.#runCommands(batch);
@@ -212,6 +214,7 @@ export class Roller {
     }
     const pending = orderMembers(this.#listPending(sample), sample);
     const batch = isAllAtOnce ? pending : pending.slice(0, 1);
+    if (this.#options.migration?.endsSplit(state) === true) return { batch, reason: undefined };
     const isDowntime = isAllAtOnce || (allowsDowntime && !hasSpareVoter(state));
     const obstacles = listObstacles(sample, batch, isDowntime);
     if (obstacles.length === 0) return { batch, reason: this.#recheckDone(sample) };

@@ -1,18 +1,20 @@
 /** Controls the systemd service of a member on this host. */
 import { execFile } from "node:child_process";
-import { randomUUID } from "node:crypto";
+import { createHash, randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
-import { mkdir, readFile, readlink, rename, rm, rmdir, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, readlink, rename, rm, rmdir, writeFile } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { promisify } from "node:util";
 import { CtlError } from "../../../ctl-error.ts";
 import { ExitCode } from "../../../exit-codes.ts";
 import { syncDirectory } from "../../../io/atomic-file.ts";
 import { withOsError } from "../../../io/os-error.ts";
-import { DROP_IN, formatOneShot, parseSettings, type Setting } from "./unit-file.ts";
+import { DROP_IN, formatOneShot, isFromDropIn, parseSettings, type Setting } from "./unit-file.ts";
 
-const RUNTIME_UNITS = "/run/systemd/system";
-const ADMIN_UNITS = "/etc/systemd/system";
+export const RUNTIME_UNITS = "/run/systemd/system";
+export const ADMIN_UNITS = "/etc/systemd/system";
+/** systemd stops the units that these properties list along with their unit, and does not start them again. */
+const STOPPED_WITH = ["RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf", "PropagatesStopTo"];
 
 /** "starting" includes a restart that is still stopping the previous process. */
 export type ServiceState = "starting" | "running" | "timed-out" | "stopped";
@@ -22,7 +24,7 @@ export interface Outcome {
   readonly lines: readonly string[];
 }
 
-async function systemctl(...args: string[]): Promise<string> {
+export async function systemctl(...args: string[]): Promise<string> {
   try {
     return (await promisify(execFile)("systemctl", args)).stdout;
   } catch (error) {
@@ -47,7 +49,8 @@ export class Service {
     this.settings = settings;
   }
 
-  static async load(unit: string): Promise<Service> {
+  /** Resolves an alias or a short name. */
+  static async findId(unit: string): Promise<string> {
     if (!existsSync(RUNTIME_UNITS)) {
       const remedy = "start kvorum with etcd's flags and --adopt-etcd-data or --revert-to-etcd";
       throw new CtlError(ExitCode.badFeature, `this host does not run systemd: ${remedy}`);
@@ -55,6 +58,10 @@ export class Service {
     if (process.getuid?.() !== 0) {
       throw new CtlError(ExitCode.error, "only root can change a service: run this with sudo");
     }
+    return (await show(unit, "Id"))["Id"] ?? unit;
+  }
+
+  static async load(unit: string): Promise<Service> {
     const names = ["Id", "LoadState", "FragmentPath", "DropInPaths", "NeedDaemonReload"];
     const { Id: id = unit, ...found } = await show(unit, ...names);
     if (found["LoadState"] !== "loaded" || !id.endsWith(".service")) {
@@ -84,18 +91,51 @@ export class Service {
     return ActiveState === "active" ? "running" : "stopped";
   }
 
+  async getPid(): Promise<string> {
+    return (await show(this.id, "MainPID"))["MainPID"] ?? "0";
+  }
+
+  /** Returns the running units that stop with this one, directly or through others. */
+  async listDependents(): Promise<string[]> {
+    const units = new Set([this.id]);
+    const running: string[] = [];
+    for (const unit of units) {
+      const found = await show(unit, "ActiveState", ...STOPPED_WITH);
+      const isRunning = ["active", "activating", "reloading"].includes(found["ActiveState"] ?? "");
+      if (isRunning && unit !== this.id) running.push(unit);
+      // systemctl quotes a name that contains a backslash.
+      for (const name of STOPPED_WITH.flatMap((key) => found[key]?.match(/\S+/g) ?? [])) {
+        units.add(name.startsWith('"') ? (JSON.parse(name) as string) : name);
+      }
+    }
+    return running.sort();
+  }
+
   /** Returns the file name of the main process's program, or undefined if the service has no process. */
   async getProgram(): Promise<string | undefined> {
-    const { MainPID: pid } = await show(this.id, "MainPID");
-    return readlink(`/proc/${pid}/exe`).then(
+    return readlink(`/proc/${await this.getPid()}/exe`).then(
       (path) => basename(path),
       () => undefined,
     );
   }
 
+  get #oneShotPrefix(): string {
+    return `kvorum-migrate-${createHash("sha256").update(this.id).digest("hex").slice(0, 8)}-`;
+  }
+
+  /** Removes the files of `runOnce` that a killed command has left. The caller holds the host's locks. */
+  async removeOneShots(): Promise<void> {
+    for (const directory of [RUNTIME_UNITS, "/run"]) {
+      const names = (await readdir(directory)).filter((name) =>
+        name.startsWith(this.#oneShotPrefix),
+      );
+      for (const name of names) await rm(`${directory}/${name}`, { force: true });
+    }
+  }
+
   /** Runs `command` as the service would, while the service itself may be running. */
   async runOnce(command: string): Promise<Outcome> {
-    const name = `kvorum-migrate-${randomUUID()}`;
+    const name = this.#oneShotPrefix + randomUUID();
     const [unitFile, outputFile] = [`${RUNTIME_UNITS}/${name}.service`, `/run/${name}.log`];
     const { User: user = "" } = await show(this.id, "User");
     const text = formatOneShot(this.settings, { unitId: this.id, user, command, outputFile });
@@ -126,11 +166,14 @@ export class Service {
     await systemctl("daemon-reload");
   }
 
-  async removeDropIns(paths: Iterable<string>): Promise<void> {
-    for (const path of paths) {
+  async removeDropIns(): Promise<void> {
+    const loaded = this.settings.filter(isFromDropIn).map(({ file }) => file);
+    for (const path of new Set([this.dropInPath, ...loaded])) {
       await withOsError("remove", path, () => rm(path, { force: true }));
       // The directory stays if it has other drop-ins.
       await rmdir(dirname(path)).catch(() => undefined);
+      // A drop-in that came back after a power failure would convert the data again.
+      await syncDirectory(existsSync(dirname(path)) ? dirname(path) : ADMIN_UNITS);
     }
     await systemctl("daemon-reload");
   }

@@ -1,211 +1,175 @@
-/** `migrate switch` and `migrate revert`: change the program of etcd's systemd service on this host, and back. */
+/** `migrate switch` and `migrate revert`: prepare this host under its lock, and hand the commit to systemd. */
+import { spawn } from "node:child_process";
+import { createHash } from "node:crypto";
+import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
-import { findEtcdConversionProblem } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../../command.ts";
-import { CtlError } from "../../../ctl-error.ts";
-import { ExitCode } from "../../../exit-codes.ts";
 import type { Listing } from "../../../report.ts";
+import { badArguments } from "../../shared/arguments.ts";
 import { checkFormat, resultListing } from "../../shared/result-listing.ts";
-import { type Outcome, Service } from "./service.ts";
-import {
-  findLast,
-  formatDropIn,
-  isFromDropIn,
-  isNotifyService,
-  namesKvorum,
-  replaceEtcd,
-  withEtcdFlags,
-  withKvorumFlags,
-} from "./unit-file.ts";
+import { CommitFiles, type CommitRecord, type Direction } from "./commit-files.ts";
+import { finishCommit, POLL_MS } from "./commit.ts";
+import { tryLock, type Unlock } from "./host-lock.ts";
+import { fail, type Host, logOf, openHost, refuse, StepError } from "./host.ts";
+import { checkIdentity, prepare, type Prepared, type Request } from "./prepare.ts";
+import { Service } from "./service.ts";
 
-const PROGRAM = "/usr/bin/env kvorum --adopt-etcd-data";
-const ALL_AT_ONCE = " --adopt-all-at-once";
-const POLL_MS = 250;
-/** Without `Type=notify`, a service counts as running at once, so it must keep running for this many polls. */
-const STABLE_POLLS = 8;
+const STEPS = ["probe", "prepare", "commit", "abort", "finish"];
 
-type Contents = "etcd" | "kvorum" | "other";
-
-interface Host {
+interface Run {
   readonly context: CommandContext;
-  readonly service: Service;
-  /** The service's `ExecStart` without Kvorum's drop-in. */
-  readonly etcdCommand: string;
-  /** The `ExecStart` of Kvorum's drop-in, if there is one. */
-  readonly kvorumCommand: string | undefined;
+  readonly unit: string;
+  readonly step: string;
+  readonly request: Request;
+  readonly files: CommitFiles;
 }
 
-const fail = (message: string): CtlError => new CtlError(ExitCode.error, message);
-const logOf = ({ id }: Service): string => `journalctl -u ${id}`;
+interface Locks {
+  readonly unlockCommand: Unlock;
+  readonly unlockCommit: Unlock;
+}
 
-async function openHost(context: CommandContext): Promise<Host> {
+function readRequest({ flags }: CommandContext, direction: Direction): Request {
+  const readId = (name: string): string => {
+    if (!flags.changed(name)) return "";
+    const text = flags.string(name);
+    if (/^[\da-f]{1,16}$/i.test(text)) return BigInt(`0x${text}`).toString(16);
+    throw badArguments(`--${name} takes a hexadecimal ID, as the dry run prints it`);
+  };
+  const used = flags.string("in-use");
+  return {
+    direction,
+    isAllAtOnce: flags.bool("all-at-once"),
+    isDryRun: flags.bool("dry-run"),
+    expected: { clusterId: readId("cluster-id"), memberId: readId("member-id") },
+    usage: used ? { hasAuth: used.includes("auth"), hasAlarm: used.includes("alarm") } : undefined,
+  };
+}
+
+const getDeadline = ({ context }: Run): number =>
+  performance.now() + (context.flags.number("timeout") / MILLISECOND || Infinity);
+
+function report({ unit }: Run, lines: readonly string[], program: string): Listing {
+  return resultListing(lines, { unit, program, messages: lines });
+}
+
+/** Resolves to undefined if a roll asks to prepare the commit that is running, which may wait for that roll's other hosts. */
+async function lockHost(run: Run): Promise<Locks | undefined> {
+  const { context, unit, step, request, files } = run;
+  const deadlineMs = getDeadline(run);
+  for (let isFirst = true; ; isFirst = false) {
+    const unlockCommand = await tryLock(files.path("command-lock"));
+    const unlockCommit = unlockCommand && (await tryLock(files.path("commit-lock")));
+    if (unlockCommand && unlockCommit) return { unlockCommand, unlockCommit };
+    await unlockCommand?.();
+    const running = await files.read("record");
+    const text = `another migrate ${running?.direction ?? "command"} is running for ${unit}`;
+    if ((running && running.direction !== request.direction) || performance.now() >= deadlineMs) {
+      throw refuse(`${text}: wait until it has ended, and run this command again`);
+    }
+    if (running) checkIdentity(unit, running.identity, request.expected);
+    if (running && step === "prepare" && request.isAllAtOnce) return undefined;
+    if (isFirst) context.io.err(`Waiting: ${text}\n`);
+    await sleep(POLL_MS);
+  }
+}
+
+async function awaitCommit(run: Run): Promise<void> {
+  const { unit, files } = run;
+  const deadlineMs = getDeadline(run);
+  // The unit's job goes on if systemctl is killed.
+  const child = spawn("systemctl", ["start", files.unit], { stdio: "ignore" });
+  const exit = once(child, "exit");
+  while ((await Promise.race([exit, sleep(POLL_MS)])) === undefined) {
+    if (performance.now() < deadlineMs) continue;
+    child.kill();
+    throw fail(
+      `${unit} is still starting, perhaps without a quorum: see ${logOf(unit)} and kvorumctl status`,
+    );
+  }
+  const { error, lines = [] } = (await files.read("result")) ?? {
+    error: `the commit was interrupted: see ${logOf(files.unit)}, and run this command again, or else the next boot resumes it`,
+  };
+  if (error !== undefined) throw new StepError(error, lines);
+}
+
+/** On the stopped route, the peers are stopping by the time of the commit, so it relies on the roll's earlier checks. */
+async function prepareOnce({ step, request, files }: Run, host: Host): Promise<Prepared> {
+  const facts = [request, host.service.settings, await host.service.getPid()];
+  const fingerprint = createHash("sha256").update(JSON.stringify(facts)).digest("hex");
+  const saved = step === "commit" && request.isAllAtOnce ? await files.read("prepared") : undefined;
+  if (saved?.fingerprint === fingerprint) return { record: saved.record, lines: [] };
+  const prepared = await prepare(host, request, await files.read("record"));
+  if (step === "prepare" && prepared.lacksSpaceToRevert !== true) {
+    await files.write("prepared", { fingerprint, record: prepared.record });
+  }
+  return prepared;
+}
+
+function describeChange({ service, kvorumCommand }: Host, record: CommitRecord): string {
+  if (record.direction === "revert") {
+    return record.command ? "runs etcd again" : "already ran etcd, and was restarted";
+  }
+  return kvorumCommand
+    ? "already ran Kvorum, and was restarted"
+    : `runs Kvorum, through ${service.dropInPath}`;
+}
+
+async function changeHost(run: Run): Promise<Listing> {
+  const { context, unit, step, request, files } = run;
+  const target = request.direction === "switch" ? "kvorum" : "etcd";
+  const locks = await lockHost(run);
+  if (locks === undefined) return report(run, [`${unit} has already begun to change`], target);
+  try {
+    const host = await openHost(unit);
+    await host.service.removeOneShots();
+    const current = host.kvorumCommand === undefined ? "etcd" : "kvorum";
+    const { record, lines, lacksSpaceToRevert } = await prepareOnce(run, host);
+    if (lacksSpaceToRevert === true) {
+      await context.print(report(run, lines, current));
+      throw refuse("the disk has no room for the way back: free some space, or defragment etcd");
+    }
+    if (request.isDryRun) return report(run, lines, current);
+    if (step === "prepare") return report(run, [`${unit} is prepared`], current);
+    await files.install(record);
+    await locks.unlockCommit();
+    await awaitCommit(run);
+    return report(run, [`${unit} ${describeChange(host, record)}`], target);
+  } finally {
+    await locks.unlockCommit();
+    await locks.unlockCommand();
+  }
+}
+
+async function requestAbort({ unit, request, files }: Run): Promise<void> {
+  const running = await files.read("record");
+  if (running === undefined) return;
+  checkIdentity(unit, running.identity, request.expected);
+  await files.write("abort", true);
+}
+
+async function runStep(
+  context: CommandContext,
+  direction: Direction,
+): Promise<Listing | undefined> {
   await checkFormat(context);
-  const service = await Service.load(context.flags.string("unit"));
-  const effective = findLast(service.settings, "ExecStart");
-  const original = service.settings.filter((setting) => !isFromDropIn(setting));
-  const isSwitched = effective !== undefined && isFromDropIn(effective);
-  if (!isSwitched && service.settings.some(isFromDropIn)) {
-    throw fail(
-      `${effective?.file} overrides the ExecStart of Kvorum's drop-in: remove one of them`,
-    );
+  const request = readRequest(context, direction);
+  const step = context.flags.string("step");
+  if (step !== "" && !STEPS.includes(step))
+    throw badArguments(`--step is one of ${STEPS.join(", ")}`);
+  if (step === "probe") return undefined;
+  const unit = await Service.findId(context.flags.string("unit"));
+  const run = { context, unit, step, request, files: new CommitFiles(unit) };
+  try {
+    if (request.isDryRun || (step !== "finish" && step !== "abort")) return await changeHost(run);
+    await (step === "finish" ? finishCommit(unit, run.files) : requestAbort(run));
+    return undefined;
+  } catch (error) {
+    for (const line of error instanceof StepError ? error.lines : []) context.io.err(`${line}\n`);
+    throw error;
   }
-  if (isSwitched && !namesKvorum(effective.value)) {
-    throw fail(`the ExecStart in ${effective.file} does not name kvorum: correct or remove it`);
-  }
-  const program = await service.getProgram();
-  if (!isSwitched && program === undefined) {
-    throw fail(`${service.id} is not running: start it, or name etcd's service with --unit`);
-  }
-  if (!isSwitched && program?.startsWith("etcd") !== true) {
-    throw fail(
-      `${service.id} runs ${program} and not etcd itself: name etcd's service with --unit, or change the program by hand`,
-    );
-  }
-  const etcdCommand = findLast(original, "ExecStart")?.value ?? "";
-  return { context, service, etcdCommand, kvorumCommand: isSwitched ? effective.value : undefined };
 }
 
-/** Prints the output of a failed step, and throws. */
-function requireOk({ context }: Host, { isOk, lines }: Outcome, message: string): void {
-  if (isOk) return;
-  for (const line of lines) context.io.err(`${line}\n`);
-  throw fail(message);
-}
-
-async function dryRun(host: Host, command: string): Promise<readonly string[]> {
-  const outcome = await host.service.runOnce(withKvorumFlags(command, "--dry-run"));
-  const remedy = outcome.lines.some((line) => /^(?:Directory:|Error:|FAILED) /.test(line))
-    ? "fix what it reports"
-    : "check that the service's user can run kvorum from systemd's PATH, for example through a link in /usr/local/bin (from npm, it also needs node there)";
-  requireOk(host, outcome, `the dry run failed: ${remedy}; nothing was changed`);
-  return outcome.lines;
-}
-
-async function readContents({ service }: Host, command: string): Promise<Contents> {
-  const { lines } = await service.runOnce(withKvorumFlags(command, "--dry-run"));
-  const directory = lines.find((line) => line.startsWith("Directory: ")) ?? "";
-  if (directory.includes("(Kvorum's data")) return "kvorum";
-  return directory.includes("(etcd's data") ? "etcd" : "other";
-}
-
-/** Returns undefined if the service's own program is missing, or is Kvorum under etcd's name. */
-async function readEtcdVersion({ service, etcdCommand }: Host): Promise<string | undefined> {
-  const { isOk, lines } = await service.runOnce(withEtcdFlags(etcdCommand, "--version"));
-  if (!isOk || lines.some((line) => line.startsWith("Kvorum"))) return undefined;
-  return /^etcd Version: (\S+)/m.exec(lines.join("\n"))?.[1];
-}
-
-/** Resolves to false if the service stops. Throws if it is still starting at the timeout, and leaves it so. */
-async function restart(
-  { context, service }: Host,
-  isDone: () => Promise<boolean> = () => Promise.resolve(true),
-): Promise<boolean> {
-  const deadlineMs =
-    performance.now() + (context.flags.number("timeout") / MILLISECOND || Infinity);
-  await service.restart();
-  for (let running = 0; performance.now() < deadlineMs; await sleep(POLL_MS)) {
-    const state = await service.getState();
-    if (state === "stopped") return false;
-    // etcd's own start timeout may pass while the other members are still converting.
-    if (state === "timed-out") await service.restart();
-    running = state === "running" ? running + 1 : 0;
-    if (running < (isNotifyService(service.settings) ? 1 : STABLE_POLLS)) continue;
-    if (await isDone()) return true;
-    running = 0;
-  }
-  throw fail(
-    `${service.id} is still starting, perhaps without a quorum: see ${logOf(service)} and kvorumctl status`,
-  );
-}
-
-function report({ service }: Host, lines: readonly string[], program: string): Listing {
-  return resultListing(lines, { unit: service.id, program, messages: lines });
-}
-
-/** Starts etcd again if its files are untouched. Returns the error to report. */
-async function undoSwitch(host: Host, command: string): Promise<CtlError> {
-  const { service } = host;
-  const cause = `kvorum exited: see ${logOf(service)}`;
-  // The service may restart itself, and begin the conversion after the check.
-  await service.stop();
-  if ((await readContents(host, command)) !== "etcd") {
-    return fail(`${cause}; ${service.id} is stopped: fix the cause, and run this command again`);
-  }
-  const dropIns = service.settings.filter(isFromDropIn).map(({ file }) => file);
-  await service.removeDropIns(new Set([service.dropInPath, ...dropIns]));
-  const state = (await restart(host)) ? "runs again" : "does not start either";
-  return fail(`${cause}; nothing was converted, and etcd ${state}`);
-}
-
-export const migrateSwitch: Command = async (context) => {
-  const host = await openHost(context);
-  const { service, etcdCommand, kvorumCommand } = host;
-  const route = context.flags.bool("all-at-once") ? ALL_AT_ONCE : "";
-  const derived = replaceEtcd(etcdCommand, PROGRAM + route);
-  const command = kvorumCommand ?? derived;
-  if (command === undefined) {
-    throw fail(`the ExecStart of ${service.id} does not name etcd: change the program by hand`);
-  }
-  // The dry run learns the release only from peers, which on this route may have stopped already.
-  const version = route === "" ? undefined : await readEtcdVersion(host);
-  const problem = version && findEtcdConversionProblem(version);
-  if (problem) throw fail(`${problem}; nothing was changed`);
-  const checks = await dryRun(host, command);
-  if (context.flags.bool("dry-run")) {
-    return report(host, checks, kvorumCommand === undefined ? "etcd" : "kvorum");
-  }
-  if (kvorumCommand === undefined) {
-    await service.writeDropIn(formatDropIn(service.settings, command));
-  }
-  const isConverted = async (): Promise<boolean> =>
-    (await readContents(host, command)) === "kvorum";
-  if (!(await restart(host, isConverted))) throw await undoSwitch(host, command);
-  const file = kvorumCommand === undefined ? service.dropInPath : undefined;
-  const line = file ? `runs Kvorum, through ${file}` : "already ran Kvorum, and was restarted";
-  return report(host, [`${service.id} ${line}`], "kvorum");
-};
-
-/** etcd would otherwise start without the changes that were made in the drop-in, such as another data directory. */
-function checkSameFlags({ etcdCommand, kvorumCommand = "" }: Host): void {
-  const normalize = (command = ""): string =>
-    command.replace(ALL_AT_ONCE, "").replaceAll(/\s+/g, " ");
-  if (normalize(kvorumCommand) === normalize(replaceEtcd(etcdCommand, PROGRAM))) return;
-  throw fail(
-    "the ExecStart of Kvorum's drop-in has other flags than etcd's own: give both the same " +
-      "(systemctl cat shows them), and run systemctl daemon-reload; nothing was changed",
-  );
-}
-
-/** The package may have been upgraded or removed since the switch. */
-async function checkEtcdVersion(host: Host, plan: readonly string[]): Promise<void> {
-  const needed = /^Plan:.*etcd (3\.\d+)/m.exec(plan.join("\n"))?.[1];
-  const installed = await readEtcdVersion(host);
-  if (installed?.startsWith(needed === undefined ? "" : `${needed}.`) === true) return;
-  throw fail(
-    `the service's own program is ${installed ? `etcd ${installed}` : "not etcd"}: ` +
-      `install etcd${needed ? ` ${needed}` : ""} there; nothing was changed`,
-  );
-}
-
-export const migrateRevert: Command = async (context) => {
-  const host = await openHost(context);
-  const { service, kvorumCommand } = host;
-  if (kvorumCommand !== undefined) checkSameFlags(host);
-  const command = kvorumCommand && withKvorumFlags(kvorumCommand, "--revert-to-etcd");
-  const checks = command ? await dryRun(host, command) : [`${service.id} already runs etcd`];
-  if (command) await checkEtcdVersion(host, checks);
-  if (context.flags.bool("dry-run")) return report(host, checks, command ? "kvorum" : "etcd");
-  if (command) {
-    await service.stop();
-    const remedy = "fix the cause, and run this command again";
-    const message = `the data was not converted back, and ${service.id} is stopped: ${remedy}`;
-    requireOk(host, await service.runOnce(command), message);
-    await service.removeDropIns(
-      new Set(service.settings.filter(isFromDropIn).map(({ file }) => file)),
-    );
-  }
-  if (!(await restart(host))) throw fail(`etcd exited: see ${logOf(service)}`);
-  const line = command ? "runs etcd again" : "already ran etcd, and was restarted";
-  return report(host, [`${service.id} ${line}`], "etcd");
-};
+export const migrateSwitch: Command = (context) => runStep(context, "switch");
+export const migrateRevert: Command = (context) => runStep(context, "revert");

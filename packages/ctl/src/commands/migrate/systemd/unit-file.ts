@@ -46,6 +46,8 @@ export const findLast = (settings: readonly Setting[], key: string): Setting | u
 export const isNotifyService = (settings: readonly Setting[]): boolean =>
   findLast(settings, "Type")?.value.startsWith("notify") === true;
 
+export const findEtcd = (command: string): string | undefined => ETCD_WORD.exec(command)?.[0];
+
 /** Returns undefined if the command does not name etcd, or overrides its `argv[0]`. */
 export function replaceEtcd(command: string, program: string): string | undefined {
   if (/^[-+!:]*@/.test(command) || !ETCD_WORD.test(command)) return undefined;

@@ -1,0 +1,44 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { recognizeMigration, withFlags } from "./migration-command.ts";
+
+const add = (...argv: string[]) =>
+  withFlags({ id: 1n, name: "m1", argv, env: {} }, ["--a", "--b"]).argv;
+
+test("flags follow the subcommand, as arguments or inside a quoted command", () => {
+  assert.deepEqual(add("/bin/kvorumctl", "migrate", "switch", "--unit=x"), [
+    "/bin/kvorumctl",
+    "migrate",
+    "switch",
+    "--a",
+    "--b",
+    "--unit=x",
+  ]);
+  assert.deepEqual(add("ssh", "h", "su -c 'kvorumctl -w json migrate revert'"), [
+    "ssh",
+    "h",
+    "su -c 'kvorumctl -w json migrate revert --a --b'",
+  ]);
+});
+
+test("other commands are not recognized", () => {
+  for (const text of [
+    "kvorumctl migrate status",
+    "db migrate revert",
+    "kvorumctl status; db migrate revert",
+  ]) {
+    assert.equal(recognizeMigration(["ssh", "h", text]), undefined);
+  }
+});
+
+test("a command that does more than migrate is not repeated", () => {
+  const isRepeatable = (rest: string) =>
+    recognizeMigration([`kvorumctl migrate switch${rest}`])?.isRepeatable;
+  assert.deepEqual(["", " 2>&1", " && reboot", "; reboot", " | tee log"].map(isRepeatable), [
+    true,
+    true,
+    false,
+    false,
+    false,
+  ]);
+});

@@ -1,0 +1,155 @@
+/** Coordinates `migrate switch` or `migrate revert`: prepares every host, and only then commits any. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { CtlError } from "../../../ctl-error.ts";
+import { listEtcdMembers } from "../../../diagnosis/checks/migration.ts";
+import type { ClusterState } from "../../../diagnosis/observations.ts";
+import { ExitCode } from "../../../exit-codes.ts";
+import type { ProgramFailure } from "../../../io/run-program.ts";
+import { badArguments } from "../../shared/arguments.ts";
+import { type MemberCommand, runMemberCommand, type RunOptions } from "./member-command.ts";
+import {
+  listIdFlags,
+  type MigrationCommand,
+  recognizeMigration,
+  withFlags,
+} from "./migration-command.ts";
+
+/** A host whose ssh has failed may have begun its commit. The others then convert within this time, and ignore an abort. */
+const ABORT_DELAY_MS = 5_000;
+/** A host that no abort reaches returns to etcd by itself. */
+const ABORT_ROUNDS = 3;
+
+export class MigrationSteps {
+  readonly #migration: MigrationCommand;
+  readonly #state: ClusterState;
+  readonly #isAllAtOnce: boolean;
+  /** The members whose hosts accept only the command as it was typed, as with kvorumctl 0.5.0. */
+  readonly #older = new Set<bigint>();
+  readonly #committing = new Set<MemberCommand>();
+  #aborting: Promise<void> | undefined;
+
+  private constructor(migration: MigrationCommand, state: ClusterState, isAllAtOnce: boolean) {
+    this.#migration = migration;
+    this.#state = state;
+    this.#isAllAtOnce = isAllAtOnce;
+  }
+
+  /** Returns undefined for any other command. */
+  static recognize(
+    template: readonly string[],
+    state: ClusterState,
+    isAllAtOnce = false,
+  ): MigrationSteps | undefined {
+    const migration = recognizeMigration(template);
+    return migration && new MigrationSteps(migration, state, isAllAtOnce);
+  }
+
+  /** Throws if the hosts would expect to stop together, while the roll takes one at a time. */
+  checkRoute(): void {
+    const { direction, isAllAtOnce } = this.#migration;
+    const etcd = listEtcdMembers(this.#state).length;
+    const remaining = direction === "switch" ? etcd : this.#state.members.length - etcd;
+    if (!isAllAtOnce || this.#isAllAtOnce || remaining <= 1) return;
+    throw badArguments(
+      `migrate ${direction} --all-at-once needs cluster roll --all-at-once --allow-downtime; nothing was run`,
+    );
+  }
+
+  /** If Kvorum ignores the etcd members, no wait makes the cluster healthy, and only this roll can. */
+  endsSplit({ members, memberListError }: ClusterState): boolean {
+    const details = members.flatMap(({ about }) => about?.migration ?? []);
+    return (
+      this.#isAllAtOnce &&
+      memberListError === undefined &&
+      details.some(({ ignoredPeers, isShadow }) => ignoredPeers !== undefined && !isShadow) &&
+      details.every(({ mismatchRevision }) => mismatchRevision === undefined)
+    );
+  }
+
+  /** Runs the command in one step, for `cluster exec`. */
+  async exec(command: MemberCommand, options: RunOptions): Promise<ProgramFailure | undefined> {
+    const failure = await this.#run(command, undefined, options);
+    return (await this.#isOlder(command, failure, options))
+      ? runMemberCommand(command, options)
+      : failure;
+  }
+
+  /** Takes one host at a time, because ssh and sudo may prompt. Throws unless all are prepared. */
+  async prepare(commands: readonly MemberCommand[], options: RunOptions): Promise<void> {
+    const { direction, isRepeatable } = this.#migration;
+    if (!isRepeatable) {
+      options.io.err(
+        `Warning: the hosts are not prepared first, because the command runs more than migrate ${direction}\n`,
+      );
+      return;
+    }
+    for (const command of commands) {
+      let failure = await this.#run(command, "prepare", options);
+      if (await this.#isOlder(command, failure, options)) {
+        failure = await runMemberCommand(withFlags(command, ["--dry-run"]), options);
+      }
+      options.signal.throwIfAborted();
+      if (failure === undefined) continue;
+      const text = `the command failed for ${command.name}: ${failure.message}; its host is not prepared, so no member was stopped`;
+      throw new CtlError(ExitCode.error, text);
+    }
+  }
+
+  async commit(command: MemberCommand, options: RunOptions): Promise<ProgramFailure | undefined> {
+    const { direction, isRepeatable } = this.#migration;
+    if (this.#older.has(command.id)) return runMemberCommand(command, options);
+    if (!isRepeatable) return this.#run(command, undefined, options);
+    this.#committing.add(command);
+    const failure = await this.#run(command, "commit", options);
+    this.#committing.delete(command);
+    if (failure !== undefined && direction === "switch" && this.#isAllAtOnce) {
+      await (this.#aborting ??= this.#abort(options));
+    }
+    return failure;
+  }
+
+  /** The other hosts would wait a minute for an etcd that does not stop. Repeats, because one may begin its commit late. */
+  async #abort(options: RunOptions): Promise<void> {
+    const { signal } = options;
+    for (let round = 0; round < ABORT_ROUNDS; round++) {
+      if (!(await sleep(ABORT_DELAY_MS, true, { signal }).catch(() => false))) return;
+      if (this.#committing.size === 0) return;
+      await Promise.all([...this.#committing].map((each) => this.#run(each, "abort", options)));
+    }
+  }
+
+  /** An unknown flag has the same exit status as a failed check, so a step that checks nothing tells them apart. */
+  async #isOlder(
+    command: MemberCommand,
+    failure: ProgramFailure | undefined,
+    options: RunOptions,
+  ): Promise<boolean> {
+    if (failure?.exitCode !== ExitCode.error || !this.#migration.isRepeatable) return false;
+    if ((await this.#run(command, "probe", options))?.exitCode !== ExitCode.error) return false;
+    options.io.err(
+      `Warning: the host of ${command.name} rejects the flags that verify its IDs, as kvorumctl 0.5.0 does; trying without them\n`,
+    );
+    this.#older.add(command.id);
+    return true;
+  }
+
+  #run(
+    command: MemberCommand,
+    step: string | undefined,
+    options: RunOptions,
+  ): Promise<ProgramFailure | undefined> {
+    const { direction, isAllAtOnce } = this.#migration;
+    const usages = this.#state.members.flatMap(({ about }) => about?.migration?.usage ?? []);
+    const used = [
+      ...(usages.some(({ hasAuth }) => hasAuth) ? ["auth"] : []),
+      ...(usages.some(({ hasAlarm }) => hasAlarm) ? ["alarm"] : []),
+    ];
+    const flags = [
+      ...(step === undefined ? [] : [`--step=${step}`]),
+      ...listIdFlags(command, this.#state),
+      ...(this.#isAllAtOnce && !isAllAtOnce ? ["--all-at-once"] : []),
+      ...(direction === "revert" && usages.length > 0 ? [`--in-use=${used.join() || "none"}`] : []),
+    ];
+    return runMemberCommand(withFlags(command, flags), options);
+  }
+}

@@ -1,0 +1,77 @@
+/** Reads the state of this host's member: the commands of its service, and the contents of its directory. */
+import { CtlError } from "../../../ctl-error.ts";
+import { ExitCode } from "../../../exit-codes.ts";
+import { type Outcome, Service } from "./service.ts";
+import { findLast, isFromDropIn, namesKvorum, withKvorumFlags } from "./unit-file.ts";
+
+export interface Host {
+  readonly service: Service;
+  /** The service's `ExecStart` without Kvorum's drop-in. */
+  readonly etcdCommand: string;
+  /** The `ExecStart` of Kvorum's drop-in, if there is one. */
+  readonly kvorumCommand: string | undefined;
+}
+
+/** Both IDs are hexadecimal. */
+export interface Identity {
+  readonly memberId: string;
+  readonly clusterId: string;
+}
+
+/** The report of `kvorum --dry-run`. */
+export interface Inspection extends Outcome {
+  readonly contents: "etcd" | "kvorum" | "converting" | "other";
+  readonly dataDir: string | undefined;
+  readonly identity: Identity | undefined;
+}
+
+/** Carries the output of the step that has failed. */
+export class StepError extends CtlError {
+  readonly lines: readonly string[];
+
+  constructor(message: string, lines: readonly string[]) {
+    super(ExitCode.error, message);
+    this.lines = lines;
+  }
+}
+
+export const fail = (message: string): CtlError => new CtlError(ExitCode.error, message);
+export const refuse = (message: string): CtlError => fail(`${message}; nothing was changed`);
+export const logOf = (unit: string): string => `journalctl -u ${unit}`;
+
+export async function openHost(unit: string): Promise<Host> {
+  const service = await Service.load(unit);
+  const effective = findLast(service.settings, "ExecStart");
+  const original = service.settings.filter((setting) => !isFromDropIn(setting));
+  const isSwitched = effective !== undefined && isFromDropIn(effective);
+  if (!isSwitched && service.settings.some(isFromDropIn)) {
+    throw fail(
+      `${effective?.file} overrides the ExecStart of Kvorum's drop-in: remove one of them`,
+    );
+  }
+  if (isSwitched && !namesKvorum(effective.value)) {
+    throw fail(`the ExecStart in ${effective.file} does not name kvorum: correct or remove it`);
+  }
+  const etcdCommand = findLast(original, "ExecStart")?.value ?? "";
+  return { service, etcdCommand, kvorumCommand: isSwitched ? effective.value : undefined };
+}
+
+const CONTENTS: Readonly<Record<string, Inspection["contents"]>> = {
+  "etcd's data": "etcd",
+  "Kvorum's data": "kvorum",
+  "an unfinished conversion": "converting",
+};
+
+export async function inspect(service: Service, command: string): Promise<Inspection> {
+  const outcome = await service.runOnce(withKvorumFlags(command, "--dry-run"));
+  const text = outcome.lines.join("\n");
+  const [, dataDir, described = ""] = /^Directory: (.*) \(([^,)]+)/m.exec(text) ?? [];
+  const [, memberId, clusterId] = /^Plan: .* as member (\w+) of cluster (\w+)$/m.exec(text) ?? [];
+  const isReverting = /^Plan: none: .*--revert-to-etcd/m.test(text);
+  return {
+    ...outcome,
+    contents: CONTENTS[described] ?? (isReverting ? "converting" : "other"),
+    dataDir,
+    identity: memberId && clusterId ? { memberId, clusterId } : undefined,
+  };
+}

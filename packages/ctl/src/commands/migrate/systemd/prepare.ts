@@ -1,0 +1,211 @@
+/** The first phase of `migrate switch` and `migrate revert`: checks this host, and changes no service. */
+import { type EtcdUsage, findEtcdConversionProblem, findEtcdVersionProblem } from "@kvorum/proto";
+import { filterByAccess } from "./anonymous-access.ts";
+import type { CommitRecord, Direction } from "./commit-files.ts";
+import {
+  fail,
+  type Host,
+  type Identity,
+  inspect,
+  type Inspection,
+  refuse,
+  StepError,
+} from "./host.ts";
+import { checkOwner, checkRunningProcess } from "./running-process.ts";
+import type { Outcome } from "./service.ts";
+import { replaceEtcd, withEtcdFlags, withKvorumFlags } from "./unit-file.ts";
+
+export interface Request {
+  readonly direction: Direction;
+  readonly isAllAtOnce: boolean;
+  readonly isDryRun: boolean;
+  /** An empty ID matches any. */
+  readonly expected: Identity;
+  /** Only a roll knows it. */
+  readonly usage: EtcdUsage | undefined;
+}
+
+export interface Prepared {
+  readonly record: CommitRecord;
+  readonly lines: readonly string[];
+  /** The dry run only warns of this, because a conversion by hand may accept it. */
+  readonly lacksSpaceToRevert?: boolean;
+}
+
+const PROGRAM = "/usr/bin/env kvorum --adopt-etcd-data";
+const ALL_AT_ONCE = " --adopt-all-at-once";
+
+function requirePassed({ isOk, lines }: Outcome): void {
+  if (isOk) return;
+  const remedy = lines.some((line) => /^(?:Directory:|Error:|FAILED) /.test(line))
+    ? "fix what it reports"
+    : "check that the service's user can run kvorum from systemd's PATH, for example through a link in /usr/local/bin (from npm, it also needs node there)";
+  throw new StepError(`the dry run failed: ${remedy}; nothing was changed`, lines);
+}
+
+export function checkIdentity(unit: string, found: Identity | undefined, expected: Identity): void {
+  for (const [noun, key] of [
+    ["cluster", "clusterId"],
+    ["member", "memberId"],
+  ] as const) {
+    if (expected[key] === "" || expected[key] === found?.[key]) continue;
+    throw refuse(
+      found === undefined
+        ? `cannot verify the ${noun} ID of ${unit}: check that it is the right service, and run the command on its host without IDs`
+        : `${unit} belongs to ${noun} ${found[key]}, not ${expected[key]}: check the host, and name the right service with --unit`,
+    );
+  }
+}
+
+/** Returns undefined if the service's own program is missing, or is Kvorum under etcd's name. */
+async function readEtcdVersion({ service, etcdCommand }: Host): Promise<string | undefined> {
+  const { isOk, lines } = await service.runOnce(withEtcdFlags(etcdCommand, "--version"));
+  if (!isOk || lines.some((line) => line.startsWith("Kvorum"))) return undefined;
+  return /^etcd Version: (\S+)/m.exec(lines.join("\n"))?.[1];
+}
+
+/** etcd would otherwise start without the changes that were made in the drop-in, such as another data directory. */
+function checkSameFlags({ etcdCommand, kvorumCommand = "" }: Host): void {
+  const normalize = (command = ""): string =>
+    command.replace(ALL_AT_ONCE, "").replaceAll(/\s+/g, " ");
+  if (normalize(kvorumCommand) === normalize(replaceEtcd(etcdCommand, PROGRAM))) return;
+  throw fail(
+    "the ExecStart of Kvorum's drop-in has other flags than etcd's own: give both the same " +
+      "(systemctl cat shows them), and run systemctl daemon-reload; nothing was changed",
+  );
+}
+
+/** The package may have been upgraded or removed since the switch. */
+async function checkEtcdVersion(host: Host, plan: readonly string[]): Promise<string> {
+  const needed = /^Plan:.*etcd (3\.\d+)/m.exec(plan.join("\n"))?.[1];
+  const installed = await readEtcdVersion(host);
+  if (installed?.startsWith(needed === undefined ? "" : `${needed}.`) === true) return installed;
+  throw fail(
+    `the service's own program is ${installed ? `etcd ${installed}` : "not etcd"}: ` +
+      `install etcd${needed ? ` ${needed}` : ""} there; nothing was changed`,
+  );
+}
+
+const listPeerLines = ({ lines }: Outcome): string[] =>
+  lines.filter((line) => /^\w+ +peers /.test(line));
+
+/** If no roll has prepared the hosts, each peer can fail one dry run by stopping in the middle of it. */
+async function inspectBesideStoppingPeers({ service }: Host, command: string): Promise<Inspection> {
+  for (let repeated = 0; ; repeated++) {
+    const found = await inspect(service, command);
+    const isPeerFailure = found.lines.some((line) => /^FAILED +(?:peers|cluster) /.test(line));
+    if (!isPeerFailure || repeated >= listPeerLines(found).length) return found;
+  }
+}
+
+/** Returns the lines to report. */
+async function checkRevert(
+  host: Host,
+  request: Request,
+  command: string,
+  found: Inspection,
+): Promise<readonly string[]> {
+  const outcome = await host.service.runOnce(
+    withKvorumFlags(command, "--dry-run --revert-to-etcd"),
+  );
+  requirePassed(outcome);
+  const version = await checkEtcdVersion(host, outcome.lines);
+  const usage = request.usage ?? { hasAuth: command.includes(ALL_AT_ONCE), hasAlarm: false };
+  const leavesPeers =
+    !request.isAllAtOnce && found.contents === "kvorum" && listPeerLines(found).length > 0;
+  if (!leavesPeers || !findEtcdVersionProblem(version, "voter", usage)) return outcome.lines;
+  const problem =
+    `Kvorum members would ignore etcd ${version}, so all must go back together: ` +
+    "use cluster roll --all-at-once --allow-downtime, or run migrate revert --all-at-once on every host";
+  // The dry run has the same command line on both routes.
+  if (request.isDryRun) return [`Note: ${problem}`, ...outcome.lines];
+  throw refuse(problem);
+}
+
+async function checkSwitch(
+  host: Host,
+  request: Request,
+  found: Inspection,
+): Promise<readonly string[]> {
+  // The dry run learns the release only from peers, which on this route may have stopped already.
+  const version = request.isAllAtOnce ? await readEtcdVersion(host) : undefined;
+  const problem = version && findEtcdConversionProblem(version);
+  if (problem) throw refuse(problem);
+  requirePassed(found);
+  return found.lines;
+}
+
+/** Resolves to the URLs at which etcd requires a certificate. */
+async function examineEtcd(host: Host, { dataDir = "", lines }: Inspection): Promise<string[]> {
+  await checkOwner(await host.service.getPid(), dataDir);
+  const urls = lines.flatMap((line) => /^\w+ +listeners +(\S+) is held/.exec(line)?.[1] ?? []);
+  return filterByAccess(urls, "rejected");
+}
+
+async function requireRunningEtcd({ service }: Host): Promise<void> {
+  const program = await service.getProgram();
+  if (program === undefined) {
+    throw fail(`${service.id} is not running: start it, or name etcd's service with --unit`);
+  }
+  if (!program.startsWith("etcd")) {
+    throw fail(
+      `${service.id} runs ${program} and not etcd itself: name etcd's service with --unit, or change the program by hand`,
+    );
+  }
+}
+
+/** `previous` is the record of a commit that has not finished. */
+export async function prepare(
+  host: Host,
+  request: Request,
+  previous: CommitRecord | undefined,
+): Promise<Prepared> {
+  const { service, etcdCommand, kvorumCommand } = host;
+  const { direction, isAllAtOnce } = request;
+  const isSwitch = direction === "switch";
+  const command =
+    kvorumCommand ?? replaceEtcd(etcdCommand, PROGRAM + (isAllAtOnce ? ALL_AT_ONCE : ""));
+  if (command === undefined) {
+    await requireRunningEtcd(host);
+    throw fail(`the ExecStart of ${service.id} does not name etcd: change the program by hand`);
+  }
+  if (!isSwitch && kvorumCommand !== undefined) checkSameFlags(host);
+  const found = await (isSwitch && isAllAtOnce
+    ? inspectBesideStoppingPeers(host, command)
+    : inspect(service, command));
+  // The data stays converted if someone deletes the drop-in.
+  const hasLostDropIn =
+    kvorumCommand === undefined &&
+    (found.contents === "kvorum" || found.contents === "converting") &&
+    (await readEtcdVersion(host)) !== undefined;
+  const isOnEtcd = kvorumCommand === undefined && !hasLostDropIn;
+  if (isOnEtcd && (isSwitch || previous === undefined)) await requireRunningEtcd(host);
+  if (isOnEtcd && isSwitch) await checkRunningProcess(host, await service.getPid());
+  const identity = found.identity ?? previous?.identity;
+  // A failed dry run explains a missing identity better.
+  if (isSwitch && identity === undefined) requirePassed(found);
+  checkIdentity(service.id, identity, request.expected);
+
+  let lines: readonly string[] = [`${service.id} already runs etcd`];
+  if (isSwitch) lines = await checkSwitch(host, request, found);
+  else if (!isOnEtcd) lines = await checkRevert(host, request, command, found);
+  const dependents = [
+    ...new Set([...(await service.listDependents()), ...(previous?.dependents ?? [])]),
+  ];
+  const note = `These units stop with ${service.id}, and are started again afterward: ${dependents.join(", ")}`;
+  return {
+    record: {
+      format: 1,
+      direction,
+      identity,
+      command: isSwitch || !isOnEtcd ? command : undefined,
+      dataDir: found.dataDir,
+      dependents,
+      protectedUrls:
+        isSwitch && isOnEtcd ? await examineEtcd(host, found) : (previous?.protectedUrls ?? []),
+    },
+    lines: dependents.length > 0 ? [...lines, note] : lines,
+    lacksSpaceToRevert:
+      isOnEtcd && lines.some((line) => /^warning +disk .* going back /.test(line)),
+  };
+}
