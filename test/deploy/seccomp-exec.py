@@ -1,6 +1,7 @@
 """Runs a program under a seccomp filter: seccomp-exec.py POLICY PROGRAM [ARGUMENT ...]
 
 POLICY is JSON with the allowed system calls, the allowed address families, and the error of all other calls.
+Without an error, they kill the process.
 """
 import ctypes
 import errno
@@ -9,7 +10,7 @@ import os
 import socket
 import sys
 
-ALLOW, ERRNO, EQUAL, AF_MAX = 0x7FFF0000, 0x00050000, 4, 46
+ALLOW, KILL, ERRNO, EQUAL, AF_MAX = 0x7FFF0000, 0x80000000, 0x00050000, 4, 46
 
 
 class Comparison(ctypes.Structure):
@@ -36,5 +37,6 @@ def install(default, rules):
 policy = json.loads(sys.argv[1])
 denied = set(range(AF_MAX)) - {getattr(socket, name) for name in policy["families"]}
 install(ALLOW, [(ERRNO | errno.EAFNOSUPPORT, "socket", [Comparison(0, EQUAL, family)]) for family in denied])
-install(ERRNO | getattr(errno, policy["error"]), [(ALLOW, call, []) for call in policy["calls"]])
+denial = ERRNO | getattr(errno, policy["error"]) if "error" in policy else KILL
+install(denial, [(ALLOW, call, []) for call in policy["calls"]])
 os.execvp(sys.argv[2], sys.argv[2:])

@@ -5,6 +5,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { getPriority } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test, type TestContext } from "node:test";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { type Ctl, kvorumctl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
@@ -12,7 +13,7 @@ import { netnsSkipReason } from "../harness/netns.ts";
 import { engineFlags, launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { type NotifySocket, openNotifySocket } from "./notify-socket.ts";
-import { seccompSkipReason, unitFilterCommand } from "./seccomp.ts";
+import { killingFilterCommand, seccompSkipReason, unitFilterCommand } from "./seccomp.ts";
 import { createSecureCluster, joinByInvitation } from "../harness/secure-cluster.ts";
 
 const skip = await seccompSkipReason();
@@ -171,6 +172,15 @@ test("a single member's features work under the unit's filter", { skip }, async 
   const member = await exerciseSingleMember(t, await unitFilterCommand());
   assert.match(readFileSync(`/proc/${member.pid}/status`, "utf8"), /^Seccomp:\s+2$/m);
   assert.doesNotMatch(member.log.join("\n"), DENIED);
+});
+
+test("the same features and continuous backup survive a filter that kills", { skip }, async (t) => {
+  const member = await exerciseSingleMember(t, await killingFilterCommand());
+  const ctl = kvorumctl(member.endpoint);
+  await ctl.out("config", "set", "backup-to", `file://${makeTempDir("archive")}`);
+  await waitFor(async () => (await ctl.run(["backup", "status"])).code === 0, "the first backup");
+  await ctl.out("defrag");
+  assert.equal((await member.stop()).signal, "SIGTERM", member.logTail());
 });
 
 test("the same features work without optional system calls, /proc and /sys", {

@@ -33,12 +33,36 @@ async function allowedSyscalls(): Promise<string[]> {
 
 /** Returns a command prefix that applies the unit's filter and also blocks the system calls in `denied`. */
 export async function unitFilterCommand(denied: readonly string[] = []): Promise<string[]> {
+  const calls = (await allowedSyscalls()).filter((call) => !denied.includes(call));
+  const variables = unitSetting("Environment").filter((value) => value.startsWith("KVORUM_"));
+  return filterCommand(calls, variables, unitSetting("SystemCallErrorNumber").at(-1));
+}
+
+/** Returns a command prefix with the filter of a hardened unit of etcd, which kills the process for a denied call. */
+export async function killingFilterCommand(): Promise<string[]> {
+  const calls = (await allowedSyscalls()).filter((call) => call !== "setpriority");
+  // Node.js 20 makes these calls as it starts, so a dry run finds their lack.
+  return filterCommand([...calls, "pkey_alloc", "pkey_free", "pkey_mprotect"], []);
+}
+
+function filterCommand(
+  calls: readonly string[],
+  variables: readonly string[],
+  error?: string,
+): string[] {
   const policy = {
-    calls: (await allowedSyscalls()).filter((call) => !denied.includes(call)),
+    calls,
     families: unitSetting("RestrictAddressFamilies").flatMap((value) => value.split(" ")),
-    error: unitSetting("SystemCallErrorNumber").at(-1),
+    error,
   };
-  return ["python3", join(import.meta.dirname, "seccomp-exec.py"), JSON.stringify(policy)];
+  return [
+    "env",
+    "INVOCATION_ID=1",
+    ...variables,
+    "python3",
+    join(import.meta.dirname, "seccomp-exec.py"),
+    JSON.stringify(policy),
+  ];
 }
 
 const LOAD_EMPTY_FILTER = `

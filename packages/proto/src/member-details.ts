@@ -64,6 +64,8 @@ export interface MemberDetails {
   readonly migration?: MigrationDetails;
   /** The directories in which the member keeps etcd's files from its conversion. Absent if there are none, and before 0.5.0. */
   readonly etcdFiles?: readonly string[];
+  /** The systemd service that runs the member, without its suffix. Absent if there is none, and before 0.6.0. */
+  readonly service?: string;
   /** The value of the member's `--auto-join`. Absent before 0.5.0. */
   readonly autoJoin?: boolean;
   /** Absent before 0.5.0. */
@@ -236,6 +238,23 @@ export interface LocalReport {
   readonly isReady: boolean;
   /** Present if a linearizable read failed. */
   readonly readError?: string;
+  /** The time since the member's host last said that it waits to stop the member. Absent if it never has. */
+  readonly stopWaitAgeMs?: number;
+}
+
+/**
+ * The response to `DIAGNOSIS_PATH?stop=NAME`, since 0.6.0. A member gives it only about itself and to its own host, but
+ * without credentials. `&wait` says that the caller waits to stop the member.
+ */
+export interface StopReport {
+  readonly isServing: boolean;
+  /** The number of members that vote or are about to. */
+  readonly size: number;
+  readonly quorum: number;
+  /** The number of other voters that serve, and are connected to one among them. */
+  readonly remaining: number;
+  /** The highest `stopWaitAgeMs` of the other voters that respond. Absent unless each has one. */
+  readonly peersWaitAgeMs?: number;
 }
 
 /** The body of the 503 response at `DIAGNOSIS_PATH` while a full disk keeps a member from opening its data. */

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { MigrationDetails } from "@kvorum/proto";
+import { membersDown } from "./checks/membership.ts";
 import { migration, withoutIgnoredPeerSymptoms } from "./checks/migration.ts";
 import type { ClusterState, MemberState } from "./observations.ts";
 import { cluster, down, member, memberStatus } from "./testing/observations.ts";
@@ -42,4 +43,16 @@ test("an ignored member is reported even if it serves no clients, and the networ
 test("no upgrade is advised while the cluster version is 3.4", () => {
   const advice = advise(mixed({ usage, ignoredPeers, etcdVersion: "3.4.0" }, etcd));
   assert.match(advice, /^convert m2 .* migrate switch --all-at-once$/);
+});
+
+test("the advice for a member that is down names the service that the switch has kept", () => {
+  const adviseRestart = (...services: string[]): string => {
+    const up = services.map((service, i) =>
+      member(i + 1, { about: { ...member(1).about!, service } }),
+    );
+    return JSON.stringify(membersDown.examine(cluster([...up, down(3)])));
+  };
+  assert.match(adviseRestart("etcd", "etcd"), /systemctl restart etcd"/);
+  assert.match(adviseRestart("etcd@m1", "etcd@m2"), /systemctl restart '?etcd@m3/);
+  assert.match(adviseRestart("etcd", "kvorum"), /start the member again/);
 });

@@ -11,6 +11,7 @@ import {
 import type { Config } from "../config/config.ts";
 import type { TlsSettings } from "../config/tls-settings.ts";
 import type { Clock } from "../env/env.ts";
+import { SERVICE_NAME } from "../env/own-service.ts";
 import { DiagnosisHandler } from "../http/diagnosis.ts";
 import { isSecureUrl, type MemberUrl } from "../lib/member-url.ts";
 import { MemberApi } from "../member/member-api.ts";
@@ -22,7 +23,10 @@ export function getHealthDetails(
   peers: readonly PeerLink[],
   config: Config,
   limits: Pick<ResourceLimits, "connections">,
-): Pick<MemberDetails, "peers" | "listeners" | "connections" | "unavailable" | "hasEndedBackup"> {
+): Pick<
+  MemberDetails,
+  "peers" | "listeners" | "connections" | "unavailable" | "hasEndedBackup" | "service"
+> {
   const { clientTls, peerTls } = config;
   const listeners = [
     ...describeListeners("client", config.flags["listen-client-urls"], clientTls),
@@ -40,6 +44,7 @@ export function getHealthDetails(
     connections,
     ...(unavailable !== undefined && { unavailable }),
     ...(hasEndedBackup && { hasEndedBackup }),
+    ...(SERVICE_NAME !== undefined && { service: SERVICE_NAME }),
   };
 }
 

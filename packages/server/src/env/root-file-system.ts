@@ -2,7 +2,7 @@
  * The real file system as used by root on the data directory of a member that runs as another user. Every
  * file it creates gets the owner of its parent directory, so that the member can still use it.
  */
-import { lchown, readdir, stat } from "node:fs/promises";
+import { readdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { errorCode } from "../lib/error-code.ts";
 import {
@@ -12,10 +12,11 @@ import {
   type OpenOptions,
 } from "./file-system.ts";
 import { NodeFileSystem } from "./node-file-system.ts";
+import { setOwner } from "./set-owner.ts";
 
 async function inheritOwner(path: string): Promise<void> {
   const { uid, gid } = await stat(dirname(path));
-  await lchown(path, uid, gid);
+  await setOwner(path, uid, gid);
 }
 
 export class RootFileSystem extends NodeFileSystem {
@@ -39,7 +40,7 @@ export class RootFileSystem extends NodeFileSystem {
     const { uid, gid } = await stat(referencePath);
     const names = await readdir(directory);
     for (const path of [directory, ...names.map((name) => join(directory, name))]) {
-      await lchown(path, uid, gid);
+      await setOwner(path, uid, gid);
     }
   }
 

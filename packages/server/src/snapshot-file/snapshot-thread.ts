@@ -10,6 +10,7 @@ import type { BucketSource } from "./bolt/bucket-source.ts";
 import { openSnapshotStream, type SnapshotStream } from "./snapshot-stream.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { NodeFileSystem } from "../env/node-file-system.ts";
+import { mayDeniedCallKill } from "../env/own-service.ts";
 import { assert } from "../lib/assert.ts";
 import { readCheckpointPosition } from "../state/checkpoint-position.ts";
 import { etcdBuckets } from "./etcd-buckets.ts";
@@ -37,7 +38,7 @@ const port = parentPort;
 assert(port !== null, "this module must run in a worker thread");
 try {
   // Linux has per-thread priorities; elsewhere this would affect the whole process.
-  if (platform() === "linux") setPriority(NICENESS);
+  if (platform() === "linux" && !mayDeniedCallKill()) setPriority(NICENESS);
 } catch {
   // A seccomp filter denied the call, or the process already has a lower priority. The thread works either way.
 }

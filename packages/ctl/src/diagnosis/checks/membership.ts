@@ -219,11 +219,22 @@ function describeDown(
   const tolerance = hasLeader ? failureTolerance(state) : -1;
   const risk = tolerance === 0 ? "; if one more fails, writes stop" : "";
   const problem = `down: ${missing}${member.isReadReplica ? "; it is a read replica, so the quorum is unaffected" : risk}`;
-  const isMixed = isMigrating(state);
-  const restart = `on its host: ${isMixed ? "start the member again" : `systemctl restart ${serviceName(state)}`}`;
+  const restart = `on its host: ${restartStep(member, state)}`;
   // A member cannot be replaced without quorum. The `leader` check gives the advice for that case.
   const next = [...inspect, restart, ...(tolerance < 0 ? [] : lostDataSteps(member, state))];
   return { problem, next, ...(member.isReadReplica && { severity: "warning" }) };
+}
+
+/** Assumes that the member's service is named like those of the others, which keep etcd's name after a switch. */
+function restartStep(member: MemberState, state: ClusterState): string {
+  const names = new Set(
+    state.members.flatMap(
+      ({ name, about }) => about?.service?.replace(`@${name}`, () => `@${member.name}`) ?? [],
+    ),
+  );
+  if (isMigrating(state) || names.size > 1) return "start the member again";
+  const [service = serviceName(state)] = names;
+  return `systemctl restart ${shellQuote(service)}`;
 }
 
 function lostDataSteps({ id, name }: MemberState, state: ClusterState): string[] {

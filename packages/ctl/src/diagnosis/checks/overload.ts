@@ -42,7 +42,7 @@ const SYMPTOMS: ReadonlySet<string> = new Set([
 ]);
 /** After a restart the client would overload the member again, or the next one. */
 const RESTART_STEP =
-  /systemctl restart|member (replace|remove)|cluster rescue|if (its|their) data is lost/;
+  /systemctl restart|start the member again|member (replace|remove)|cluster rescue|if (its|their) data is lost/;
 
 const isSilent = ({ status }: MemberState): boolean =>
   "missing" in status && (status.kind === "silent" || status.missing === NO_RESPONSE);

@@ -3,6 +3,7 @@ import { lchown, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { File, FileSystem, OpenOptions } from "../../env/file-system.ts";
 import { NodeFileSystem } from "../../env/node-file-system.ts";
+import { mayDeniedCallKill } from "../../env/own-service.ts";
 import { RootFileSystem } from "../../env/root-file-system.ts";
 import { errorCode } from "../../lib/error-code.ts";
 
@@ -22,6 +23,8 @@ export function sharedFileSystem(fs: FileSystem): FileSystem {
 }
 
 async function inheritOwner(path: string): Promise<void> {
+  // Hardened units deny chown as part of @privileged.
+  if (mayDeniedCallKill()) return;
   const { uid, gid } = await stat(dirname(path));
   try {
     await lchown(path, uid, gid);
