@@ -4,8 +4,8 @@
 #   kubectl apply -f deploy/kubernetes.yaml
 #   kubectl exec kvorum-0 -- kvorumctl endpoint status --cluster -w table
 #
-# A deleted pod stays Terminating while the quorum needs it. If a rollout waits for a member that only the new manifest
-# repairs, delete that member's pod. To stop a pod regardless, add --now to `kubectl delete pod`.
+# A deleted pod stays Terminating while the quorum needs it, for at most 15 minutes. If a rollout waits for a member that
+# only the new manifest repairs, delete that member's pod. To end a pod's wait: kubectl exec POD -- sh -c 'kill 1'
 #
 # In-cluster clients connect to kvorum:2379. Tested by `pnpm test vm kubernetes`.
 
@@ -73,7 +73,7 @@ spec:
       labels: *labels
     spec:
       # The longest time for which the preStop hook keeps a deleted member running.
-      terminationGracePeriodSeconds: 86400
+      terminationGracePeriodSeconds: 900
       securityContext:
         runAsNonRoot: true
         runAsUser: 2379

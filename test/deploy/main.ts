@@ -90,7 +90,7 @@ const CHECKS: readonly Check[] = [
     skipReason: async () => (await imageSkipReason()) ?? kubeadmSkipReason(),
     run: async () => check(await dockerfileImage("etcd")),
   })),
-  ...(["lifecycle", "recovery", "variants"] as const).map((scenario) => ({
+  ...(["guard", "lifecycle", "recovery", "variants"] as const).map((scenario) => ({
     name: `helm ${scenario}`,
     skipReason: async () =>
       (values.quick ? undefined : await imageSkipReason()) ?? chartSkipReason(),

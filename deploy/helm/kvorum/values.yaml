@@ -124,7 +124,7 @@ podDisruptionBudget:
 # With OnDelete, an upgrade replaces no pod, so that you can replace a broken one first.
 updateStrategy: RollingUpdate
 # The longest time for which a deleted voter keeps running because the quorum needs it.
-terminationGracePeriodSeconds: 86400
+terminationGracePeriodSeconds: 900
 
 autoCompactionRetention: 1h
 # More flags for the members, such as --quota-backend-bytes=8589934592.

@@ -12,7 +12,7 @@ import { installHelm } from "./helm.ts";
 
 export interface Scenario {
   /** `variants` runs on an IPv6-only network with a custom cluster domain. */
-  readonly name: "lifecycle" | "recovery" | "variants";
+  readonly name: "guard" | "lifecycle" | "recovery" | "variants";
   readonly image: Image;
   readonly kubeApiserver: string;
 }

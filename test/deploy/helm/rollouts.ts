@@ -20,7 +20,7 @@ function extractOldChart(): string {
   return directory;
 }
 
-async function breakPod(release: Release, pod: PodRunner): Promise<void> {
+export async function breakPod(release: Release, pod: PodRunner): Promise<void> {
   pod.isBroken = true;
   await pod.crash();
   await release.kubectl("wait", `pod/${pod.pod.metadata.name}`, "--for=condition=Ready=false");

@@ -8,6 +8,7 @@ import type { Scenario } from "./check-chart.ts";
 import { checkLifecycle } from "./lifecycle.ts";
 import { checkRecovery } from "./recovery.ts";
 import { checkRollouts } from "./rollouts.ts";
+import { checkStopGuard } from "./stop-guard.ts";
 import { checkDefaults, checkOwnCertificates, checkPlaintext } from "./variants.ts";
 
 const { name, ...options } = JSON.parse(process.argv[2]!) as Scenario;
@@ -41,6 +42,11 @@ async function runRecovery(): Promise<void> {
   await checkRecovery(cluster);
 }
 
+async function runGuard(): Promise<void> {
+  cluster = await startCluster({ ...options, family: 4, domain: "cluster.local", zones: ["a"] });
+  await checkStopGuard(cluster);
+}
+
 function reportPods({ kubelet }: EmulatedCluster): void {
   const directory = makeTempDir("pod-logs");
   for (const [index, runner] of kubelet.history.entries()) {
@@ -54,7 +60,9 @@ function reportPods({ kubelet }: EmulatedCluster): void {
 }
 
 try {
-  await { lifecycle: runLifecycle, recovery: runRecovery, variants: runVariants }[name]();
+  await { guard: runGuard, lifecycle: runLifecycle, recovery: runRecovery, variants: runVariants }[
+    name
+  ]();
   process.exit(0);
 } catch (error) {
   if (cluster !== undefined) reportPods(cluster);

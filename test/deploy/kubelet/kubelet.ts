@@ -157,6 +157,7 @@ export class Kubelet {
 
   async #delete(pod: Pod): Promise<void> {
     const { uid = "", deletionGracePeriodSeconds = 0 } = pod.metadata;
+    // SyncTerminatingPod discards its context, so a second deletion with a shorter grace period does not end a hook.
     if (this.#deletions.has(uid)) return;
     this.#deletions.add(uid);
     const runner = this.#runners.get(uid);

@@ -12,6 +12,8 @@ import { PodVolumes } from "./pod-volumes.ts";
 const RETRY_MS = 1000;
 const VOLUME_SYNC_MS = 5000;
 const GRACE_SECONDS = 30;
+/** The kubelet leaves this long between SIGTERM and SIGKILL, even if the hook has used up the grace period. */
+const GRACE_MS_MIN = 2000;
 
 /** Resolves to false if the signal cuts the pause short. */
 const sleep = (ms: number, signal: AbortSignal): Promise<boolean> =>
@@ -75,7 +77,7 @@ export class PodRunner {
     if (container === undefined) return;
     // Signaling fails if the container has already exited.
     const send = (signal: NodeJS.Signals): void => void container.stop(signal).catch(() => null);
-    const timer = setTimeout(() => send("SIGKILL"), graceSeconds * 1000);
+    const deadlineMs = performance.now() + graceSeconds * 1000;
     if (graceSeconds > 0) {
       const hook = this.#spec.lifecycle?.preStop?.exec?.command;
       if (hook !== undefined) {
@@ -84,6 +86,8 @@ export class PodRunner {
       }
       send("SIGTERM");
     }
+    const leftMs = graceSeconds > 0 ? Math.max(deadlineMs - performance.now(), GRACE_MS_MIN) : 0;
+    const timer = setTimeout(() => send("SIGKILL"), leftMs);
     await container.exited;
     clearTimeout(timer);
   }

@@ -21,7 +21,7 @@
       serviceAccountName: {{ include "kvorum.serviceAccount" $ | quote }}
       {{- include "kvorum.podDefaults" $ | nindent 6 }}
       {{- if eq .component "voter" }}
-      terminationGracePeriodSeconds: {{ $.Values.terminationGracePeriodSeconds | default 86400 | int64 }}
+      terminationGracePeriodSeconds: {{ $.Values.terminationGracePeriodSeconds | default 900 | int64 }}
       {{- end }}
       {{- range $key := list "nodeSelector" "tolerations" "affinity" }}
       {{- with get $group.values $key | default (get $.Values $key) }}

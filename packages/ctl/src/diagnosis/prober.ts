@@ -17,6 +17,7 @@ import type { Observation, Missing } from "./observations.ts";
 
 /** The reason for a probe that timed out. */
 export const NO_RESPONSE = "no response";
+export const AUTHENTICATE_ADVICE = "authenticate as a user with the root role: --user=root";
 
 interface PendingProbe {
   readonly endpoints: readonly string[];
@@ -96,6 +97,6 @@ function toMissing(error: unknown, endpoint: string | undefined): Missing {
   );
   return {
     missing: summarizeError(error),
-    advice: isDenied ? "authenticate as a user with the root role: --user=root" : undefined,
+    advice: isDenied ? AUTHENTICATE_ADVICE : undefined,
   };
 }

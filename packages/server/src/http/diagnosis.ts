@@ -9,12 +9,14 @@ import {
   DIAGNOSIS_PATH,
   EtcdError,
   EtcdErrors,
+  isLoopbackHost,
   isTransient,
   type LocalReport,
   type MemberDetails,
   MemberListResponse,
   ResponseHeader,
   StatusResponse,
+  type StopReport,
 } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { toError } from "../lib/error-code.ts";
@@ -22,9 +24,11 @@ import type { Credentials, MemberInterface, PeerRequests } from "../member/inter
 import { getClient } from "../rpc/client.ts";
 import { sendResponse } from "../rpc/http1-response.ts";
 import type { PathHandler } from "./client-http.ts";
+import { toStopReport } from "./stop-report.ts";
 
 /** Leaves time for the response within kvorumctl's default timeout. */
 const READ_TIMEOUT_MS = 3_000;
+const PEER_TIMEOUT_MS = 4_000;
 
 export interface DiagnosisOptions {
   /** Must have all permissions. */
@@ -39,8 +43,15 @@ export interface DiagnosisOptions {
 
 class RelayError extends Error {}
 
+function isFromOwnHost({ socket: { remoteAddress, localAddress } }: IncomingMessage): boolean {
+  return (
+    remoteAddress !== undefined && (remoteAddress === localAddress || isLoopbackHost(remoteAddress))
+  );
+}
+
 export class DiagnosisHandler implements PathHandler {
   readonly #options: DiagnosisOptions;
+  #stopWaitMs: number | undefined;
 
   constructor(options: DiagnosisOptions) {
     this.#options = options;
@@ -58,15 +69,52 @@ export class DiagnosisHandler implements PathHandler {
       sendResponse(response, status, headers, JSON.stringify(body));
     };
     if (request.method !== "GET") return respond(405, { error: "Method Not Allowed" });
-    this.#authorize(request)
-      .then(() => this.#query(new URLSearchParams(request.url?.split("?")[1])))
-      .then(
-        (report) => respond(200, report),
-        (error: unknown) => respond(httpStatus(error), { error: toError(error).message }),
-      );
+    this.#handle(request).then(
+      (report) => respond(200, report),
+      (error: unknown) => respond(httpStatus(error), { error: toError(error).message }),
+    );
   }
 
   stop(): void {}
+
+  async #handle(request: IncomingMessage): Promise<LocalReport | StopReport> {
+    const query = new URLSearchParams(request.url?.split("?")[1]);
+    // The audit log takes a success for an accepted password, so credentials are never ignored.
+    if (
+      query.has("stop") &&
+      isFromOwnHost(request) &&
+      request.headers.authorization === undefined
+    ) {
+      return this.#reportStop(query);
+    }
+    await this.#authorize(request);
+    return this.#query(query);
+  }
+
+  async #reportStop(query: URLSearchParams): Promise<StopReport> {
+    const { member, clock } = this.#options;
+    const members = await member.memberList(false);
+    const names = [members.find(({ ID }) => ID === member.id)?.name, member.id.toString(16)];
+    if (!names.includes(query.get("stop")!)) throw new RelayError("this is another member");
+    if (query.has("wait")) this.#stopWaitMs = clock.monotonicMs();
+    const reports = members
+      .filter(({ ID, isLearner }) => !isLearner || ID === member.id)
+      .map(
+        async ({ ID }) =>
+          [ID, await (ID === member.id ? this.report(true) : this.#askPeer(ID))] as const,
+      );
+    return toStopReport(member.id, members, new Map(await Promise.all(reports)));
+  }
+
+  #askPeer(id: bigint): Promise<LocalReport | undefined> {
+    const { clock, getPeer } = this.#options;
+    return new Promise((resolve) => {
+      const timer = clock.setTimer(PEER_TIMEOUT_MS, () => resolve(undefined));
+      void Promise.resolve(getPeer(id)?.diagnose())
+        .then(resolve, () => resolve(undefined))
+        .finally(() => timer.cancel());
+    });
+  }
 
   async #authorize({ headers, socket }: IncomingMessage): Promise<void> {
     const { member, checkPassword } = this.#options;
@@ -102,7 +150,7 @@ export class DiagnosisHandler implements PathHandler {
 
   /** Reads first, so that the links in the report reflect a fault that made the read time out. */
   async report(shouldRead: boolean): Promise<LocalReport> {
-    const { member, getDetails, isReady } = this.#options;
+    const { member, clock, getDetails, isReady } = this.#options;
     const read = shouldRead ? this.#read() : Promise.resolve(undefined);
     const [readError] = await Promise.all([read, member.checkHealth()]);
     const members = await member.memberList(false);
@@ -116,6 +164,9 @@ export class DiagnosisHandler implements PathHandler {
       details: getDetails(),
       isReady: isReady(),
       ...(readError !== undefined && { readError }),
+      ...(this.#stopWaitMs !== undefined && {
+        stopWaitAgeMs: clock.monotonicMs() - this.#stopWaitMs,
+      }),
     };
   }
 

@@ -5,6 +5,7 @@ import { CtlError, SilentExit } from "../../ctl-error.ts";
 import { QUICK_CHECKS } from "../../diagnosis/diagnose.ts";
 import { CLUSTER } from "../../diagnosis/finding.ts";
 import type { ClusterState, MemberState } from "../../diagnosis/observations.ts";
+import { readStopReport } from "../../diagnosis/read-stop-report.ts";
 import { judgeStop, type Obstacle } from "../../diagnosis/stop-safety.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { hexId } from "../../printers/table-data.ts";
@@ -107,18 +108,26 @@ export const memberOkToStop: Command = async (context) => {
   const session = await context.session();
   const observer = new ClusterObserver(session, checks);
   const guard = flags.bool("quorum-only") ? new QuorumGuard() : undefined;
-  const judge = ({ state, diagnosis }: Sample): GuardVerdict => {
+  const listStopping = (state: ClusterState): MemberState[] => {
     const listed = state.memberListError === undefined ? args : [];
-    const stopping = [...new Set(listed.map((argument) => findMember(state, argument)))];
-    return (
-      guard?.judge(state, stopping, performance.now()) ?? judgeStop(state, diagnosis, stopping)
-    );
+    return [...new Set(listed.map((argument) => findMember(state, argument)))];
   };
+  const judge = ({ state, diagnosis }: Sample): GuardVerdict =>
+    judgeStop(state, diagnosis, listStopping(state));
+  let isWaiting = false;
   const decide = async (): Promise<GuardVerdict> => {
+    // The guard ignores a roll, which may be waiting for the very stop that a hook delays.
+    if (guard !== undefined) {
+      const [{ state }, report] = await Promise.all([
+        observer.sample(),
+        args.length === 1 ? readStopReport(session, args[0]!, isWaiting) : undefined,
+      ]);
+      isWaiting = true;
+      return guard.judge(state, listStopping(state), performance.now(), report);
+    }
     const sample = await observer.sampleFor((next) => judge(next).obstacles.length === 0);
     const verdict = judge(sample);
-    // A roll may be waiting for the very stop that a hook delays.
-    if (guard !== undefined || verdict.obstacles.length > 0) return verdict;
+    if (verdict.obstacles.length > 0) return verdict;
     return {
       ...verdict,
       obstacles: await findRoll(session, listTurns(sample.state, args, io.env), verdict),

@@ -1,0 +1,33 @@
+/** Asks a member on this host whether the quorum can spare it, which needs no credentials. */
+import { DIAGNOSIS_PATH, type StopReport } from "@kvorum/proto";
+import { MILLISECOND } from "@kvorum/proto/go";
+import { tlsOptions } from "../connection/client-options.ts";
+import type { Session } from "../session/session.ts";
+import { requestPage } from "./member-http.ts";
+import { valueOf } from "./observations.ts";
+
+function parseReport(text: string): StopReport | undefined {
+  try {
+    const report = JSON.parse(text) as StopReport;
+    return typeof report.remaining === "number" ? report : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Resolves to undefined unless one of the endpoints is that member, on this host, with Kvorum 0.6.0 or later. */
+export async function readStopReport(
+  { endpoints, flags }: Session,
+  name: string,
+  isWaiting: boolean,
+): Promise<StopReport | undefined> {
+  const options = {
+    tls: await tlsOptions(flags),
+    timeoutMs: flags.number("command-timeout") / MILLISECOND,
+  };
+  const path = `${DIAGNOSIS_PATH}?stop=${encodeURIComponent(name)}${isWaiting ? "&wait" : ""}`;
+  const pages = await Promise.all(
+    endpoints.map((endpoint) => requestPage(endpoint, path, options)),
+  );
+  return pages.flatMap((page) => parseReport(valueOf(page)?.text ?? "") ?? [])[0];
+}
