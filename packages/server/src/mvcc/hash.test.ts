@@ -6,6 +6,8 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { encodeRevision } from "./revision.ts";
+import { crc32c } from "../lib/crc32c.ts";
 import { EtcdError } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { etcdRecordLengths, etcdRecords, importEtcdRecord } from "./records/etcd-records.ts";
@@ -175,5 +177,16 @@ test("hashing yields to requests even while it skips versions", async () => {
   iterations = 0;
   await t.store.hashByRevision(0);
   assert.ok(iterations >= 2 * keys, `${iterations} event-loop iterations`);
+  await t.close();
+});
+
+test("the hash of large records is the checksum of their bytes", async () => {
+  const t = await TestStore.open();
+  let expected = crc32c(Buffer.from("key"));
+  for (const [i, bytes] of [20_000, 5, 700_001, 700_002, 700_003, 16_384].entries()) {
+    t.put("a", String(i).repeat(bytes));
+    expected = crc32c(t.store.newestRecord("a")!, crc32c(encodeRevision(i + 2, 0), expected));
+  }
+  assert.equal((await t.store.hashByRevision(0)).hash, expected);
   await t.close();
 });

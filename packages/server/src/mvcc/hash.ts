@@ -8,6 +8,7 @@
 import type { Clock } from "../env/env.ts";
 import { crc32c } from "../lib/crc32c.ts";
 import type { FrozenView } from "../storage/backend.ts";
+import { extendCrcWithRecord } from "../storage/blocks/record-block.ts";
 import { readCompactRevision, bumpedRevisionKey } from "./compaction/compact-marks.ts";
 import { type KeyedRecord, keyedRecords } from "./records/etcd-records.ts";
 import type { StoreState } from "./store-state.ts";
@@ -83,7 +84,10 @@ export async function hashKeyValues(
         }
       }
       if (entry === undefined) throw state.corruptRecords.report({ key, main, sub });
-      crc = crc32c(entry.bytes, crc, entry.start, entry.end);
+      const isStored = !isTombstone && main !== skippedTo;
+      crc = isStored
+        ? extendCrcWithRecord(crc, entry)
+        : crc32c(entry.bytes, crc, entry.start, entry.end);
     }
   }
   return { hash: crc, compactRevision: scope.compactRevision, revision: scope.revision };

@@ -14,6 +14,7 @@ import {
   putUint32,
 } from "../../lib/bytes.ts";
 import { crc32c } from "../../lib/crc32c.ts";
+import { combineCrc32c } from "../../lib/crc32c-ranges.ts";
 import { EntrySlice } from "../../lib/entry-slice.ts";
 import type { SlabArena } from "../../lib/slab-arena.ts";
 import { buckets } from "../buckets.ts";
@@ -27,6 +28,8 @@ export const RECORD_OVERHEAD_BYTES: number = HEADER_BYTES + CHECKSUM_BYTES;
  * 4096 bytes that LevelDB writes at a time.
  */
 export const BLOCK_BYTES = 4032;
+/** Deriving a checksum takes as long as computing one over this many bytes. */
+const DERIVED_CRC_BYTES_MIN = 16 * 1024;
 
 const SEED = crc32c(Uint8Array.of(buckets.keyValue));
 
@@ -171,6 +174,16 @@ export class BlockReader {
     const valueStart = keyStart + keyLengthAt(bytes, start);
     return new EntrySlice(bytes, keyStart, valueStart, end - CHECKSUM_BYTES);
   }
+}
+
+/**
+ * Extends `crc` with the key and value of a record that `BlockReader` has returned. For a large record, the result follows
+ * from the checksum that the reader has verified, without a second pass over the value.
+ */
+export function extendCrcWithRecord(crc: number, { bytes, start, end }: EntrySlice): number {
+  if (end - start < DERIVED_CRC_BYTES_MIN) return crc32c(bytes, crc, start, end);
+  const headerCrc = crc32c(bytes, SEED, start - HEADER_BYTES, start);
+  return combineCrc32c((crc ^ headerCrc) >>> 0, getUint32(bytes, end), end - start);
 }
 
 /**
