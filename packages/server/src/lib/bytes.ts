@@ -101,7 +101,7 @@ export function copyBytes(bytes: Uint8Array): Uint8Array {
 export { prefixEnd } from "@kvorum/proto";
 
 const ZEROS = Buffer.alloc(64 * 1024);
-/** Up to this length, a loop is faster than the native comparison. */
+/** Up to this length, a loop is faster than a native call. */
 const LOOP_BYTES_MAX = 64;
 
 /** Reports whether all of `bytes[start, end)` is zero. */
@@ -115,4 +115,17 @@ export function isZero(bytes: Uint8Array, start: number, end: number): boolean {
     if (bytes[offset] !== 0) return false;
   }
   return true;
+}
+
+/** Copies `source[start, end)`, which is usually short, to `target` at `offset`. Returns the end offset. */
+export function copyRange(
+  source: Uint8Array,
+  start: number,
+  end: number,
+  target: Uint8Array,
+  offset: number,
+): number {
+  if (end - start > LOOP_BYTES_MAX) target.set(source.subarray(start, end), offset);
+  else for (let i = 0; i < end - start; i++) target[offset + i] = source[start + i]!;
+  return offset + end - start;
 }

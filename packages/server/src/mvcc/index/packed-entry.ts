@@ -9,7 +9,7 @@
  * Only the oldest revision stores its version number. Later version numbers are derived from it.
  */
 import { assert } from "../../lib/assert.ts";
-import { getBigUint64, putBigUint64 } from "../../lib/bytes.ts";
+import { copyRange, getBigUint64, putBigUint64 } from "../../lib/bytes.ts";
 import { VARINT_BYTES_MAX, writeVarint } from "../../lib/varint.ts";
 import { KeyIndex } from "./key-index.ts";
 import type { KeyRevisions } from "./key-revisions.ts";
@@ -70,9 +70,8 @@ export function writeSingleVersionEntry(
   key: KeySpan,
   version: StoredVersion,
 ): number {
-  let offset = writeVarint(bytes, start, key.end - key.start);
-  // Keys are short, so this loop is cheaper than a native call.
-  for (let from = key.start; from < key.end; from++) bytes[offset++] = key.bytes[from]!;
+  const keyOffset = writeVarint(bytes, start, key.end - key.start);
+  const offset = copyRange(key.bytes, key.start, key.end, bytes, keyOffset);
   return writeFirst(bytes, writeHeader(bytes, offset, 1, version.lease), version);
 }
 

@@ -8,6 +8,7 @@
  * also references these objects, so that scanning it needs no key lookups. A leaf that comes from an image stays
  * frozen, without a table, until one of its keys is looked up.
  */
+import { copyRange } from "../../lib/bytes.ts";
 import {
   BLOCK_KEYS_MAX,
   type BlockStats,
@@ -392,7 +393,7 @@ export class PackedLeaf implements BlockStats {
       }
       this.#used += length - old;
     }
-    for (let i = 0; i < length; i++) bytes[pos + i] = scratch[i]!;
+    copyRange(scratch, 0, length, bytes, pos);
     if (length < old && 2 * (TABLE_BYTES + this.#used) < this.#region.length) this.#shrink();
   }
 

@@ -10,7 +10,7 @@
  * unsigned LEB128. Only a compaction modifies an intact page, by dropping entries and merging it with its neighbors.
  */
 import { assert } from "../../lib/assert.ts";
-import { asBuffer, getBigUint64, putBigUint64 } from "../../lib/bytes.ts";
+import { asBuffer, copyRange, getBigUint64, putBigUint64 } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { VARINT_BYTES_MAX, VarintReader, writeVarint } from "../../lib/varint.ts";
 
@@ -166,11 +166,8 @@ export function encodeTombstoneMeta(main: number, sub: number, key: Uint8Array):
 
 function appendKey(start: number, key: Uint8Array, keyStart: number, keyEnd: number): Uint8Array {
   assert(keyEnd > keyStart, "a key is empty");
-  let offset = writeVarint(scratch, start, keyEnd - keyStart);
-  // Keys are short, so this loop is cheaper than a native call.
-  for (let from = keyStart; from < keyEnd; from++) {
-    scratch[offset++] = key[from]!;
-  }
+  const keyOffset = writeVarint(scratch, start, keyEnd - keyStart);
+  const offset = copyRange(key, keyStart, keyEnd, scratch, keyOffset);
   if (encoded.length !== offset) encoded = scratch.subarray(0, offset);
   return encoded;
 }
