@@ -99,3 +99,10 @@ test("early compaction frees memory only if there are many old versions", async 
     assert.equal((await run()).length, compactions);
   }
 });
+
+test("early compaction ends its backoff once the store has grown", async () => {
+  const { store, run } = await setUp(hot(80), 76);
+  assert.deepEqual(await run(), []);
+  for (const key of hot(10)) store.put(key, "x".repeat(VALUE_BYTES));
+  assert.equal((await run()).length, 1);
+});

@@ -40,6 +40,8 @@ export class EarlyCompactor {
   readonly #options: EarlyCompactorOptions;
   #isRunning = false;
   #nextMs = 0;
+  /** The backoff also ends at this size, because the writes since the last scan may have replaced enough. */
+  #nextBytes = Infinity;
   /** The inputs of the last scan that found too little. An idle member does not repeat it. */
   #rejectedInputs = "";
 
@@ -56,9 +58,10 @@ export class EarlyCompactor {
     const { space, isMemoryLow } = this.#options;
     if (this.#isRunning || space.minRevisions === 0 || !space.live.isSettled) return;
     if (!this.#isQuotaLow && !isMemoryLow()) return;
-    if (space.held.isEmpty && (nowMs < this.#nextMs || this.#inputs === this.#rejectedInputs))
-      return;
+    const isBackingOff = nowMs < this.#nextMs && space.usedBytes < this.#nextBytes;
+    if (space.held.isEmpty && (isBackingOff || this.#inputs === this.#rejectedInputs)) return;
     this.#isRunning = true;
+    this.#nextBytes = Infinity;
     void this.#run()
       .catch((error: unknown) => this.#onFailure(error, nowMs))
       .finally(() => {
@@ -106,6 +109,7 @@ export class EarlyCompactor {
     if (choice !== undefined) return this.#compact(choice);
     this.#rejectedInputs = inputs;
     this.#backOff(startMs);
+    this.#nextBytes = startBytes + (space.quotaBytes * GAIN_FRACTION || Infinity);
     // The writes that were in flight during the scan may have replaced enough for another scan to succeed.
     if (hadHeldWrites && !this.#hasGrownSince(startBytes)) space.stopHolding();
   }
