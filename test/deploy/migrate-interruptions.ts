@@ -119,6 +119,12 @@ async function checkCase(
   }
   for (const host of hosts)
     await waitFor(() => runOn(host, isIdle), `the commit on ${host.name}`, WAIT);
+  const isSwitch = each.direction === "switch";
+  const hasBegun = !["preparing", "prepared", "recorded"].includes(each.step);
+  // Only a switch on the stopped route depends on other hosts, and may be undone.
+  if (hasBegun && !roll.includes("switch --all-at-once")) {
+    await runOn(victim, `test ${isSwitch ? "" : "!"} -e /var/lib/etcd/default/member/STORE`);
+  }
   const onAny = (command: string): string =>
     hosts
       .map(
@@ -136,8 +142,10 @@ async function checkCase(
   )?.[0];
   if (printed === undefined)
     assert.match(status, /All (?:listed )?members run|repeat the cluster roll/);
-  await must(withoutSettling(printed ?? roll));
-  await assertProgram(operator, each.direction === "switch" ? "node" : "etcd");
+  const isDone = status.includes(`All members run ${isSwitch ? "Kvorum" : "etcd"}`);
+  if (!isDone) await must(withoutSettling(printed ?? roll));
+  const hasFinished = () => assertProgram(operator, isSwitch ? "node" : "etcd").then(() => true);
+  await waitFor(hasFinished, "all hosts to finish", WAIT);
   assert.equal(await must("kvorumctl get case --print-value-only"), `${name}\n`);
 }
 

@@ -201,6 +201,12 @@ async function checkRoundTrip(
   if (back.some((command) => command.includes("--all-at-once"))) {
     const { output } = await run(readCommands("migrate.md", "Go back").at(-1)!);
     assert.match(output, /must go back together.*no member was stopped/s);
+    // The way back must also finish if its commit has reached only one host.
+    await run("ssh 10.0.0.2 kvorumctl migrate revert --all-at-once --timeout 1");
+    const readStatus = async () => (await run("kvorumctl migrate status")).output;
+    const isSplit = async () => (await readStatus()).includes("exchanges no Raft messages");
+    await waitFor(isSplit, "m2 to be ignored", { timeoutMs: 60_000 });
+    assert.ok((await readStatus()).includes(`To go back: ${back.at(-1)}\n`));
   }
   await must(`ssh 10.0.0.3 "rm ${DROP_IN}; systemctl daemon-reload"`);
   for (const command of back) await must(command);
