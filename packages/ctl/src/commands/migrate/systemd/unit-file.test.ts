@@ -70,3 +70,11 @@ test("a copy keeps the service's environment, but none of its hooks", () => {
   assert.doesNotMatch(text, /ExecStartPre|ExecStopPost|Restart|reboot/);
   assert.match(formatDropIn(settings, "/k"), /^MemoryDenyWriteExecute=no$/m);
 });
+
+test("a denied system call fails, unless the service has chosen another error", () => {
+  const dropIn = (lines: string) => formatDropIn(parseSettings("f", `[Service]\n${lines}`), "/k");
+  assert.match(dropIn("SystemCallFilter=~@resources"), /^SystemCallErrorNumber=EPERM$/m);
+  for (const lines of ["User=etcd", "SystemCallFilter=~@resources\nSystemCallErrorNumber=ENOSYS"]) {
+    assert.doesNotMatch(dropIn(lines), /SystemCall/);
+  }
+});

@@ -63,9 +63,17 @@ export const namesKvorum = (command: string): boolean => KVORUM_WORD.test(comman
 export const withKvorumFlags = (command: string, flags: string): string =>
   command.replace(KVORUM_WORD, (word) => `${word} ${flags}`);
 
-/** V8 compiles code at run time, so it needs memory that is writable and executable. */
-function allowCompiler(settings: readonly Setting[]): string[] {
-  return findLast(settings, "MemoryDenyWriteExecute") ? ["MemoryDenyWriteExecute=no"] : [];
+/**
+ * V8 compiles code at run time, so it needs memory that is writable and executable. A filter that was written for etcd may
+ * deny a call that no dry run makes, which must then fail instead of killing the member.
+ */
+function adaptSandbox(settings: readonly Setting[]): string[] {
+  const action = findLast(settings, "SystemCallErrorNumber")?.value || "kill";
+  const isKilling = findLast(settings, "SystemCallFilter") !== undefined && action === "kill";
+  return [
+    ...(findLast(settings, "MemoryDenyWriteExecute") ? ["MemoryDenyWriteExecute=no"] : []),
+    ...(isKilling ? ["SystemCallErrorNumber=EPERM"] : []),
+  ];
 }
 
 export function formatDropIn(settings: readonly Setting[], command: string): string {
@@ -75,7 +83,7 @@ export function formatDropIn(settings: readonly Setting[], command: string): str
     "ExecStart=",
     `ExecStart=${command}`,
     "TimeoutStartSec=infinity",
-    ...allowCompiler(settings),
+    ...adaptSandbox(settings),
   ];
   return `${lines.join("\n")}\n`;
 }
@@ -116,7 +124,7 @@ export function formatOneShot(settings: readonly Setting[], run: OneShot): strin
     ...inherited.map(({ key, value }) => `${key}=${expandNames(value, run.unitId)}`),
     ...(run.user === "" ? [] : [`User=${run.user}`]),
     ...(isNotifyService(settings) ? ["NotifyAccess=main"] : []),
-    ...allowCompiler(settings),
+    ...adaptSandbox(settings),
     // The running service still uses these directories.
     "RuntimeDirectoryPreserve=yes",
     "Type=oneshot",
