@@ -28,10 +28,12 @@ export const okToStop: CommandSpec = {
 what is in the way, and exit with 7. The command uses the checks of status, and also works on etcd.
 
 Problems of the given members do not count, so one that is down may be stopped if the rest is a quorum. The answer
-reserves nothing: to keep two operators from stopping members at once, use "cluster roll".
+reserves nothing: to keep two operators from stopping members at once, use "cluster roll". During a roll, the command
+agrees only for the member whose turn it is.
 
 --quorum-only suits a hook that delays a stop, such as a pod's preStop. It ignores alarms and the other checks, and also
-agrees if the cluster has fewer than three voters or, with --wait, once the given members have served no read for 10s.`,
+agrees if the cluster has fewer than three voters or, with --wait, once the given members have served no read for 10s
+or every running voter waits to stop.`,
   example: `  # Wait until m3 can be spared, then reboot its host
   kvorumctl member ok-to-stop m3 --wait && ssh m3 sudo reboot`,
   extension: true,
