@@ -171,11 +171,6 @@ const test: Tasks = {
     needs: "bundle",
     programs: [["test/growth/main.ts"]],
   },
-  "memory-sizes": {
-    summary: "measure the memory of a key, a version, a lease and a watcher",
-    needs: "bundle",
-    programs: [["test/growth/sizes.ts"], ["--expose-gc", "test/growth/version-size.ts"]],
-  },
   "small-member": {
     usage: "[--minutes N] [--limit-mib N] [--data-mb N]",
     summary: "kube-apiserver on a member with a memory limit; needs micromamba or KUBE_APISERVER",
@@ -227,6 +222,11 @@ const bench: Tasks = {
     summary: "Kvorum against etcd on this host",
     needs: "bundle",
     programs: [["bench/main.ts"]],
+  },
+  "memory-sizes": {
+    summary: "measure the memory of a key, a version, a lease and a watcher",
+    needs: "bundle",
+    programs: [["test/growth/sizes.ts"], ["--expose-gc", "test/growth/version-size.ts"]],
   },
   counts: {
     usage: "[REQUEST ...] [--against COMMIT] [--functions N]",
