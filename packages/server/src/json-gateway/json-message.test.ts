@@ -95,6 +95,14 @@ for (const type of [RangeResponse, TxnResponse, WatchResponse, LeaseTimeToLiveRe
   });
 }
 
+test("json: a large value is converted in bounded pieces", () => {
+  const value = Buffer.alloc(200_000, "abcdefg");
+  const bytes = PutRequest.encode(PutRequest.create({ value }));
+  const chunks = [...wireToJson(PutRequest as MessageType<unknown>, bytes)];
+  assert.ok(chunks.every(({ length }) => length <= 64 * 1024));
+  assert.deepEqual(JSON.parse(chunks.join("")), { value: value.toString("base64") });
+});
+
 test("json: a long request is parsed in bounded steps", () => {
   const json = Buffer.from(`{"x":[${"1,".repeat(3000)}1],"compare":[${"{},".repeat(3000)}{}]}`);
   const steps = [...readRequest(TxnRequest as MessageType<unknown>, json, UNMETERED)];

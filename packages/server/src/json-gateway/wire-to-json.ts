@@ -7,6 +7,8 @@ import { getSchema, toJson } from "./json-message.ts";
 /** A message up to this size is decoded at once. */
 const WHOLE_BYTES_MAX = 8 * 1024;
 const READ_BYTES = 64 * 1024;
+/** A multiple of three, so that only the last piece of a value has padding. */
+const BASE64_BYTES = 48 * 1024;
 const VARINT_BYTES_MAX = 10;
 const [VARINT, LENGTH_DELIMITED] = [0, 2];
 
@@ -48,6 +50,12 @@ function* convert(
       yield* convert(field.messageType!, source, bodyBytes, wholeBytesMax);
       continue;
     }
+    if (field?.kind === "bytes" && bodyBytes > wholeBytesMax) {
+      source.read(headBytes);
+      yield begin(field);
+      yield* convertBytes(source, bodyBytes);
+      continue;
+    }
     // A single field is a valid message of its own.
     const value = toJson(type, type.decode(source.read(headBytes + bodyBytes)))[field?.name ?? ""];
     if (field === undefined || value === undefined) continue;
@@ -55,6 +63,15 @@ function* convert(
     yield begin(field) + (field.repeated ? text.slice(1, -1) : text);
   }
   yield open?.repeated === true ? "]}" : "}";
+}
+
+function* convertBytes(source: WireSource, length: number): Generator<string> {
+  yield '"';
+  for (let left = length; left > 0; left -= BASE64_BYTES) {
+    const { buffer, byteOffset, byteLength } = source.read(Math.min(left, BASE64_BYTES));
+    yield Buffer.from(buffer, byteOffset, byteLength).toString("base64");
+  }
+  yield '"';
 }
 
 class WireSource {

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { WatchCreateRequest_FilterType } from "@kvorum/proto";
+import { WatchCreateRequest, WatchCreateRequest_FilterType, WatchResponse } from "@kvorum/proto";
 import { runEventLoop } from "../../env/testing/manual-clock.ts";
+import { type LongMessage, toBytes } from "../../lib/long-message.ts";
 import { alwaysYieldClock } from "../testing/test-store.ts";
 import { TestWatch } from "../testing/test-watch.ts";
 
@@ -55,4 +56,26 @@ test("one client's watchers from old revisions do not delay another's catching u
   assert.ok(noisy.responses.length <= 16);
   noisy.stream.close();
   await waitUntilSynced(w);
+});
+
+test("large events are not copied for each watcher", async (t) => {
+  const w = await TestWatch.open();
+  const sent: (Uint8Array | LongMessage)[] = [];
+  for (let watchId = 1; watchId <= 50; watchId++) {
+    const stream = w.watchable.openStream({
+      send: (_response, encoded) => sent.push(encoded!) > 0,
+    });
+    const range = { key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
+    stream.create(WatchCreateRequest.create({ ...range, watchId }), () => undefined);
+  }
+  const value = Buffer.alloc(600_000, "v");
+  const txn = w.t.store.beginWrite();
+  for (const key of ["k1", "k2"]) txn.put(Buffer.from(key), value, 0n);
+  const { mock } = t.mock.method(Buffer, "allocUnsafe");
+  txn.end();
+  await waitUntilSynced(w);
+  assert.equal(mock.calls.filter((call) => call.arguments[0] > value.length).length, 1);
+  const responses = sent.map((message) => WatchResponse.decode(toBytes(message)));
+  assert.equal(new Set(responses.map(({ watchId }) => watchId)).size, 50);
+  for (const { events } of responses) assert.ok(value.equals(events[1]!.kv!.value));
 });

@@ -27,6 +27,8 @@ const FIELDS_BYTES_MAX = 16;
 /** Limit on the encoded responses cached for sharing. */
 const SHARED_BYTES_MAX = 1024 * 1024;
 const SHARED_ID_MAX = 1023;
+/** Beyond the cache, larger events are not copied for each watcher, because all copies would exist at once. */
+const COPIED_BYTES_MAX = 16 * 1024;
 
 /** The events of one response, and their wire format. */
 export interface Fragment {
@@ -118,7 +120,7 @@ export class ResponseEncoder {
   /**
    * Encodes a response, using the header from the latest `header` call. The result is shared and must not be modified.
    */
-  encode(response: EventsResponse): Uint8Array {
+  encode(response: EventsResponse): Uint8Array | LongMessage {
     if (!this.#matchesLast(response)) {
       this.#lastEncoded.clear();
       this.#sharedBytes = 0;
@@ -128,6 +130,10 @@ export class ResponseEncoder {
     }
     let bytes = this.#lastEncoded.get(response.watchId);
     if (bytes === undefined) {
+      const { length } = this.#lastEvents;
+      if (length > COPIED_BYTES_MAX && this.#sharedBytes + length > SHARED_BYTES_MAX) {
+        return this.#concatenate(response, [this.#lastEvents]);
+      }
       bytes = this.#encode(response, this.#lastEvents);
       this.#sharedBytes += bytes.length;
       if (this.#sharedBytes <= SHARED_BYTES_MAX) this.#lastEncoded.add(response.watchId, bytes);
@@ -137,15 +143,19 @@ export class ResponseEncoder {
 
   /** Like `encode`, for events that are already encoded. A long response shares them instead of copying them. */
   encodeWith(response: EventsResponse, events: readonly Uint8Array[]): Uint8Array | LongMessage {
-    const message = new ConcatenatedMessage([this.#encode(response, new Uint8Array(0)), ...events]);
-    return events.length > 1 ? message : toBytes(message);
+    const message = this.#concatenate(response, events);
+    return events.length > 1 || message.length > COPIED_BYTES_MAX ? message : toBytes(message);
+  }
+
+  #concatenate(response: EventsResponse, events: readonly Uint8Array[]): LongMessage {
+    return new ConcatenatedMessage([this.#encode(response, new Uint8Array(0)), ...events]);
   }
 
   #matchesLast(response: EventsResponse): boolean {
     const last = this.#last;
     return (
       last !== undefined &&
-      last.changes === response.changes &&
+      areSameChanges(last.changes, response.changes) &&
       last.withPrevious === response.withPrevious &&
       last.fragment === response.fragment &&
       this.#lastHeader === this.#header
@@ -167,6 +177,11 @@ export class ResponseEncoder {
     bytes.set(events, offset);
     return bytes.subarray(0, offset + events.length);
   }
+}
+
+/** Each watcher collects the changes of a revision in its own array. */
+function areSameChanges(a: readonly Change[], b: readonly Change[]): boolean {
+  return a === b || (a.length === b.length && a.every((change, i) => change === b[i]));
 }
 
 /** Returns an upper bound on a change's size in a response. */
