@@ -63,7 +63,7 @@ export function memoryBudgets(
     // Startup reads whole segments into memory.
     walSegment: clamp(availableBytes / 16 / MIB, 16, 64) * MIB,
     reads: clamp(availableBytes / 8, 16 * MIB, 1024 * MIB),
-    connections: clamp(availableBytes / 4, 128 * MIB, SERVER_BYTES_MAX),
+    connections: clamp(availableBytes / 4, 64 * MIB, SERVER_BYTES_MAX),
   };
 }
 
@@ -106,6 +106,7 @@ export class ResourceLimits {
     return {
       process,
       readBytes: () => reads.reservedBytes,
+      cachedBytesMax: budgets.raftLog + budgets.cache,
       onHighUsage: (neededBytes) => {
         const freeBytes = process.bytesMax * READ_CEILING_FRACTION - neededBytes;
         this.#readBytesMax = clamp(freeBytes, budgets.reads, budgets.singleRead);

@@ -2,17 +2,20 @@
 import { createRequire } from "node:module";
 import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from "node:perf_hooks";
 import type * as V8 from "node:v8";
+import { indexBufferBytes } from "./index-buffers.ts";
 import { memoryBytesMax, readAnonymousBytes } from "./process-usage.ts";
 import { startCollection } from "./start-collection.ts";
 import { trimMallocNow } from "./trim-malloc.ts";
 
 const MIB = 1024 * 1024;
 
-/** Both sizes include garbage. */
+/** All sizes include garbage. */
 export interface MemorySample {
   /** The old generation. */
   readonly heapBytes: number;
   readonly bufferBytes: number;
+  /** The part of `bufferBytes` that belongs to key indexes. */
+  readonly indexBytes: number;
 }
 
 export interface ProcessMemory {
@@ -57,7 +60,8 @@ class NodeMemory implements ProcessMemory {
     }
     // V8 subtracts the buffers that a collection has freed only when the next one is allocated.
     if (this.#observer !== undefined) Buffer.allocUnsafeSlow(128);
-    return { heapBytes, bufferBytes: this.#v8.getHeapStatistics().external_memory };
+    const bufferBytes = this.#v8.getHeapStatistics().external_memory;
+    return { heapBytes, bufferBytes, indexBytes: indexBufferBytes() };
   }
 
   residentBytes(): number | undefined {

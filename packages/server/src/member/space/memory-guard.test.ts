@@ -22,6 +22,7 @@ class TestMember implements ProcessMemory {
   garbage = 0;
   buffers = 0;
   reads = 0;
+  writes = 0;
   watchers = 0;
   reserved = 0;
   resident: number | undefined;
@@ -35,6 +36,7 @@ class TestMember implements ProcessMemory {
     const options = {
       process: this,
       readBytes: () => this.reads * MIB,
+      cachedBytesMax: 100 * MIB,
       onHighUsage: () => undefined,
     };
     this.guard = new MemoryGuard({
@@ -63,7 +65,8 @@ class TestMember implements ProcessMemory {
 
   sample(): MemorySample {
     const heapBytes = (this.heap + this.garbage + this.watchers) * MIB;
-    return { heapBytes, bufferBytes: (this.buffers + this.reads) * MIB };
+    const indexBytes = this.buffers * MIB;
+    return { heapBytes, indexBytes, bufferBytes: indexBytes + (this.reads + this.writes) * MIB };
   }
 
   residentBytes(): number | undefined {
@@ -96,8 +99,13 @@ test("members with enough memory neither collect nor exchange reports", async ()
   assert.deepEqual([a.collections, a.exchanges, a.guard.details], [0, 0, undefined]);
 });
 
-test("garbage, running reads and memory that the allocator keeps cause no rejection", async () => {
-  for (const sizes of [{ garbage: 450 }, { reads: 700 }, { resident: 950 }]) {
+test("garbage, running requests and memory that the allocator keeps cause no rejection", async () => {
+  for (const sizes of [
+    { garbage: 450 },
+    { reads: 700 },
+    { writes: 800, resident: 910 },
+    { resident: 950 },
+  ]) {
     const { a, run } = createPair();
     Object.assign(a, sizes);
     await run(() => assert.equal(a.guard.isNearlyExhausted, false));
@@ -109,6 +117,7 @@ test("either limit stops the writes of all members, and only the watchers of its
     [{ heap: 355 }, /"m0" is near its heap limit of 500 MiB/],
     [{ heap: 200, reserved: 200 }, /heap limit/],
     [{ buffers: 600 }, /"m0" is near its memory limit of 1000 MiB/],
+    [{ buffers: 500, writes: 100 }, /memory limit/],
     [{ buffers: 400, resident: 910 }, /memory limit/],
   ] as const) {
     const { a, b, run } = createPair();
@@ -118,7 +127,7 @@ test("either limit stops the writes of all members, and only the watchers of its
     for (const { guard } of [a, b]) assert.throws(() => guard.checkWrite(), error);
     assert.throws(() => a.guard.checkWatch(), error);
     b.guard.checkWatch();
-    Object.assign(a, { heap: 20, buffers: 0, reserved: 0, garbage: 400 });
+    Object.assign(a, { heap: 20, buffers: 0, writes: 0, reserved: 0, garbage: 400 });
     await run();
     for (const { guard } of [a, b]) guard.checkWrite();
     a.guard.checkWatch();

@@ -38,11 +38,18 @@ export interface MemoryMeterOptions {
   readonly process: ProcessMemory;
   /** The buffers of running reads, which have their own budget. */
   readonly readBytes: () => number;
+  /** The budgets of the buffers that outlast a request, apart from the index. */
+  readonly cachedBytesMax: number;
   /** Receives the size of the process while it is high and so has been measured without garbage, and otherwise 0. */
   readonly onHighUsage: (neededBytes: number) => void;
 }
 
 type Sizes = Readonly<Record<MemoryUsage["kind"], number>>;
+
+interface Sample extends Sizes {
+  /** The size of the process together with the buffers of writes in progress. */
+  readonly total: number;
+}
 
 function lowest(a: Sizes, b: Sizes): Sizes {
   return { heap: Math.min(a.heap, b.heap), process: Math.min(a.process, b.process) };
@@ -57,6 +64,8 @@ export class MemoryMeter {
   #latest: Sizes = this.#needed;
   /** The lowest sizes since a collection whose buffers are still being freed. */
   #sweep: { sizes: Sizes; readonly endMs: number } | undefined;
+  /** The lowest total since the last collection. */
+  #collectedTotal = 0;
   #isSuspected = false;
   #collections: number;
   #collectedMs = -Infinity;
@@ -113,8 +122,10 @@ export class MemoryMeter {
     if (process.collections !== this.#collections) {
       this.#collections = process.collections;
       this.#collectedMs = nowMs;
+      this.#collectedTotal = Infinity;
       this.#sweep ??= { sizes, endMs: nowMs + SWEEP_MS };
     }
+    this.#collectedTotal = Math.min(this.#collectedTotal, sizes.total);
     if (this.#sweep !== undefined) {
       this.#sweep.sizes = lowest(this.#sweep.sizes, sizes);
       if (nowMs < this.#sweep.endMs) return;
@@ -122,17 +133,18 @@ export class MemoryMeter {
       this.#sweep = undefined;
     }
     this.#options.onHighUsage(this.ratio < WARNING_RATIO ? 0 : this.#needed.process);
-    if (ratio < WARNING_RATIO && !isRejecting) return;
     const pauseMs = PAUSE_MS + (PAUSE_MS_PER_MIB * sizes.heap) / MIB;
-    if (nowMs - this.#collectedMs < this.#countPauses(sizes, isRejecting) * pauseMs) return;
+    if (nowMs - this.#collectedMs <= this.#countPauses(sizes, isRejecting) * pauseMs) return;
     this.#collectedMs = nowMs;
     process.collect();
   }
 
-  #countPauses(sizes: Sizes, isRejecting: boolean): number {
+  #countPauses(sizes: Sample, isRejecting: boolean): number {
     const ratio = this.#ratioOf(sizes);
-    const growth = (sizes.process - this.#needed.process) / this.#limits.process;
-    if (ratio >= 1 && growth > GARBAGE_FRACTION_MAX) return GARBAGE_PAUSES;
+    const growth = (sizes.total - this.#collectedTotal) / this.#limits.process;
+    const isFull = ratio >= 1 || sizes.total >= this.#budgets.process;
+    if (isFull && growth > GARBAGE_FRACTION_MAX) return GARBAGE_PAUSES;
+    if (ratio < WARNING_RATIO && !isRejecting) return Infinity;
     if ([WARNING_RATIO, 1].some((level) => this.ratio < level && ratio >= level)) return 1;
     return isRejecting ? EXHAUSTED_PAUSES : WARNING_PAUSES;
   }
@@ -150,22 +162,28 @@ export class MemoryMeter {
 
   /**
    * The resident size alone would make a rejection last, because allocators keep freed memory. It only corrects the
-   * count: down for buffers that were never touched, and up if the kernel is about to kill the process.
+   * count: down for buffers that were never touched, and up if the kernel is about to kill a member with a large store.
    */
-  #sample(): Sizes {
-    const { process, readBytes } = this.#options;
-    const { heapBytes, bufferBytes } = process.sample();
+  #sample(): Sample {
+    const { process, readBytes, cachedBytesMax } = this.#options;
+    const { heapBytes, bufferBytes, indexBytes } = process.sample();
     const reserved = this.#reservedBytes();
     const heap = heapBytes + reserved;
     const budget = this.#budgets.process;
-    const counted = NATIVE_BYTES + heap + Math.max(0, bufferBytes - readBytes());
-    const resident = counted < budget / 2 ? undefined : process.residentBytes();
-    if (resident === undefined) return { heap, process: counted };
+    const buffers = Math.max(0, bufferBytes - readBytes());
+    // Further buffers belong to writes in progress. Flow control bounds them, and no compaction would free them.
+    const counted = NATIVE_BYTES + heap + Math.min(buffers, indexBytes + cachedBytesMax);
+    const total = NATIVE_BYTES + heap + buffers;
+    const resident = total < budget / 2 ? undefined : process.residentBytes();
+    if (resident === undefined) return { heap, process: counted, total };
     if (resident >= process.bytesMax * TRIM_FRACTION) process.trim();
-    const isCritical = resident - readBytes() >= process.bytesMax * RESIDENT_FRACTION_MAX;
+    const isStoreLarge = NATIVE_BYTES + heap + indexBytes >= budget / 2;
+    const isCritical =
+      isStoreLarge && resident - readBytes() >= process.bytesMax * RESIDENT_FRACTION_MAX;
     return {
       heap,
       process: Math.min(resident + reserved, Math.max(counted, isCritical ? budget : 0)),
+      total: Math.min(resident + reserved, total),
     };
   }
 

@@ -10,6 +10,7 @@
  */
 import { OVERWRITE, readFully, tryStat, withFile, writeFully } from "../../env/file-io.ts";
 import type { File, FileSystem } from "../../env/file-system.ts";
+import { trackIndexBuffer } from "../../env/index-buffers.ts";
 import { EMPTY, getUint32, putUint32 } from "../../lib/bytes.ts";
 import { crc32c } from "../../lib/crc32c.ts";
 import type { MaybeYield } from "../../lib/key-order.ts";
@@ -211,7 +212,7 @@ class ImageReader {
 
   async #addSlab(slab: Uint8Array, slabIndex: number): Promise<void> {
     this.#contentCrc = extendContentCrc(this.#contentCrc, verifySlab(slab, slabIndex));
-    this.#blocks.push(...slabBlocks(slab));
+    this.#blocks.push(...slabBlocks(trackIndexBuffer(slab)));
     await this.#pause();
   }
 

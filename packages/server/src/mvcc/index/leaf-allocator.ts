@@ -5,6 +5,7 @@
  * A chunk holds regions of one size, and is left to the garbage collector once it is empty. Leaves tend to grow and
  * shrink together, so the regions of the sizes that they have passed would otherwise stay allocated.
  */
+import { trackIndexBuffer } from "../../env/index-buffers.ts";
 
 /** Region sizes are multiples of this, so that there are few size classes. */
 const UNIT_BYTES = 512;
@@ -54,7 +55,7 @@ function regionsPerChunk(size: number): number {
 }
 
 function createChunk(length: number, count: number): Region[] {
-  const bytes = Buffer.allocUnsafeSlow(length * count);
+  const bytes = trackIndexBuffer(Buffer.allocUnsafeSlow(length * count));
   const words = new Int32Array(bytes.buffer);
   return Array.from({ length: count }, (_, i) => ({ bytes, words, start: i * length, length }));
 }

@@ -1,4 +1,5 @@
 /** Builds the frozen (encoded) leaves of an index from keys in ascending order. */
+import { trackIndexBuffer } from "../../env/index-buffers.ts";
 import { copyBytes } from "../../lib/bytes.ts";
 import { type BlockContent, BlockWriter, FrozenBlock, type PackedEntries } from "./frozen-block.ts";
 import type { KeyIndex } from "./key-index.ts";
@@ -92,7 +93,7 @@ export class LeafWriter {
 
   #flush(): void {
     const { bytes, blocks } = this.#blocks.take();
-    const chunk = copyBytes(bytes);
+    const chunk = trackIndexBuffer(copyBytes(bytes));
     for (const block of blocks) {
       this.#leaves.push(new FrozenBlock(chunk.subarray(block.start, block.end), block));
     }

@@ -9,6 +9,7 @@
  * An ordinal counts all revisions ever added, so dropping the oldest ones changes no block. A lookup searches the first
  * revisions of the blocks, and then decodes one block.
  */
+import { trackIndexBuffer } from "../../env/index-buffers.ts";
 import { VARINT_BYTES_MAX, VarintReader, writeVarint } from "../../lib/varint.ts";
 
 const BLOCK_BYTES = 128;
@@ -71,7 +72,7 @@ const cursor = new BlockCursor();
 let cursorChunks: readonly Uint8Array[] | undefined;
 
 export class PackedRevisions {
-  readonly #chunks: Uint8Array[] = [new Uint8Array(BLOCK_BYTES)];
+  readonly #chunks: Uint8Array[] = [createChunk(BLOCK_BYTES)];
   /** The used bytes of the last chunk. */
   #used = 0;
   /** The list holds the ordinals [`#first`, `#end`). */
@@ -151,10 +152,10 @@ export class PackedRevisions {
     const chunks = this.#chunks;
     let start = roundUpToBlock(this.#used);
     if (start === CHUNK_BYTES) {
-      chunks.push(new Uint8Array(CHUNK_BYTES));
+      chunks.push(createChunk(CHUNK_BYTES));
       start = 0;
     } else if (start === chunks.at(-1)!.length) {
-      const grown = new Uint8Array(Math.min(CHUNK_BYTES, roundUpToBlock(start * 1.5)));
+      const grown = createChunk(Math.min(CHUNK_BYTES, roundUpToBlock(start * 1.5)));
       grown.set(chunks[0]!);
       chunks[0] = grown;
     }
@@ -165,6 +166,10 @@ export class PackedRevisions {
       this.#used = writeVarint(bytes, this.#used, field);
     }
   }
+}
+
+function createChunk(bytes: number): Uint8Array {
+  return trackIndexBuffer(new Uint8Array(bytes));
 }
 
 function roundUpToBlock(bytes: number): number {
