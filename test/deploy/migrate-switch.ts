@@ -276,11 +276,24 @@ export function checkRollingSwitch(): Promise<void> {
   });
 }
 
+/** A roll cannot tell its route to a command inside a script. */
+async function checkScriptedRevert(operator: Operator, roll: string): Promise<void> {
+  const { must, run } = operator;
+  await must(roll);
+  const { output } = await run("ssh 10.0.0.2 kvorumctl migrate revert");
+  assert.match(output, /nothing was converted, and etcd.service runs Kvorum again/);
+  await assertProgram(operator, "node");
+  await must(`echo 'ssh $1 kvorumctl migrate revert' >back.sh
+kvorumctl cluster roll --all-at-once --allow-downtime -- sh back.sh {host}`);
+  await assertProgram(operator, "etcd");
+}
+
 export function checkStoppedSwitch(): Promise<void> {
-  return withEtcd(4, [DEBIAN_SERVICE, DEBIAN_SERVICE, DEBIAN_SERVICE], (operator) => {
+  return withEtcd(4, [DEBIAN_SERVICE, DEBIAN_SERVICE, DEBIAN_SERVICE], async (operator) => {
     const [forward, back] = ["Switch with a short stop", "Go back with a short stop"].map(
       (heading) => readCommands("migrate.md", heading),
     );
-    return checkRoundTrip(operator, forward!, back!);
+    await checkScriptedRevert(operator, forward!.find((line) => line.includes(" roll "))!);
+    await checkRoundTrip(operator, forward!, back!);
   });
 }

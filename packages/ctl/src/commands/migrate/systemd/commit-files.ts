@@ -19,6 +19,8 @@ export interface CommitRecord {
   readonly dependents: readonly string[];
   /** The URLs at which etcd has rejected a client without a certificate. */
   readonly protectedUrls: readonly string[];
+  /** The peer URLs of the members that must stop before this one goes back. */
+  readonly awaitedPeers?: readonly string[] | undefined;
 }
 
 export interface CommitResult {

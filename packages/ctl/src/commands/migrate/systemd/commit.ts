@@ -7,13 +7,16 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { filterByAccess } from "./anonymous-access.ts";
 import type { CommitFiles, CommitRecord } from "./commit-files.ts";
 import { tryLock, type Unlock } from "./host-lock.ts";
-import { fail, type Host, inspect, logOf, openHost, StepError } from "./host.ts";
+import { fail, type Host, inspect, logOf, openHost, REVERT_TOGETHER, StepError } from "./host.ts";
 import { type Service, systemctl } from "./service.ts";
+import { waitForStoppedPeers } from "./stopped-peers.ts";
 import { formatDropIn, isNotifyService, withKvorumFlags } from "./unit-file.ts";
 
 export const POLL_MS = 250;
 /** Without `Type=notify`, a service counts as running at once, so it must keep running for this many polls. */
 const STABLE_POLLS = 8;
+/** `--adopt-all-at-once` waits as long for the other members. */
+const PEER_WAIT_MS = 60_000;
 const RETRY = "fix the cause, and run this command again";
 
 interface Commit extends Host {
@@ -89,8 +92,9 @@ async function switchToKvorum(commit: Commit, command: string): Promise<void> {
       return false;
     }
     if (hasFile(commit, "STORE")) await commit.unlock();
-    else if (!isRunning || (await inspect(service, command)).contents !== "kvorum")
+    else if (!isRunning || (await inspect(service, command)).contents !== "kvorum") {
       return undefined;
+    }
     return isRunning || undefined;
   };
   if (!(await restart(service, judge))) await recoverSwitch(commit, cause, mayRevert);
@@ -102,8 +106,27 @@ async function switchToKvorum(commit: Commit, command: string): Promise<void> {
   );
 }
 
+/** Stops the member, and starts it again unless all of its peers stop too. */
+async function stopWithPeers(commit: Commit, urls: readonly string[]): Promise<void> {
+  const { service, record, files } = commit;
+  // The peers start etcd once this member stops listening, so the wait must begin before that.
+  const [haveStopped] = await Promise.all([
+    waitForStoppedPeers(urls, AbortSignal.timeout(PEER_WAIT_MS)),
+    service.stop(),
+  ]);
+  if (haveStopped) return files.write("record", { ...record, awaitedPeers: undefined });
+  if (commit.kvorumCommand === undefined) {
+    await service.writeDropIn(formatDropIn(service.settings, record.command!));
+  }
+  const state = (await restartAsItIs(commit)) ? "runs Kvorum again" : "is stopped";
+  throw fail(
+    `the other members have not stopped, so nothing was converted, and ${service.id} ${state}; ${REVERT_TOGETHER}`,
+  );
+}
+
 async function revert(commit: Commit): Promise<void> {
   const { service, record } = commit;
+  if (record.awaitedPeers !== undefined) await stopWithPeers(commit, record.awaitedPeers);
   if (record.command !== undefined) {
     await service.stop();
     const { isOk, lines } = await service.runOnce(

@@ -35,6 +35,9 @@ export class StepError extends CtlError {
   }
 }
 
+export const REVERT_TOGETHER =
+  "all must go back together: use cluster roll --all-at-once --allow-downtime, or run migrate revert --all-at-once on every host";
+
 export const fail = (message: string): CtlError => new CtlError(ExitCode.error, message);
 export const refuse = (message: string): CtlError => fail(`${message}; nothing was changed`);
 export const logOf = (unit: string): string => `journalctl -u ${unit}`;

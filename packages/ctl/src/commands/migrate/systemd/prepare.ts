@@ -9,6 +9,7 @@ import {
   inspect,
   type Inspection,
   refuse,
+  REVERT_TOGETHER,
   StepError,
 } from "./host.ts";
 import { checkOwner, checkRunningProcess } from "./running-process.ts";
@@ -98,13 +99,14 @@ async function inspectBesideStoppingPeers({ service }: Host, command: string): P
   }
 }
 
-/** Returns the lines to report. */
+type Checked = Pick<Prepared, "lines"> & Pick<CommitRecord, "awaitedPeers">;
+
 async function checkRevert(
   host: Host,
   request: Request,
   command: string,
   found: Inspection,
-): Promise<readonly string[]> {
+): Promise<Checked> {
   const outcome = await host.service.runOnce(
     withKvorumFlags(command, "--dry-run --revert-to-etcd"),
   );
@@ -113,12 +115,17 @@ async function checkRevert(
   const usage = request.usage ?? { hasAuth: command.includes(ALL_AT_ONCE), hasAlarm: false };
   const leavesPeers =
     !request.isAllAtOnce && found.contents === "kvorum" && listPeerLines(found).length > 0;
-  if (!leavesPeers || !findEtcdVersionProblem(version, "voter", usage)) return outcome.lines;
-  const problem =
-    `Kvorum members would ignore etcd ${version}, so all must go back together: ` +
-    "use cluster roll --all-at-once --allow-downtime, or run migrate revert --all-at-once on every host";
+  if (!leavesPeers || !findEtcdVersionProblem(version, "voter", usage)) return outcome;
+  const problem = `Kvorum members would ignore etcd ${version}, so ${REVERT_TOGETHER}`;
   // The dry run has the same command line on both routes.
-  if (request.isDryRun) return [`Note: ${problem}`, ...outcome.lines];
+  if (request.isDryRun) return { lines: [`Note: ${problem}`, ...outcome.lines] };
+  // Only a roll states its route. A script may be running this command on all hosts at once.
+  const awaitedPeers = listPeerLines(found).map(
+    (line) => /https?:\/\/[^\s,)]+:\d+/.exec(line)?.[0],
+  );
+  if (request.expected.memberId === "" && awaitedPeers.every((url) => url !== undefined)) {
+    return { lines: outcome.lines, awaitedPeers };
+  }
   throw refuse(problem);
 }
 
@@ -186,9 +193,10 @@ export async function prepare(
   if (isSwitch && identity === undefined) requirePassed(found);
   checkIdentity(service.id, identity, request.expected);
 
-  let lines: readonly string[] = [`${service.id} already runs etcd`];
-  if (isSwitch) lines = await checkSwitch(host, request, found);
-  else if (!isOnEtcd) lines = await checkRevert(host, request, command, found);
+  let checked: Checked = { lines: [`${service.id} already runs etcd`] };
+  if (isSwitch) checked = { lines: await checkSwitch(host, request, found) };
+  else if (!isOnEtcd) checked = await checkRevert(host, request, command, found);
+  const { lines, awaitedPeers } = checked;
   const dependents = [
     ...new Set([...(await service.listDependents()), ...(previous?.dependents ?? [])]),
   ];
@@ -201,6 +209,7 @@ export async function prepare(
       command: isSwitch || !isOnEtcd ? command : undefined,
       dataDir: found.dataDir,
       dependents,
+      awaitedPeers,
       protectedUrls:
         isSwitch && isOnEtcd ? await examineEtcd(host, found) : (previous?.protectedUrls ?? []),
     },

@@ -132,6 +132,11 @@ async function changeHost(run: Run): Promise<Listing> {
     }
     if (request.isDryRun) return report(run, lines, current);
     if (step === "prepare") return report(run, [`${unit} is prepared`], current);
+    if (record.awaitedPeers !== undefined) {
+      context.io.err(
+        `Stopping ${unit}, and waiting up to a minute for the other members to stop\n`,
+      );
+    }
     await files.install(record);
     await locks.unlockCommit();
     await awaitCommit(run);
@@ -156,8 +161,9 @@ async function runStep(
   await checkFormat(context);
   const request = readRequest(context, direction);
   const step = context.flags.string("step");
-  if (step !== "" && !STEPS.includes(step))
+  if (step !== "" && !STEPS.includes(step)) {
     throw badArguments(`--step is one of ${STEPS.join(", ")}`);
+  }
   if (step === "probe") return undefined;
   const unit = await Service.findId(context.flags.string("unit"));
   const run = { context, unit, step, request, files: new CommitFiles(unit) };

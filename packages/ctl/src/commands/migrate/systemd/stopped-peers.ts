@@ -1,0 +1,34 @@
+/** Lets hosts that no roll coordinates find out that all of them have stopped their members. */
+import { once } from "node:events";
+import { connect } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+
+/** A peer stays down at least while a new process converts its data, which takes far longer than this. */
+const POLL_MS = 100;
+
+/** An unreachable peer may still be running, so only a refused connection counts. */
+async function isRefused(url: string, signal: AbortSignal): Promise<boolean> {
+  const { hostname, port, protocol } = new URL(url);
+  const defaultPort = protocol === "https:" ? 443 : 80;
+  const socket = connect(Number(port || defaultPort), hostname.replace(/^\[(.*)]$/, "$1"));
+  try {
+    await once(socket, "connect", { signal });
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === "ECONNREFUSED";
+  } finally {
+    socket.destroy();
+  }
+}
+
+/** Resolves to true once each of the peer URLs has refused a connection, or to false when `signal` aborts. */
+export async function waitForStoppedPeers(
+  urls: readonly string[],
+  signal: AbortSignal,
+): Promise<boolean> {
+  const waitFor = async (url: string): Promise<boolean> => {
+    for (; !signal.aborted; await sleep(POLL_MS)) if (await isRefused(url, signal)) return true;
+    return false;
+  };
+  return (await Promise.all(urls.map(waitFor))).every(Boolean);
+}
