@@ -36,6 +36,19 @@ async function compact(client: Client): Promise<void> {
   });
 }
 
+/** These flags make a member need a snapshot after a short absence. */
+const SHORT_LOG = { "snapshot-count": "100", "snapshot-catchup-entries": "100" };
+
+/** A full member has no room for the index of a snapshot beside its own. */
+async function sendSnapshot(cluster: Cluster, limit: MemoryLimit, client: Client): Promise<void> {
+  const lagging = cluster.member(2);
+  await limit.kill(lagging);
+  for (let i = 0; i < 1000; i++) await withRetry(() => client.kv.deleteRange({ key: "absent" }));
+  lagging.spawn();
+  await lagging.ready(PATIENCE.timeoutMs);
+  await lagging.waitForLog("restarting the member to load a snapshot");
+}
+
 export async function fillAndRecover({ cluster, store, limit, log }: GrowthRun): Promise<void> {
   const urls = cluster.members.map(({ flags }) => flags["advertise-client-urls"]!);
   const clients = urls.map((url) =>
@@ -63,8 +76,10 @@ export async function fillAndRecover({ cluster, store, limit, log }: GrowthRun):
     });
     await phase("restarted", async () => {
       await Promise.all(cluster.members.map((member) => limit.kill(member)));
+      for (const { flags } of cluster.members) Object.assign(flags, SHORT_LOG);
       await start(cluster);
     });
+    if (clients.length >= 3) await phase("caught up", () => sendSnapshot(cluster, limit, first));
     await phase("compacted", () => compact(first));
     await phase("filled again", () => store.fill(first));
     await phase("deleted", () => store.shrink(first));

@@ -2,8 +2,10 @@
 // @minutes 10
 import assert from "node:assert/strict";
 import { connect } from "node:http2";
+import { join } from "node:path";
 import { test } from "node:test";
 import { createClient } from "@kvorum/client";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
@@ -94,4 +96,26 @@ test("a member fills up, restarts, compacts and serves again", { skip }, async (
     limit: emulateLimit(cluster.members, 512),
     log: (line) => t.diagnostic(line),
   });
+});
+
+test("a live restore that does not fit into memory fails without a change", { skip }, async (t) => {
+  const cluster = await Cluster.create({ size: 1 });
+  const limit = emulateLimit(cluster.members, 512);
+  await cluster.startAll();
+  const client = createClient({ endpoints: cluster.endpoints, commandTimeoutMs: 60_000 });
+  t.after(() => {
+    client.close();
+    return cluster.dispose();
+  });
+  const store = new AgedStore({ seed: 1, kinds: ["long"], longKeyBytes: 4000 });
+  await store.fill(client);
+  const dir = makeTempDir("restore");
+  const run = (...args: string[]) =>
+    kvorumctl(cluster.endpoints).run(["snapshot", ...args], { cwd: dir, timeoutMs: 300_000 });
+  assert.equal((await run("save", join(dir, "full.db"))).code, 0);
+  const { code, stderr } = await run("restore", "--live", "--yes", join(dir, "full.db"));
+  assert.notEqual(code, 0);
+  assert.match(stderr, /not enough memory.*restore the snapshot offline/);
+  await store.verify(client);
+  t.diagnostic(await limit.check());
 });

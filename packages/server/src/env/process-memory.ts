@@ -1,6 +1,7 @@
 /** Measures the process against its two memory limits: that of V8's heap, and that of the host or cgroup. */
 import { createRequire } from "node:module";
 import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from "node:perf_hooks";
+import { setTimeout as sleep } from "node:timers/promises";
 import type * as V8 from "node:v8";
 import { indexBufferBytes } from "./index-buffers.ts";
 import { memoryBytesMax, readAnonymousBytes } from "./process-usage.ts";
@@ -8,6 +9,8 @@ import { startCollection } from "./start-collection.ts";
 import { trimMallocNow } from "./trim-malloc.ts";
 
 const MIB = 1024 * 1024;
+const RELEASE_ROUNDS = 40;
+const RELEASE_PAUSE_MS = 250;
 
 /** All sizes include garbage. */
 export interface MemorySample {
@@ -87,4 +90,15 @@ let shared: ProcessMemory | undefined;
 /** All members of a process share one instance, and with it one observer. */
 export function processMemory(): ProcessMemory {
   return (shared ??= new NodeMemory());
+}
+
+/** Collects the index of a member that has stopped. It gives up, because another member of the process may have one too. */
+export async function releaseMemory(): Promise<void> {
+  const memory = processMemory();
+  const targetBytes = indexBufferBytes() / 2;
+  for (let round = 0; round < RELEASE_ROUNDS && indexBufferBytes() > targetBytes; round++) {
+    memory.collect();
+    await sleep(RELEASE_PAUSE_MS);
+  }
+  memory.trim();
 }

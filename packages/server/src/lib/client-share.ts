@@ -45,5 +45,7 @@ export function getShare({ user, client }: Requester): Share {
 
 /** For the transport, which does not know the user behind a token. */
 export function getConnectionShare(connection: Connection): Share {
-  return { user: getShare({ user: "", client: identifyClient(connection) }).user, connection };
+  const { user } = getShare({ user: "", client: identifyClient(connection) });
+  // A queue remembers idle shares, and through a closed connection it would retain a stopped member.
+  return { user, connection: connection.id ?? connection };
 }

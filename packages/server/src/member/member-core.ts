@@ -38,6 +38,7 @@ import { Checkpointer } from "./snapshots/checkpointer.ts";
 import { getReplicatedIndex } from "./snapshots/lagging-members.ts";
 import { RetainedLog } from "./snapshots/retained-log.ts";
 import { installSnapshot, SnapshotTransfer } from "./snapshots/snapshot-transfer.ts";
+import { fitsSecondStore } from "./space/memory-meter.ts";
 import type { MemberHooks } from "./hooks.ts";
 
 export interface MemberContext {
@@ -385,7 +386,9 @@ export class MemberCore {
       Infinity,
     );
     this.#lostProposals.onLogReplaced(unapplied, message.snapshot?.metadata.index ?? 0);
-    const metadata = await installSnapshot(message, { ...opened, snapshots: this.snapshots });
+    const mustRestart = deps.memory !== undefined && !fitsSecondStore(deps.memory.process);
+    const target = { ...opened, snapshots: this.snapshots, mustRestart };
+    const metadata = await installSnapshot(message, target);
     this.checkpointer.reset(metadata.index);
     this.#connectPeers();
     this.reads.onApplied(metadata.index);

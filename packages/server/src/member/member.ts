@@ -380,6 +380,7 @@ export class Member<F extends Features = Features> {
     // On a full disk, the unwritten data is either in the WAL or not needed.
     if (!this.#hasFailed) await ignoreNoSpace(this.#persistState());
     await ignoreNoSpace(this.#opened.wal.close());
+    await this.core.snapshots.activateDeferred();
     await this.#opened.store.close();
   }
 

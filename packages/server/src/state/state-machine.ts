@@ -342,7 +342,7 @@ export class StateMachine {
       retired = this.#live.backend.retire();
       this.#live = this.#attachBackend(backend);
       leases.adopt();
-      this.history?.reset(backend, compactionMarks(backend));
+      this.resetHistory(backend);
       this.#cluster = cluster;
       this.#alarms = alarms;
       this.#setAuth(auth);
@@ -356,6 +356,11 @@ export class StateMachine {
     };
     await this.#store.restore(backend, leases, onSwitch, index);
     await retired;
+  }
+
+  /** Discards the history, because `replacement` does not continue it. */
+  resetHistory(replacement: Backend): void {
+    this.history?.reset(replacement, compactionMarks(replacement));
   }
 
   /**

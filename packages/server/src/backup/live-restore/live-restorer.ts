@@ -17,6 +17,7 @@ import { encodeApplied } from "../../state/applied.ts";
 import type { AcceptedCommit } from "../../state/restore-store.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { Proposals } from "../../member/log/proposals.ts";
+import type { MemoryGuard } from "../../member/space/memory-guard.ts";
 import type { RaftRequest } from "../../state/raft-request.ts";
 import { type RestoreSpace, SpaceShortageError } from "./restore-space.ts";
 import { adoptCluster, importContents } from "./restored-store.ts";
@@ -27,6 +28,7 @@ export interface LiveRestorerOptions {
   readonly proposals: Pick<Proposals, "submit">;
   readonly stageStore: () => Promise<StagedStore>;
   readonly space: Pick<RestoreSpace, "findProblem" | "requireFree">;
+  readonly memory: Pick<MemoryGuard, "checkSecondIndex">;
   readonly isLeader: () => boolean;
   readonly electionTimeoutMs: number;
   readonly log: Log;
@@ -210,7 +212,7 @@ export class LiveRestorer {
   }
 
   async #buildStore(signal: AbortSignal): Promise<BuiltStore> {
-    const { state, stageStore, space } = this.#options;
+    const { state, stageStore, space, memory } = this.#options;
     const checkCanceled = (): void => {
       signal.throwIfAborted();
       if (this.#isStopped) throw EtcdError.from(EtcdErrors.stopped);
@@ -224,7 +226,10 @@ export class LiveRestorer {
         // A committed restore cannot be aborted.
         if (!this.#isSwitching) await space.requireFree(bytes);
       });
-      const index = await preloadIndex(staged.backend, state.clock, checkCanceled);
+      const index = await preloadIndex(staged.backend, state.clock, () => {
+        checkCanceled();
+        if (!this.#isSwitching) memory.checkSecondIndex();
+      });
       return { staged, index, revision, sizeBytes: staged.backend.appendedBytes };
     } catch (error) {
       await staged.discard().catch(() => undefined);

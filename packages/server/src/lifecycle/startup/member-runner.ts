@@ -2,11 +2,13 @@
 import type { Config } from "../../config/config.ts";
 import { requireConfig } from "../../config/parse-config.ts";
 import { Daemon } from "../../daemon/daemon.ts";
+import { releaseMemory } from "../../env/process-memory.ts";
 import { stayAlive } from "../../env/stay-alive.ts";
 import { assert } from "../../lib/assert.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import { toError } from "../../lib/error-code.ts";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
+import { RestartForSnapshotError } from "../../member/snapshots/snapshot-transfer.ts";
 import type { Admission } from "../join/joiner/join-cluster.ts";
 import type { ConversionTarget } from "../migration/adopt/adopt.ts";
 import type { StartupOptions } from "./context.ts";
@@ -130,15 +132,35 @@ export class MemberRunner {
 
   /** Parses the configuration again, because the member may have saved its cluster's settings. */
   async #relaunch(removedFrom: bigint | undefined): Promise<void> {
-    const daemon = this.#daemon;
-    this.#daemon = undefined;
-    await daemon?.stop();
+    await this.#stopDaemon();
     this.#config = requireConfig(this.#options.input);
     await this.#launch(removedFrom);
   }
 
   #onStopped(failure: Error | undefined): void {
-    this.#afterUndo(() => this.#options.onStopped(failure));
+    if (failure instanceof RestartForSnapshotError) this.#restart();
+    else this.#afterUndo(() => this.#options.onStopped(failure));
+  }
+
+  #restart(): void {
+    if (this.#isStopping) return;
+    this.#options.env.log.warn("restarting the member to load a snapshot", {
+      reason: "the old and the new store may not fit into memory together",
+    });
+    // `start` may have resolved already, and then cannot report a failure.
+    this.#replaceDaemon().catch((error: unknown) => this.#onStopped(toError(error)));
+  }
+
+  async #replaceDaemon(): Promise<void> {
+    await this.#stopDaemon();
+    await releaseMemory();
+    await this.#launch();
+  }
+
+  async #stopDaemon(): Promise<void> {
+    const daemon = this.#daemon;
+    this.#daemon = undefined;
+    await daemon?.stop();
   }
 
   /** A failed first start undoes the join. Later calls queue behind the first, which has the original cause. */

@@ -207,7 +207,9 @@ export class CatchUpTracker {
     const hasBegun =
       transfer !== undefined && (transfer.snapshots > 0 || transfer.received.perSecond > 0);
     if (!isConnected(id) && !hasBegun) return true;
-    const timeouts = STALL_TIMEOUTS[isConnected(id) ? "connected" : "disconnected"];
+    // A follower that is short of memory restarts to load its snapshot.
+    const hasSnapshot = hasBegun && transfer.snapshots > 0 && transfer.failures === undefined;
+    const timeouts = STALL_TIMEOUTS[isConnected(id) || hasSnapshot ? "connected" : "disconnected"];
     return env.clock.monotonicMs() - progressMs > timeouts * this.#unitMs;
   }
 

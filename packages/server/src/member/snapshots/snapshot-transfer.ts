@@ -48,10 +48,19 @@ interface SnapshotHints {
 /** Received records are flushed in batches of this size. Larger batches are slow to assemble. */
 const FLUSH_BYTES = 8 * 1024 * 1024;
 
+/** Stops a member that has no memory for a second index. The next start opens the snapshot's store. */
+export class RestartForSnapshotError extends Error {
+  constructor() {
+    super("the member must restart to load a snapshot");
+  }
+}
+
 export class SnapshotTransfer {
   readonly #options: SnapshotTransferOptions;
   /** A locally durable snapshot that Raft has not yet accepted or rejected. */
   #received: ReceivedSnapshot | undefined;
+  /** An accepted snapshot that replaces the live store once the member has stopped. */
+  #deferred: StagedStore | undefined;
   #progress: { bytes: number; readonly totalBytes: number } | undefined;
   #isClosed = false;
 
@@ -123,6 +132,20 @@ export class SnapshotTransfer {
     if (received?.metadata.index !== metadata.index) return undefined;
     this.#received = undefined;
     return received.staged;
+  }
+
+  /** Like `take`, but keeps the store for `activateDeferred`. */
+  async defer(metadata: SnapshotMetadata): Promise<void> {
+    const staged = this.take(metadata);
+    assert(staged !== undefined, `snapshot at ${metadata.index} was never received`);
+    this.#deferred = staged;
+    this.#options.state.resetHistory(staged.backend);
+    await staged.backend.checkpoint(() => encodeApplied(metadata));
+  }
+
+  /** Leaves the store ahead of the log, as a crash during `installSnapshot` does. Nothing may use the old store. */
+  async activateDeferred(): Promise<void> {
+    await this.#deferred?.activate();
   }
 
   get isReceiving(): boolean {
@@ -214,6 +237,8 @@ export interface InstallTarget {
   readonly state: StateMachine;
   readonly wal: Wal;
   readonly stableLog: StableLog;
+  /** Set if the old and the new state may not fit into memory together. */
+  readonly mustRestart?: boolean;
 }
 
 /**
@@ -227,6 +252,10 @@ export async function installSnapshot(
   const { snapshots, state, wal, stableLog } = target;
   const metadata = message.snapshot?.metadata;
   assert(metadata !== undefined, "install without a snapshot");
+  if (target.mustRestart === true) {
+    await snapshots.defer(metadata);
+    throw new RestartForSnapshotError();
+  }
   const staged = snapshots.take(metadata);
   assert(staged !== undefined, `snapshot at ${metadata.index} was never received`);
   const { index, term } = metadata;

@@ -5,7 +5,7 @@ import type { MemorySample, ProcessMemory } from "../../env/process-memory.ts";
 import { silentLog } from "../../env/silent-log.ts";
 import type { MemoryReport, PeerRequests } from "../interfaces.ts";
 import { MemoryGuard } from "./memory-guard.ts";
-import { MemoryMeter } from "./memory-meter.ts";
+import { fitsSecondStore, MemoryMeter } from "./memory-meter.ts";
 
 const MIB = 1024 * 1024;
 
@@ -180,4 +180,22 @@ test("a full member rejects only the deletions that would not fit", async () => 
   const size = (mib: number) => ({ keys: 1000 * mib, heapBytes: mib * MIB, totalBytes: mib * MIB });
   a.guard.checkDeletion(size(50));
   assert.throws(() => a.guard.checkDeletion(size(100)), /ranges of up to 12500 keys/);
+});
+
+test("a full member fails only the live restores that would not fit", async () => {
+  const { a, run } = createPair();
+  a.buffers = 600;
+  await run(() => a.guard.checkSecondIndex());
+  a.buffers = 700;
+  await run();
+  assert.throws(() => a.guard.checkSecondIndex(), /restore the snapshot offline/);
+});
+
+test("a second store fits only beside a small one", () => {
+  const fits = (sizes: object): boolean => fitsSecondStore(Object.assign(createPair().a, sizes));
+  assert.deepEqual([{ writes: 500 }, { buffers: 300 }, { heap: 200 }].map(fits), [
+    true,
+    false,
+    false,
+  ]);
 });

@@ -28,6 +28,8 @@ const CANCEL_TO_RATIO = 0.9;
 const EVICTING_RATIO_MAX = 1.15;
 /** Watchers can be created faster than a collection ends, so their estimated size has a limit of its own. */
 const WATCHER_RATIO_LIMIT = 0.7;
+/** A live restore fails at this fraction, so that a full member can still restore a small snapshot. */
+const RESTORING_RATIO_MAX = 1.1;
 
 const STORE_REMEDY = "delete keys or revoke leases, then compact";
 const WATCHER_REMEDY = "close unused watchers, use another member";
@@ -103,6 +105,13 @@ export class MemoryGuard implements MemoryPressure {
     throw exhausted(
       `kvorum: not enough memory: member ${quote(name)} cannot delete ${keys} keys in one revision; delete ranges of up to ${advised} keys`,
     );
+  }
+
+  /** Throws once the index of a live restore no longer fits beside the current one. */
+  checkSecondIndex(): void {
+    const { meter } = this.#options;
+    if (meter === undefined || meter.ratio < RESTORING_RATIO_MAX) return;
+    throw exhausted(this.#describe(meter.tightest, "restore the snapshot offline"));
   }
 
   exchange(report: MemoryReport): MemoryReport {

@@ -33,6 +33,17 @@ const WARNING_PAUSES = 10;
 /** V8 does not know how little room a full member has, so garbage of this fraction of its memory is collected soon. */
 const GARBAGE_FRACTION_MAX = 0.06;
 const GARBAGE_PAUSES = 0.1;
+/** A store of up to this fraction of a limit leaves room for another one that fills its budget. */
+const REPLACEABLE_FRACTION = 0.2;
+const EMPTY_HEAP_BYTES = 32 * MIB;
+
+/** Reports whether a member can load another store, of unknown size, while the current one serves reads. */
+export function fitsSecondStore(process: ProcessMemory): boolean {
+  const { heapBytes, indexBytes } = process.sample();
+  const heap = Math.max(0, heapBytes - EMPTY_HEAP_BYTES);
+  const fraction = Math.max(heap / process.heapBytesMax, (heap + indexBytes) / process.bytesMax);
+  return fraction <= REPLACEABLE_FRACTION;
+}
 
 export interface MemoryMeterOptions {
   readonly process: ProcessMemory;
