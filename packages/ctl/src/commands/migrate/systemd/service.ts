@@ -100,9 +100,11 @@ export class Service {
     const units = new Set([this.id]);
     const running: string[] = [];
     for (const unit of units) {
-      const found = await show(unit, "ActiveState", ...STOPPED_WITH);
+      const found = await show(unit, "ActiveState", "Job", ...STOPPED_WITH);
       const isRunning = ["active", "activating", "reloading"].includes(found["ActiveState"] ?? "");
-      if (isRunning && unit !== this.id) running.push(unit);
+      // After a reboot, a unit may be waiting for a member that has no quorum. Stopping that member cancels its job.
+      const isQueued = found["ActiveState"] === "inactive" && Boolean(found["Job"]);
+      if ((isRunning || isQueued) && unit !== this.id) running.push(unit);
       // systemctl quotes a name that contains a backslash.
       for (const name of STOPPED_WITH.flatMap((key) => found[key]?.match(/\S+/g) ?? [])) {
         units.add(name.startsWith('"') ? (JSON.parse(name) as string) : name);
