@@ -24,6 +24,7 @@ import {
 import { type KvorumDeps, type KvorumMember, startMember } from "../features.ts";
 import { createJoinConfig } from "../lifecycle/join/join-config.ts";
 import type { PeerHandler, Transport } from "../member/interfaces.ts";
+import { fitsSecondStore } from "../member/space/memory-meter.ts";
 import { formatId } from "../membership/member.ts";
 import { Mover } from "../lifecycle/move/mover.ts";
 import { Dialer } from "../peer/dialer.ts";
@@ -313,6 +314,7 @@ export class Daemon {
         diskSpace.retryWhileFull(() => openStoreDir({ env, dataDir, engines, diskSpace })),
       disks,
       memory: this.#limits.memory,
+      fitsSecondStore: () => fitsSecondStore(this.#limits.memory.process),
       joinConfig: createJoinConfig({ config, env, pki: this.#tls?.pki }),
       auditMembership: this.#audit?.beginMembershipChange.bind(this.#audit),
       readBusyMs: readEventLoopBusyMs,

@@ -38,7 +38,6 @@ import { Checkpointer } from "./snapshots/checkpointer.ts";
 import { getReplicatedIndex } from "./snapshots/lagging-members.ts";
 import { RetainedLog } from "./snapshots/retained-log.ts";
 import { installSnapshot, SnapshotTransfer } from "./snapshots/snapshot-transfer.ts";
-import { fitsSecondStore } from "./space/memory-meter.ts";
 import type { MemberHooks } from "./hooks.ts";
 
 export interface MemberContext {
@@ -386,7 +385,7 @@ export class MemberCore {
       Infinity,
     );
     this.#lostProposals.onLogReplaced(unapplied, message.snapshot?.metadata.index ?? 0);
-    const mustRestart = deps.memory !== undefined && !fitsSecondStore(deps.memory.process);
+    const mustRestart = deps.fitsSecondStore?.() === false;
     const target = { ...opened, snapshots: this.snapshots, mustRestart };
     const metadata = await installSnapshot(message, target);
     this.checkpointer.reset(metadata.index);

@@ -109,6 +109,8 @@ export interface MemberDeps {
   readonly disks?: MemberDisks;
   /** If unset, the member does not measure its memory. */
   readonly memory?: MemoryMeterOptions;
+  /** If this returns false, a received snapshot stops the member with `RestartForSnapshotError`. */
+  readonly fitsSecondStore?: () => boolean;
   /** Called once, before any message is sent. */
   readonly connect: (identity: Identity, host: PeerHandler) => Transport;
   readonly bootstrap: BootstrapOptions;

@@ -425,6 +425,8 @@ class Simulation {
     const leaderPriority = this.#prng.nextInt(3);
     const isDiskSlow = (): boolean => this.#prng.chance(0.2) && this.#profiles === undefined;
     const self = initialCluster.find((member) => member.name === name);
+    // The checks of progress on slow links assume that no member restarts.
+    const hasLittleMemory = this.#options.seed % 4 === 0 && this.#profiles === undefined;
     const member = new SimMember({
       name,
       time: this.#time,
@@ -446,6 +448,7 @@ class Simulation {
       skipsWalSync: this.#options.plant === "skips-wal-sync",
       keepsStagedStores: this.#options.plant === "keeps-staged-stores",
       backup: this.#backup?.configure(name),
+      deps: () => ({ fitsSecondStore: () => !hasLittleMemory }),
       report: (event) => this.#report(event),
       onViolation: (error) => this.#recordViolation(error),
     });

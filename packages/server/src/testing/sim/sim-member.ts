@@ -12,6 +12,7 @@ import { MemberApi } from "../../member/member-api.ts";
 import type { MemberSettings, MemberStore } from "../../member/member-options.ts";
 import type { BackupTarget } from "../../backup/archiver/backup-target.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
+import { RestartForSnapshotError } from "../../member/snapshots/snapshot-transfer.ts";
 import { withBlobFiles } from "../../storage/blobs/blob-engine.ts";
 import { MemoryEngines } from "../../storage/testing/memory-engine.ts";
 import { openStoreDir } from "../../storage/store-dir.ts";
@@ -368,6 +369,7 @@ export class SimMember {
     if (this.#incarnation !== incarnation) return;
     const { report, onViolation, network } = this.#options;
     report(`${this.name} stops: ${failure?.message ?? "removed"}`);
+    if (failure instanceof RestartForSnapshotError) return this.#restartAfter(incarnation, 0);
     if (failure !== undefined && incarnation.disk.hasFailed) {
       return this.#restartAfter(incarnation, REPAIR_DELAY_MS);
     }
