@@ -41,12 +41,12 @@ const SHORT_LOG = { "snapshot-count": "100", "snapshot-catchup-entries": "100" }
 
 /** A full member has no room for the index of a snapshot beside its own. */
 async function sendSnapshot(cluster: Cluster, limit: MemoryLimit, client: Client): Promise<void> {
-  const lagging = cluster.member(2);
+  const lagging = cluster.member(0);
   await limit.kill(lagging);
   for (let i = 0; i < 1000; i++) await withRetry(() => client.kv.deleteRange({ key: "absent" }));
   lagging.spawn();
   await lagging.ready(PATIENCE.timeoutMs);
-  await lagging.waitForLog("restarting the member to load a snapshot");
+  await lagging.waitForLog("restored snapshot");
 }
 
 export async function fillAndRecover({ cluster, store, limit, log }: GrowthRun): Promise<void> {
@@ -79,7 +79,9 @@ export async function fillAndRecover({ cluster, store, limit, log }: GrowthRun):
       for (const { flags } of cluster.members) Object.assign(flags, SHORT_LOG);
       await start(cluster);
     });
-    if (clients.length >= 3) await phase("caught up", () => sendSnapshot(cluster, limit, first));
+    if (clients.length >= 3) {
+      await phase("caught up", () => sendSnapshot(cluster, limit, clients[1]!));
+    }
     await phase("compacted", () => compact(first));
     await phase("filled again", () => store.fill(first));
     await phase("deleted", () => store.shrink(first));

@@ -22,6 +22,7 @@ class TestMember implements ProcessMemory {
   garbage = 0;
   buffers = 0;
   reads = 0;
+  /** They count as lasting if they exist from the start. */
   writes = 0;
   watchers = 0;
   reserved = 0;
@@ -107,6 +108,7 @@ test("garbage, running requests and memory that the allocator keeps cause no rej
     { resident: 950 },
   ]) {
     const { a, run } = createPair();
+    await run();
     Object.assign(a, sizes);
     await run(() => assert.equal(a.guard.isNearlyExhausted, false));
   }
@@ -117,7 +119,7 @@ test("either limit stops the writes of all members, and only the watchers of its
     [{ heap: 355 }, /"m0" is near its heap limit of 500 MiB/],
     [{ heap: 200, reserved: 200 }, /heap limit/],
     [{ buffers: 600 }, /"m0" is near its memory limit of 1000 MiB/],
-    [{ buffers: 500, writes: 100 }, /memory limit/],
+    [{ buffers: 200, writes: 400 }, /memory limit/],
     [{ buffers: 400, resident: 910 }, /memory limit/],
   ] as const) {
     const { a, b, run } = createPair();

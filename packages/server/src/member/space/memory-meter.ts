@@ -12,6 +12,8 @@ const HEAP_BUDGET_FRACTION = 0.7;
 const PROCESS_BUDGET_FRACTION = 0.65;
 /** The runtime and the storage engine allocate about this much that V8 does not count. */
 const NATIVE_BYTES = 48 * MIB;
+/** An idle member has up to this much in buffers. */
+const IDLE_BUFFER_BYTES = 16 * MIB;
 const RESIDENT_FRACTION_MAX = 0.9;
 /** Above this fraction of the limit, freed memory is returned to the kernel without delay. */
 const TRIM_FRACTION = 0.75;
@@ -77,6 +79,8 @@ export class MemoryMeter {
   #sweep: { sizes: Sizes; readonly endMs: number } | undefined;
   /** The lowest total since the last collection. */
   #collectedTotal = 0;
+  /** The buffers that have never been freed, such as those of an application that embeds the member. */
+  #foreignBytes = Infinity;
   #isSuspected = false;
   #collections: number;
   #collectedMs = -Infinity;
@@ -182,13 +186,16 @@ export class MemoryMeter {
     const heap = heapBytes + reserved;
     const budget = this.#budgets.process;
     const buffers = Math.max(0, bufferBytes - readBytes());
+    const unknownBytes = Math.max(0, bufferBytes - indexBytes - IDLE_BUFFER_BYTES);
+    this.#foreignBytes = Math.min(this.#foreignBytes, unknownBytes);
+    const lastingBytes = indexBytes + this.#foreignBytes;
     // Further buffers belong to writes in progress. Flow control bounds them, and no compaction would free them.
-    const counted = NATIVE_BYTES + heap + Math.min(buffers, indexBytes + cachedBytesMax);
+    const counted = NATIVE_BYTES + heap + Math.min(buffers, lastingBytes + cachedBytesMax);
     const total = NATIVE_BYTES + heap + buffers;
     const resident = total < budget / 2 ? undefined : process.residentBytes();
     if (resident === undefined) return { heap, process: counted, total };
     if (resident >= process.bytesMax * TRIM_FRACTION) process.trim();
-    const isStoreLarge = NATIVE_BYTES + heap + indexBytes >= budget / 2;
+    const isStoreLarge = NATIVE_BYTES + heap + lastingBytes >= budget / 2;
     const isCritical =
       isStoreLarge && resident - readBytes() >= process.bytesMax * RESIDENT_FRACTION_MAX;
     return {
