@@ -102,7 +102,7 @@ test("a live restore that does not fit into memory fails without a change", { sk
   const cluster = await Cluster.create({ size: 1 });
   const limit = emulateLimit(cluster.members, 512);
   await cluster.startAll();
-  const client = createClient({ endpoints: cluster.endpoints, commandTimeoutMs: 60_000 });
+  const client = createClient({ endpoints: [cluster.endpoints], commandTimeoutMs: 60_000 });
   t.after(() => {
     client.close();
     return cluster.dispose();
