@@ -12,6 +12,8 @@ export interface ComponentTickerOptions {
   readonly tickCounters: readonly Component[];
   readonly status: () => Pick<BasicStatus, "lead" | "applied">;
   readonly lastIndex: () => number;
+  /** No tick is skipped then, because a compaction can fill the remaining memory between two idle ones. */
+  readonly isShortOfMemory?: () => boolean;
 }
 
 /** A member is idle once it has had a leader and no entry to apply for this long. */
@@ -30,9 +32,10 @@ export class ComponentTicker {
   }
 
   tick(nowMs: number): void {
-    const { components, tickCounters, status, lastIndex } = this.#options;
+    const { components, tickCounters, status, lastIndex, isShortOfMemory } = this.#options;
     const { lead, applied } = status();
     if (lead === NONE || applied !== this.#applied || applied < lastIndex()) this.#activeMs = nowMs;
+    if (isShortOfMemory?.() === true) this.#activeMs = nowMs;
     this.#applied = applied;
     const isSkipped =
       nowMs - this.#activeMs > IDLE_AFTER_MS && nowMs - this.#tickedMs < IDLE_INTERVAL_MS;

@@ -199,6 +199,7 @@ export class Member<F extends Features = Features> {
       tickCounters: [state, this.leaderTransfer, this.leaderLoss],
       status: () => core.driver.basicStatus(),
       lastIndex: () => opened.stableLog.lastIndex(),
+      isShortOfMemory: () => memory.isNearlyExhausted,
     });
   }
 
