@@ -97,6 +97,7 @@ export async function fillAndRecover({ cluster, store, limit, log }: GrowthRun):
     throw error;
   } finally {
     for (const client of clients) client.close();
+    await Promise.allSettled(cluster.members.map((member) => limit.kill(member)));
     await cluster.dispose();
   }
 }
