@@ -91,6 +91,18 @@ test("the log is not retained for a follower that has stopped", () =>
     assert.deepEqual([core.retainedLog.bytes, core.catchUps.details], [0, []]);
   }));
 
+test("the log is retained for a minute for a follower that stops after its snapshot", () =>
+  SimWorld.run(async (world) => {
+    const { follower, core, block } = await startTransfer(world);
+    block();
+    await world.clock.sleep(1_000);
+    follower.crash();
+    await world.clock.sleep(30_000);
+    assert.ok(core.retainedLog.bytes > 0);
+    await world.clock.sleep(32_000);
+    assert.equal(core.retainedLog.bytes, 0);
+  }));
+
 test("snapshots that keep failing are reported, and repeated with a backoff", () =>
   SimWorld.run(async (world) => {
     const cluster = await world.startCluster(SETTINGS, SETTINGS, SETTINGS);

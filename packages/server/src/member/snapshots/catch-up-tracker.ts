@@ -46,6 +46,8 @@ interface Follower {
 interface Transfer {
   snapshots: number;
   snapshotBytes: number;
+  /** True if the last snapshot has arrived. A follower that is short of memory restarts to load it. */
+  isDelivered?: boolean;
   lostLog: LostLog | undefined;
   /** The snapshots that have failed in a row, and the most that one of them had sent. */
   failures: { readonly count: number; readonly bytes: number; readonly error: string } | undefined;
@@ -104,6 +106,7 @@ export class CatchUpTracker {
     follower.progressMs = clock.monotonicMs();
     transfer.snapshots++;
     transfer.snapshotBytes = 0;
+    transfer.isDelivered = false;
     return (bytes) => {
       transfer.snapshotBytes += bytes;
       follower.snapshotsBytes += bytes;
@@ -115,6 +118,7 @@ export class CatchUpTracker {
   onSnapshotEnd(id: NodeId, error?: string): number {
     const transfer = this.#followers.get(id)?.transfer;
     if (transfer === undefined) return 0;
+    transfer.isDelivered = error === undefined;
     const { count = 0, bytes = 0 } = transfer.failures ?? {};
     transfer.failures =
       error === undefined
@@ -207,8 +211,7 @@ export class CatchUpTracker {
     const hasBegun =
       transfer !== undefined && (transfer.snapshots > 0 || transfer.received.perSecond > 0);
     if (!isConnected(id) && !hasBegun) return true;
-    // A follower that is short of memory restarts to load its snapshot.
-    const hasSnapshot = hasBegun && transfer.snapshots > 0 && transfer.failures === undefined;
+    const hasSnapshot = transfer?.isDelivered === true;
     const timeouts = STALL_TIMEOUTS[isConnected(id) || hasSnapshot ? "connected" : "disconnected"];
     return env.clock.monotonicMs() - progressMs > timeouts * this.#unitMs;
   }
