@@ -1,4 +1,5 @@
 /** Failures, interruptions and downtime in `cluster roll`. */
+// @minutes 12
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

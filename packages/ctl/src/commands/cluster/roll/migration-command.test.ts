@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { ClusterState } from "../../../diagnosis/observations.ts";
 import { recognizeMigration, withFlags } from "./migration-command.ts";
+import { MigrationSteps } from "./migration-steps.ts";
 
 const add = (...argv: string[]) =>
   withFlags({ id: 1n, name: "m1", argv, env: {} }, ["--a", "--b"]).argv;
@@ -19,6 +21,13 @@ test("flags follow the subcommand, as arguments or inside a quoted command", () 
     "h",
     "su -c 'kvorumctl -w json migrate revert --a --b'",
   ]);
+});
+
+test("a roll refuses a command that is only a dry run", () => {
+  const state = { members: [] } as unknown as ClusterState;
+  const check = (text: string) => MigrationSteps.recognize(["ssh", "h", text], state)!.checkRoute();
+  assert.throws(() => check("kvorumctl migrate revert --dry-run"), /use cluster exec/);
+  check("kvorumctl migrate revert --dry-run && systemctl restart etcd");
 });
 
 test("other commands are not recognized", () => {

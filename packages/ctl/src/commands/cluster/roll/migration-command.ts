@@ -6,6 +6,7 @@ import type { MemberCommand } from "./member-command.ts";
 export interface MigrationCommand {
   readonly direction: string;
   readonly isAllAtOnce: boolean;
+  readonly isDryRun: boolean;
   /** False if a shell would run other commands too, which must not run once per step. */
   readonly isRepeatable: boolean;
 }
@@ -21,6 +22,7 @@ export function recognizeMigration(argv: readonly string[]): MigrationCommand | 
   return {
     direction: match[2]!,
     isAllAtOnce: /--all-at-once(?!=[f0])/i.test(text.slice(match.index)),
+    isDryRun: /--dry-run(?!=[f0])/i.test(text.slice(match.index)),
     isRepeatable: !/[;|\n`]|(?<!>)&|\$\(/.test(text),
   };
 }

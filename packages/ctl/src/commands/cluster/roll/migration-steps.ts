@@ -44,9 +44,15 @@ export class MigrationSteps {
     return migration && new MigrationSteps(migration, state, isAllAtOnce);
   }
 
-  /** Throws if the hosts would expect to stop together, while the roll takes one at a time. */
+  /** Throws if the hosts would restart nothing, or expect to stop together while the roll takes one at a time. */
   checkRoute(): void {
-    const { direction, isAllAtOnce } = this.#migration;
+    const { direction, isAllAtOnce, isDryRun, isRepeatable } = this.#migration;
+    if (isDryRun && isRepeatable) {
+      throw new CtlError(
+        ExitCode.error,
+        `migrate ${direction} --dry-run restarts no member: use cluster exec instead of cluster roll; nothing was run`,
+      );
+    }
     const etcd = listEtcdMembers(this.#state).length;
     const remaining = direction === "switch" ? etcd : this.#state.members.length - etcd;
     if (!isAllAtOnce || this.#isAllAtOnce || remaining <= 1) return;
