@@ -144,6 +144,8 @@ export class MemberRunner {
 
   #restart(): void {
     if (this.#isStopping) return;
+    // A leader has reached this member, but the next daemon does not know that, and its join would be withdrawn.
+    this.#admission = undefined;
     this.#options.env.log.warn("restarting the member to load a snapshot", {
       reason: "the old and the new store may not fit into memory together",
     });
