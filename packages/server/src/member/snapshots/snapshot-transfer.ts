@@ -134,10 +134,8 @@ export class SnapshotTransfer {
     return received.staged;
   }
 
-  /** Like `take`, but keeps the store for `activateDeferred`. */
-  async defer(metadata: SnapshotMetadata): Promise<void> {
-    const staged = this.take(metadata);
-    assert(staged !== undefined, `snapshot at ${metadata.index} was never received`);
+  /** Keeps a store from `take` for `activateDeferred`. */
+  async defer(staged: StagedStore, metadata: SnapshotMetadata): Promise<void> {
     this.#deferred = staged;
     this.#options.state.resetHistory(staged.backend);
     await staged.backend.checkpoint(() => encodeApplied(metadata));
@@ -252,12 +250,12 @@ export async function installSnapshot(
   const { snapshots, state, wal, stableLog } = target;
   const metadata = message.snapshot?.metadata;
   assert(metadata !== undefined, "install without a snapshot");
-  if (target.mustRestart === true) {
-    await snapshots.defer(metadata);
-    throw new RestartForSnapshotError();
-  }
   const staged = snapshots.take(metadata);
   assert(staged !== undefined, `snapshot at ${metadata.index} was never received`);
+  if (target.mustRestart === true) {
+    await snapshots.defer(staged, metadata);
+    throw new RestartForSnapshotError();
+  }
   const { index, term } = metadata;
   await state.switchTo(staged);
   const stored = stableLog.initialState().hardState;

@@ -22,7 +22,7 @@ class TestMember implements ProcessMemory {
   garbage = 0;
   buffers = 0;
   reads = 0;
-  /** They count as lasting if they exist from the start. */
+  /** They count as retained if they exist from the start. */
   writes = 0;
   watchers = 0;
   reserved = 0;

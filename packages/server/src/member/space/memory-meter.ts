@@ -51,7 +51,7 @@ export interface MemoryMeterOptions {
   readonly process: ProcessMemory;
   /** The buffers of running reads, which have their own budget. */
   readonly readBytes: () => number;
-  /** The budgets of the buffers that outlast a request, apart from the index. */
+  /** The sum of the budgets of the in-memory Raft log and the value cache. */
   readonly cachedBytesMax: number;
   /** Receives the size of the process while it is high and so has been measured without garbage, and otherwise 0. */
   readonly onHighUsage: (neededBytes: number) => void;
@@ -188,14 +188,14 @@ export class MemoryMeter {
     const buffers = Math.max(0, bufferBytes - readBytes());
     const unknownBytes = Math.max(0, bufferBytes - indexBytes - IDLE_BUFFER_BYTES);
     this.#foreignBytes = Math.min(this.#foreignBytes, unknownBytes);
-    const lastingBytes = indexBytes + this.#foreignBytes;
+    const retainedBytes = indexBytes + this.#foreignBytes;
     // Further buffers belong to writes in progress. Flow control bounds them, and no compaction would free them.
-    const counted = NATIVE_BYTES + heap + Math.min(buffers, lastingBytes + cachedBytesMax);
+    const counted = NATIVE_BYTES + heap + Math.min(buffers, retainedBytes + cachedBytesMax);
     const total = NATIVE_BYTES + heap + buffers;
     const resident = total < budget / 2 ? undefined : process.residentBytes();
     if (resident === undefined) return { heap, process: counted, total };
     if (resident >= process.bytesMax * TRIM_FRACTION) process.trim();
-    const isStoreLarge = NATIVE_BYTES + heap + lastingBytes >= budget / 2;
+    const isStoreLarge = NATIVE_BYTES + heap + retainedBytes >= budget / 2;
     const isCritical =
       isStoreLarge && resident - readBytes() >= process.bytesMax * RESIDENT_FRACTION_MAX;
     return {
