@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { runCommand, startCommand } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
-/** This process holds the disks and the network interface, which outlast a reboot. */
+/** This process holds the disks and the network interface, which survive a reboot. */
 const HARDWARE = `
 set -eu
 mount -t tmpfs tmpfs /run
