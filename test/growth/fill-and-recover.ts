@@ -8,7 +8,7 @@ import { waitFor } from "../harness/wait-for.ts";
 import { withRetry } from "../soak/churn.ts";
 import { type AgedStore, isOutOfMemory } from "./aged-store.ts";
 
-const PATIENCE = { timeoutMs: 600_000, intervalMs: 500 };
+const LONG_WAIT = { timeoutMs: 600_000, intervalMs: 500 };
 
 export interface MemoryLimit {
   kill(member: Member): Promise<void>;
@@ -26,7 +26,7 @@ export interface GrowthRun {
 
 async function start({ members }: Cluster): Promise<void> {
   for (const member of members) member.spawn();
-  await Promise.all(members.map((member) => member.ready(PATIENCE.timeoutMs)));
+  await Promise.all(members.map((member) => member.ready(LONG_WAIT.timeoutMs)));
 }
 
 async function compact(client: Client): Promise<void> {
@@ -45,14 +45,14 @@ async function sendSnapshot(cluster: Cluster, limit: MemoryLimit, client: Client
   await limit.kill(lagging);
   for (let i = 0; i < 1000; i++) await withRetry(() => client.kv.deleteRange({ key: "absent" }));
   lagging.spawn();
-  await lagging.ready(PATIENCE.timeoutMs);
+  await lagging.ready(LONG_WAIT.timeoutMs);
   await lagging.waitForLog("restored snapshot");
 }
 
 export async function fillAndRecover({ cluster, store, limit, log }: GrowthRun): Promise<void> {
   const urls = cluster.members.map(({ flags }) => flags["advertise-client-urls"]!);
   const clients = urls.map((url) =>
-    createClient({ endpoints: [url], commandTimeoutMs: PATIENCE.timeoutMs }),
+    createClient({ endpoints: [url], commandTimeoutMs: LONG_WAIT.timeoutMs }),
   );
   const first = clients[0]!;
   const onAll = <T>(work: (client: Client, i: number) => Promise<T>): Promise<T[]> =>
@@ -87,7 +87,7 @@ export async function fillAndRecover({ cluster, store, limit, log }: GrowthRun):
     await phase("deleted", () => store.shrink(first));
     await phase("recovered", async () => {
       await compact(first);
-      await onAll((client) => waitFor(() => put(client), "writes to be accepted", PATIENCE));
+      await onAll((client) => waitFor(() => put(client), "writes to be accepted", LONG_WAIT));
       await onAll((client) => store.writeBatch(client));
     });
     const hashes = await onAll((client, i) => client.maintenance.hashKV(urls[i]!, 0));

@@ -16,7 +16,7 @@ import { fillAndRecover } from "./fill-and-recover.ts";
 import { openWatchStream, watchFrame } from "./watch-frames.ts";
 
 const skip = process.platform !== "linux" && "measuring members needs /proc";
-const PATIENCE = { timeoutMs: 120_000, intervalMs: 20 };
+const LONG_WAIT = { timeoutMs: 120_000, intervalMs: 20 };
 const PADDING = "x".repeat(2000);
 
 async function post({ clientUrl }: Member, path: string, request: object): Promise<string> {
@@ -48,7 +48,7 @@ test("a follower with a small heap drops leaked watchers before it stops writes"
     await new Promise((resolve) => stream.write(frames, resolve));
     return rejections > 0;
   };
-  await waitFor(leak, "a rejected watcher", PATIENCE);
+  await waitFor(leak, "a rejected watcher", LONG_WAIT);
   assert.match(await post(small, "/v3/kv/put", { key: "YQ==" }), /^200/);
   assert.match(await status(), /rejects new watchers/);
 
@@ -63,7 +63,7 @@ test("a follower with a small heap drops leaked watchers before it stops writes"
     return false;
   };
   const before = rejections;
-  await waitFor(grow, "a rejected write", PATIENCE);
+  await waitFor(grow, "a rejected write", LONG_WAIT);
   assert.ok(small.hasLogged("canceling watchers") && rejections > before);
   const rejected = /^429 .*not enough memory.*m1.*heap limit of 96 MiB/;
   for (const [path, request] of [
@@ -85,7 +85,7 @@ test("a follower with a small heap drops leaked watchers before it stops writes"
 
   for (const lease of leases) await client.lease.revoke(lease);
   await client.kv.compact({ revision: (await cluster.statusOf(large)).revision });
-  await waitFor(() => client.kv.put({ key: "a" }), "writes to be accepted", PATIENCE);
+  await waitFor(() => client.kv.put({ key: "a" }), "writes to be accepted", LONG_WAIT);
 });
 
 test("a member fills up, restarts, compacts and serves again", { skip }, async (t) => {

@@ -30,7 +30,7 @@ test("hash: the default timeout grows with the store", async () => {
   assert.deepEqual(await observe({ timeoutMs: 5000, renewsTimeout: true }), { value: HASH });
 });
 
-test("hash: a member that outlasts the user's timeout is still hashing, and the advised timeout suffices", async () => {
+test("hash: a member that exceeds the user's timeout is still hashing, and the advised timeout suffices", async () => {
   const advice = /still hashing 8.0 GB.*--command-timeout=(\d+)m/.exec(
     JSON.stringify(await observe({ timeoutMs: 5000 })),
   );

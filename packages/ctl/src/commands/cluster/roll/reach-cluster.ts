@@ -27,7 +27,7 @@ export interface ReachOptions {
 }
 
 /** A shorter time without a leader may be an election. */
-const ELECTION_PATIENCE_MS = 5_000;
+const ELECTION_WAIT_MS = 5_000;
 
 const fail = (text: string): CtlError => new CtlError(ExitCode.error, text);
 
@@ -119,7 +119,7 @@ export async function reachCluster(options: ReachOptions): Promise<void> {
   const endpoints = cluster.members.map(({ endpoint }) => endpoint);
   io.err(`Trying the members of the interrupted roll: ${endpoints.join()}\n`);
   await observer.use(endpoints);
-  const state = await awaitLeader(observer, ELECTION_PATIENCE_MS);
+  const state = await awaitLeader(observer, ELECTION_WAIT_MS);
   const [foreign] =
     responsiveMembers(state).find(([, { header }]) => (header?.clusterId || id) !== id) ?? [];
   if (foreign !== undefined) {
