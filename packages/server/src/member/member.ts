@@ -469,6 +469,8 @@ export class Member<F extends Features = Features> {
       replayedIndex: this.#opened.stableLog.lastIndex(),
       proposals: this.core.proposals,
       disk: this.disk,
+      isLeader: () => this.isLeader,
+      isConnected: (id) => this.core.transport.activeSince(id) !== undefined,
       onApplyResumed: () => this.core.applyQueue.resume(),
       log: this.#deps.env.log,
     });

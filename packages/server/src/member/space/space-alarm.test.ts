@@ -13,6 +13,7 @@ class Fixture {
   raised: AlarmMember[];
   freeBytes = 0;
   hasReplayed = true;
+  readonly failed = new Set<bigint>();
   readonly alarm: SpaceAlarm;
   #nowMs = 0;
 
@@ -28,6 +29,7 @@ class Fixture {
       proposals: { submit } as unknown as Proposals,
       hasSpace: (bytes) => bytes < this.freeBytes,
       hasReplayed: () => this.hasReplayed,
+      mayClearFor: (id) => this.failed.has(id),
       log: silentLog,
     });
   }
@@ -88,4 +90,16 @@ test("alarms raised by clients and other members are not cleared", async () => {
   await fixture.advance(1);
   fixture.raised.push(LOCAL_ALARM);
   assert.deepEqual(await fixture.advance(60), [other, LOCAL_ALARM]);
+});
+
+test("a failed member's alarm clears only if this member has lacked space too", async () => {
+  const other = { ...LOCAL_ALARM, memberID: 2n };
+  const fixture = new Fixture(other);
+  await fixture.advance(1);
+  fixture.freeBytes = 500;
+  assert.deepEqual(await fixture.advance(60), [other], "that member still runs");
+  fixture.failed.add(2n);
+  assert.deepEqual(await fixture.advance(7), []);
+  fixture.raised.push(other);
+  assert.deepEqual(await fixture.advance(60), [other], "the quota does not explain it");
 });

@@ -2,10 +2,14 @@
  * Manages this member's NOSPACE alarm, which makes the whole cluster reject puts. The member raises it when
  * it runs out of space and clears it once space is available, so the alarm is visible for as long as its
  * cause lasts. An alarm raised by a client is cleared only by a client.
+ *
+ * All members hold the same data, so one that has seen the quota fill and empty also clears the alarm of a member that has
+ * failed meanwhile. That member raises it again if it returns without space.
  */
 import { AlarmRequest_AlarmAction, AlarmType } from "@kvorum/proto";
 import { MEMBER } from "../../auth/caller.ts";
 import type { Log } from "../../env/env.ts";
+import { formatId } from "../../membership/member.ts";
 import type { AlarmStore } from "../../state/alarm-store.ts";
 import type { Proposals } from "../log/proposals.ts";
 
@@ -18,6 +22,8 @@ export interface SpaceAlarmOptions {
   readonly hasSpace: (bytes: number) => boolean;
   /** True once the entries that were in the log at startup have been applied. One of them may raise the alarm. */
   readonly hasReplayed: () => boolean;
+  /** True if this member may clear the alarm of that one, which cannot do so itself. */
+  readonly mayClearFor: (id: bigint) => boolean;
   readonly log: Log;
 }
 
@@ -36,6 +42,8 @@ export class SpaceAlarm {
   /** The size of the last write that was rejected for lack of space. */
   #rejectedBytes = 0;
   #hasSpaceSinceMs: number | undefined;
+  /** The other members whose alarms were active when this one last had no space. */
+  #fullPeers: readonly bigint[] = [];
   #isSubmitting = false;
 
   constructor(options: SpaceAlarmOptions) {
@@ -46,10 +54,11 @@ export class SpaceAlarm {
   raise(reason: string, bytes: number = this.#rejectedBytes): void {
     this.#rejectedBytes = bytes;
     this.#hasSpaceSinceMs = undefined;
-    if (this.#isSubmitting || this.#isRaised) return;
+    const { memberId, log } = this.#options;
+    if (this.#isSubmitting || this.#listRaised().includes(memberId)) return;
     this.#isSelfRaised = true;
-    this.#options.log.warn(`${reason}, raising the NOSPACE alarm`);
-    this.#submit(AlarmRequest_AlarmAction.ACTIVATE);
+    log.warn(`${reason}, raising the NOSPACE alarm`);
+    this.#submit(AlarmRequest_AlarmAction.ACTIVATE, memberId);
   }
 
   /** Call periodically. */
@@ -59,26 +68,33 @@ export class SpaceAlarm {
       this.#isStarting = false;
       this.#isSelfRaised = true;
     }
-    if (!this.#isRaised) this.#isSelfRaised = false;
-    if (!this.#isSelfRaised || !this.#options.hasSpace(this.#rejectedBytes)) {
+    const { memberId, hasSpace, mayClearFor, log } = this.#options;
+    const raised = this.#listRaised();
+    if (!raised.includes(memberId)) this.#isSelfRaised = false;
+    const isFull = !hasSpace(this.#rejectedBytes);
+    this.#fullPeers = raised.filter(
+      (id) => id !== memberId && (isFull || this.#fullPeers.includes(id)),
+    );
+    const owner = this.#isSelfRaised ? memberId : this.#fullPeers.find(mayClearFor);
+    if (owner === undefined || isFull) {
       this.#hasSpaceSinceMs = undefined;
       return;
     }
     this.#hasSpaceSinceMs ??= nowMs;
     if (nowMs - this.#hasSpaceSinceMs < CLEAR_DELAY_MS) return;
-    this.#options.log.info("space is available again, clearing the NOSPACE alarm");
-    this.#submit(AlarmRequest_AlarmAction.DEACTIVATE);
+    log.info("space is available again, clearing the NOSPACE alarm", { member: formatId(owner) });
+    this.#submit(AlarmRequest_AlarmAction.DEACTIVATE, owner);
   }
 
-  get #isRaised(): boolean {
-    const { alarms, memberId } = this.#options;
-    return alarms()
+  #listRaised(): bigint[] {
+    return this.#options
+      .alarms()
       .list(AlarmType.NOSPACE)
-      .some(({ memberID }) => memberID === memberId);
+      .map(({ memberID }) => memberID);
   }
 
-  #submit(action: AlarmRequest_AlarmAction): void {
-    const { memberId: memberID, proposals, log } = this.#options;
+  #submit(action: AlarmRequest_AlarmAction, memberID: bigint): void {
+    const { proposals, log } = this.#options;
     this.#isSubmitting = true;
     proposals
       .submit("alarm", { action, memberID, alarm: AlarmType.NOSPACE }, MEMBER)

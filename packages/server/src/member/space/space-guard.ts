@@ -32,6 +32,8 @@ export interface SpaceGuardOptions {
   readonly replayedIndex: number;
   readonly proposals: Pick<Proposals, "submit">;
   readonly disk: Pick<LowDiskMonitor, "isFull" | "needsAlarm">;
+  readonly isLeader: () => boolean;
+  readonly isConnected: (id: bigint) => boolean;
   /** Called when `isApplyThrottled` may have become false. */
   readonly onApplyResumed: () => void;
   readonly log: Log;
@@ -85,7 +87,16 @@ export class SpaceGuard {
       alarms: () => options.state.alarms,
       hasSpace: (bytes) => this.#hasSpace(bytes),
       hasReplayed: () => options.state.applied.index >= options.replayedIndex,
+      mayClearFor: (id) => this.#mayClearFor(id),
     });
+  }
+
+  /** A client may name any ID, and an etcd member's alarm stays until it is disarmed. */
+  #mayClearFor(id: bigint): boolean {
+    const { state, isLeader, isConnected } = this.#options;
+    const { cluster } = state;
+    if (!isLeader() || cluster.isMigrating) return false;
+    return cluster.isRemoved(id) || (cluster.member(id) !== undefined && !isConnected(id));
   }
 
   /** The effective quota, or 0 if there is none. */
