@@ -9,6 +9,7 @@ import { Prng } from "../../packages/server/src/lib/testing/prng.ts";
 import { startCluster } from "../client/connect.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import { waitFor } from "../harness/wait-for.ts";
+import { connect, deploy } from "../soak/deployment.ts";
 
 async function start(t: TestContext) {
   const { endpoints } = await startCluster(t, {
@@ -90,6 +91,8 @@ test("status and doctor name the prefix that fills the quota, and the advice end
   assert.match(stdout, named);
   const follow = (pattern: RegExp) => ctl.out(...pattern.exec(stdout)![0].split(" "));
   assert.match(await follow(/du --old.*/), /old versions .* \/apps\/noisy\/state/);
+  await ctl.out("config", "set", "early-compaction-keep", "1000");
+  assert.match((await ctl.run(["doctor"])).stdout, /keeps the last 1000 revisions/);
   await follow(/config set early.*/);
   await waitFor(
     () =>
@@ -99,4 +102,39 @@ test("status and doctor name the prefix that fills the quota, and the advice end
       ),
     "a put to succeed",
   );
+});
+
+test("writes resume after a compaction although the member that raised NOSPACE is down", async (t) => {
+  const { cluster, endpoints, caFile, appFiles, root, app, ctl } = await deploy({
+    "quota-backend-bytes": "16MiB",
+  });
+  const first = connect([endpoints[0]!], caFile, appFiles);
+  t.after(() => {
+    for (const client of [root, app, first]) client.close();
+    return cluster.dispose();
+  });
+  const request = { key: "/soak/state", value: Buffer.alloc(500_000) };
+  await assert.rejects(async () => {
+    for (let i = 0; i < 100; i++) await first.kv.put(request);
+  }, /database space exceeded/);
+  await waitFor(async () => (await ctl.out("alarm", "list")).includes("NOSPACE"), "the alarm");
+  await cluster.member(0).kill();
+  const readAdvice = async () => (await ctl.run(["doctor"])).stdout;
+  const advice = await waitFor(async () => {
+    const text = await readAdvice();
+    return text.includes("does not respond ran out of space") && text;
+  }, "doctor to report the alarm");
+  await ctl.out(.../compaction \d+/.exec(advice)![0].split(" "));
+  await waitFor(() => app.kv.put(request), "a put to succeed", { timeoutMs: 60_000 });
+});
+
+test("status does not advise a compaction that has been done", async (t) => {
+  const { client, ctl } = await start(t);
+  for (let i = 0; i < 28; i++) await client.kv.put({ key: `/${i}`, value: Buffer.alloc(500_000) });
+  const readAdvice = async () => (await ctl.run(["status"])).stdout;
+  const [command] = await waitFor(async () => /compaction \d+/.exec(await readAdvice()), "advice");
+  await ctl.out(...command.split(" "));
+  const advice = await readAdvice();
+  assert.match(advice, /all old versions are compacted; delete keys/);
+  assert.doesNotMatch(advice, /kvorumctl compaction/);
 });

@@ -18,7 +18,7 @@ import {
   kvorumMetric,
 } from "../finding.ts";
 import { FREE_DISK_STEP, lowDiskSpace } from "./host.ts";
-import { freeSpaceSteps } from "./storage.ts";
+import { freeSpaceSteps, space } from "./storage.ts";
 import { compareSteps, hashCommand, rebuildStep } from "../data-advice.ts";
 
 /** etcd and releases before 0.4.0 report alarms only as text, which omits a member ID of 0. */
@@ -79,7 +79,11 @@ function describeNoSpace(
   const usage = member && valueOf(quotaUsage(member));
   const disarm = "kvorumctl alarm disarm";
   if (member === undefined || "missing" in member.status) {
-    const next = [`if that member has been removed or has free space again: ${disarm}`];
+    const isFull = space.examine(state).some((result) => "problem" in result);
+    const next = [
+      ...(isFull ? freeSpaceSteps(state) : []),
+      `if the alarm stays although the other members have free space: ${disarm}`,
+    ];
     return { problem: because("a member that does not respond ran out of space"), next };
   }
   if (member.about !== undefined && usage && usage.size < usage.quota * QUOTA_USAGE_MIN) {

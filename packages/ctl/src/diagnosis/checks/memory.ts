@@ -2,7 +2,8 @@
 import type { MemoryDetails } from "@kvorum/proto";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { type Check, checkEachMember, type Finding, kvorumMetric } from "../finding.ts";
-import { valueOf } from "../observations.ts";
+import type { ClusterState } from "../observations.ts";
+import { compactionSteps } from "./storage.ts";
 
 const MEMORY_USAGE_MAX = 0.85;
 
@@ -33,16 +34,14 @@ export const memory: Check = {
 export const memoryBudget: Check = {
   name: "memory-budget",
   isQuick: true,
-  examine: ({ members }) =>
-    members.flatMap(({ name, about, status }) => {
+  examine: (state) =>
+    state.members.flatMap(({ name, about }) => {
       const details = about?.health?.lowMemory;
-      return details === undefined
-        ? []
-        : [toFinding(name, details, valueOf(status)?.header?.revision)];
+      return details === undefined ? [] : [toFinding(name, details, state)];
     }),
 };
 
-function toFinding(where: string, details: MemoryDetails, revision: number | undefined): Finding {
+function toFinding(where: string, details: MemoryDetails, state: ClusterState): Finding {
   const { kind, neededBytes, budgetBytes, limitBytes, rejectsWrites, rejectsWatchers } = details;
   const limit = `${humanizeBytes(limitBytes)} of ${kind === "heap" ? "heap" : "memory"}`;
   const usage = `needs ${humanizeBytes(neededBytes)} of its ${limit}`;
@@ -72,8 +71,10 @@ function toFinding(where: string, details: MemoryDetails, revision: number | und
       ? `${usage}, so it rejects new watchers, and the cluster rejects puts and lease grants`
       : `${usage}; at ${humanizeBytes(budgetBytes)}, the cluster rejects puts and lease grants`,
     next: [
-      `kvorumctl compaction ${revision ?? "REVISION"}`,
-      "if that frees too little, delete keys or revoke leases, and compact again: kvorumctl du --top 10",
+      ...compactionSteps(
+        state,
+        "delete keys or revoke leases, and compact again: kvorumctl du --top 10",
+      ),
       raise,
     ],
   };

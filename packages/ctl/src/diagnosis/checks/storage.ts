@@ -29,15 +29,25 @@ import { canSetClusterWide, hasAutoCompaction } from "./configuration.ts";
 const WARNING_RATIO = 0.75;
 const CRITICAL_RATIO = 0.9;
 
+/** Returns the compaction and the removal that may have to follow it. Repeating a compaction would fail. */
+export function compactionSteps(state: ClusterState, removal: string): string[] {
+  const responsive = responsiveMembers(state);
+  const revision = Math.max(0, ...responsive.map(([, { header }]) => header?.revision ?? 0));
+  if (responsive.some(([member]) => getCompactRevision(member) === revision)) {
+    return [`all old versions are compacted; ${removal}`];
+  }
+  return [`kvorumctl compaction ${revision || "REVISION"}`, `if that frees too little, ${removal}`];
+}
+
 /** Returns the commands that compact all history and reclaim its space. */
 export function freeSpaceSteps(state: ClusterState): readonly string[] {
-  const revisions = responsiveMembers(state).map(([, { header }]) => header?.revision ?? 0);
-  const nextStep = responsiveMembers(state).every(([member]) => reclaimsSpace(member))
-    ? "if that frees too little, delete keys and compact again, or: kvorumctl config set quota-backend-bytes SIZE"
-    : "kvorumctl defrag --cluster";
+  const steps = compactionSteps(
+    state,
+    "delete keys and compact again, or: kvorumctl config set quota-backend-bytes SIZE",
+  );
+  const needsDefrag = !responsiveMembers(state).every(([member]) => reclaimsSpace(member));
   return [
-    `kvorumctl compaction ${Math.max(...revisions)}`,
-    nextStep,
+    ...(needsDefrag ? [...steps.slice(0, -1), "kvorumctl defrag --cluster"] : steps),
     ...usageSteps(state),
     ...earlyCompactionSteps(state),
   ];
@@ -56,12 +66,16 @@ function usageSteps({ largestPrefixes }: ClusterState): string[] {
 const EARLY_COMPACTION = "early-compaction-keep";
 
 /** Only `doctor` reads the settings. */
-function earlyCompactionSteps({ members }: ClusterState): string[] {
-  const isOff = members.every(({ deep }) => valueOf(deep.settings)?.get(EARLY_COMPACTION) === "0");
-  if (!isOff || !canSetClusterWide(members, EARLY_COMPACTION)) return [];
-  return [
-    `to compact before the quota is full from now on: kvorumctl config set ${EARLY_COMPACTION} ${EARLY_COMPACTION_REVISIONS}`,
-  ];
+function earlyCompactionSteps({ members, largestPrefixes = [] }: ClusterState): string[] {
+  const kept = members.flatMap(({ deep }) => valueOf(deep.settings)?.get(EARLY_COMPACTION) ?? []);
+  if (kept.length === 0 || !canSetClusterWide(members, EARLY_COMPACTION)) return [];
+  const command = `kvorumctl config set ${EARLY_COMPACTION} ${EARLY_COMPACTION_REVISIONS}`;
+  const revisions = Math.max(...kept.map(Number));
+  if (revisions === 0) return [`to compact before the quota is full from now on: ${command}`];
+  const isMostlyOld = largestPrefixes.some(({ bytes, oldBytes = 0 }) => 2 * oldBytes > bytes);
+  return isMostlyOld && revisions > EARLY_COMPACTION_REVISIONS
+    ? [`early compaction keeps the last ${revisions} revisions; to keep fewer: ${command}`]
+    : [];
 }
 
 /** True if a member can name the largest prefixes, and a finding is likely to concern the quota. */
