@@ -198,6 +198,15 @@ async function checkRoundTrip(
   await edit("s/adopt-etcd-data/& --max-learners=1/");
   assert.match((await run("ssh 10.0.0.1 kvorumctl migrate revert")).output, /has other flags/);
   await edit("s/ --max-learners=1//");
+  for (const [flag, pattern] of [
+    ["--history-retention=1h", /etcd has no flag --history-retention: remove it/],
+    ["--no-such-flag", /-no-such-flag.*fix what it reports/s],
+  ] as const) {
+    await must(`ssh 10.0.0.1 "sed -i.old 's/--max-txn-ops/${flag} &/' /etc/default/etcd"`);
+    const dryRun = "kvorumctl cluster exec -- ssh {host} kvorumctl migrate revert --dry-run";
+    assert.match((await run(dryRun)).output, pattern);
+    await must("ssh 10.0.0.1 mv /etc/default/etcd.old /etc/default/etcd");
+  }
   if (back.some((command) => command.includes("--all-at-once"))) {
     const { output } = await run(readCommands("migrate.md", "Go back").at(-1)!);
     assert.match(output, /must go back together.*no member was stopped/s);
@@ -209,6 +218,7 @@ async function checkRoundTrip(
     assert.ok((await readStatus()).includes(`To go back: ${back.at(-1)}\n`));
   }
   await must(`ssh 10.0.0.3 "rm ${DROP_IN}; systemctl daemon-reload"`);
+  assert.match(await must("ssh 10.0.0.3 kvorumctl migrate switch --dry-run"), /conf is missing/);
   for (const command of back) await must(command);
   await assertProgram(operator, "etcd");
   assert.match(await must("kvorumctl get written"), /by-kvorum/);
@@ -229,6 +239,10 @@ async function checkFailures(operator: Operator): Promise<void> {
     assert.match(output, pattern);
     await assertProgram(operator, "etcd");
   };
+  assert.match(
+    await operator.must("ssh 10.0.0.2 kvorumctl migrate revert --dry-run"),
+    /only restarts etcd/,
+  );
   await fails("kvorumctl migrate switch --unit etdc", /etdc.service is not a loaded service/);
   await fails("kvorumctl migrate switch --cluster-id 1", /belongs to cluster \w+, not 1/);
   await fails("kvorumctl migrate revert --member-id 1", /belongs to member \w+, not 1/);

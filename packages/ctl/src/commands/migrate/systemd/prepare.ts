@@ -35,12 +35,14 @@ export interface Prepared {
 
 const PROGRAM = "/usr/bin/env kvorum --adopt-etcd-data";
 const ALL_AT_ONCE = " --adopt-all-at-once";
+/** The complaint of env(1) or the archive's launcher, or that of systemctl if there is no output. */
+const NOT_STARTED = /^(?:\S*env: |\S+: cannot run |systemctl )/;
 
 function requirePassed({ isOk, lines }: Outcome): void {
   if (isOk) return;
-  const remedy = lines.some((line) => /^(?:Directory:|Error:|FAILED) /.test(line))
-    ? "fix what it reports"
-    : "check that the service's user can run kvorum from systemd's PATH, for example through a link in /usr/local/bin (from npm, it also needs node there)";
+  const remedy = NOT_STARTED.test(lines[0] ?? "")
+    ? "check that the service's user can run kvorum from systemd's PATH, for example through a link in /usr/local/bin (from npm, it also needs node there)"
+    : "fix what it reports";
   throw new StepError(`the dry run failed: ${remedy}; nothing was changed`, lines);
 }
 
@@ -58,11 +60,19 @@ export function checkIdentity(unit: string, found: Identity | undefined, expecte
   }
 }
 
-/** Returns undefined if the service's own program is missing, or is Kvorum under etcd's name. */
-async function readEtcdVersion({ service, etcdCommand }: Host): Promise<string | undefined> {
+interface EtcdProgram {
+  readonly version?: string | undefined;
+  /** etcd prints no version if the service gives it one of Kvorum's own flags. */
+  readonly unknownFlag?: string | undefined;
+}
+
+/** Returns neither property if the service's own program is missing, or is Kvorum under etcd's name. */
+async function probeEtcd({ service, etcdCommand }: Host): Promise<EtcdProgram> {
   const { isOk, lines } = await service.runOnce(withEtcdFlags(etcdCommand, "--version"));
-  if (!isOk || lines.some((line) => line.startsWith("Kvorum"))) return undefined;
-  return /^etcd Version: (\S+)/m.exec(lines.join("\n"))?.[1];
+  const read = (pattern: RegExp): string | undefined => pattern.exec(lines.join("\n"))?.[1];
+  if (!isOk) return { unknownFlag: read(/^flag provided but not defined: -+(\S+)/m) };
+  if (lines.some((line) => line.startsWith("Kvorum"))) return {};
+  return { version: read(/^etcd Version: (\S+)/m) };
 }
 
 /** etcd would otherwise start without the changes that were made in the drop-in, such as another data directory. */
@@ -79,7 +89,12 @@ function checkSameFlags({ etcdCommand, kvorumCommand = "" }: Host): void {
 /** The package may have been upgraded or removed since the switch. */
 async function checkEtcdVersion(host: Host, plan: readonly string[]): Promise<string> {
   const needed = /^Plan:.*etcd (3\.\d+)/m.exec(plan.join("\n"))?.[1];
-  const installed = await readEtcdVersion(host);
+  const { version: installed, unknownFlag } = await probeEtcd(host);
+  if (unknownFlag !== undefined) {
+    throw refuse(
+      `etcd has no flag --${unknownFlag}: remove it from the settings of ${host.service.id}`,
+    );
+  }
   if (installed?.startsWith(needed === undefined ? "" : `${needed}.`) === true) return installed;
   throw fail(
     `the service's own program is ${installed ? `etcd ${installed}` : "not etcd"}: ` +
@@ -135,7 +150,7 @@ async function checkSwitch(
   found: Inspection,
 ): Promise<readonly string[]> {
   // The dry run learns the release only from peers, which on this route may have stopped already.
-  const version = request.isAllAtOnce ? await readEtcdVersion(host) : undefined;
+  const version = request.isAllAtOnce ? (await probeEtcd(host)).version : undefined;
   const problem = version && findEtcdConversionProblem(version);
   if (problem) throw refuse(problem);
   requirePassed(found);
@@ -184,13 +199,15 @@ export async function prepare(
   const hasLostDropIn =
     kvorumCommand === undefined &&
     (found.contents === "kvorum" || found.contents === "converting") &&
-    (await readEtcdVersion(host)) !== undefined;
+    Object.values(await probeEtcd(host)).some(Boolean);
   const isOnEtcd = kvorumCommand === undefined && !hasLostDropIn;
   if (isOnEtcd && (isSwitch || previous === undefined)) await requireRunningEtcd(host);
   if (isOnEtcd && isSwitch) await checkRunningProcess(host, await service.getPid());
   const identity = found.identity ?? previous?.identity;
   // A failed dry run explains a missing identity better.
-  if (isSwitch && identity === undefined) requirePassed(found);
+  const hasExpectedId = Object.values(request.expected).some(Boolean);
+  const needsPlan = isSwitch || (hasExpectedId && found.contents !== "converting");
+  if (needsPlan && identity === undefined) requirePassed(found);
   checkIdentity(service.id, identity, request.expected);
 
   let checked: Checked = { lines: [`${service.id} already runs etcd`] };
@@ -200,7 +217,14 @@ export async function prepare(
   const dependents = [
     ...new Set([...(await service.listDependents()), ...(previous?.dependents ?? [])]),
   ];
-  const note = `These units stop with ${service.id}, and are started again afterward: ${dependents.join(", ")}`;
+  const notes = [
+    hasLostDropIn &&
+      `Warning: ${service.dropInPath} is missing, so ${service.id} cannot start until migrate switch or migrate revert has run`,
+    (isSwitch ? !hasLostDropIn && found.contents === "kvorum" : isOnEtcd) &&
+      `There is nothing to convert, so migrate ${direction} only restarts ${service.id}`,
+    dependents.length > 0 &&
+      `These units stop with ${service.id}, and are started again afterward: ${dependents.join(", ")}`,
+  ];
   return {
     record: {
       format: 1,
@@ -213,7 +237,7 @@ export async function prepare(
       protectedUrls:
         isSwitch && isOnEtcd ? await examineEtcd(host, found) : (previous?.protectedUrls ?? []),
     },
-    lines: dependents.length > 0 ? [...lines, note] : lines,
+    lines: [...lines, ...notes.filter((note) => note !== false)],
     lacksSpaceToRevert:
       isOnEtcd && lines.some((line) => /^warning +disk .* going back /.test(line)),
   };
