@@ -122,7 +122,7 @@ test("writes resume after a compaction although the member that raised NOSPACE i
   const readAdvice = async () => (await ctl.run(["doctor"])).stdout;
   const advice = await waitFor(async () => {
     const text = await readAdvice();
-    return text.includes("does not respond ran out of space") && text;
+    return text.includes("does not respond ran out of space") ? text : undefined;
   }, "doctor to report the alarm");
   await ctl.out(.../compaction \d+/.exec(advice)![0].split(" "));
   await waitFor(() => app.kv.put(request), "a put to succeed", { timeoutMs: 60_000 });
