@@ -15,10 +15,11 @@ import type { World } from "./world.ts";
 
 const REPLAY = { workDirectory: "/", advance: () => {}, warn: () => {} };
 const CHECK_MS = 3_600_000;
+const APPLY_MS_MAX = 10_000;
 
 /**
- * The cluster's time stands still during this check. `current` is production's timeline, if the archive has caught up
- * with it.
+ * The cluster's time stands still during this check, unless the archive is ahead of all members. `current` is
+ * production's timeline, if the archive has caught up with it.
  */
 export async function checkBackups(world: World, current?: string): Promise<void> {
   const time = new SimTime();
@@ -46,6 +47,9 @@ export async function checkBackups(world: World, current?: string): Promise<void
   for (const point of new Set([...earlier, latest])) {
     await withReader(point.url, (reader) => checkPoint(world, reader, point, "reported"));
   }
+  const isApplied = ({ revision }: RestorablePoint): boolean =>
+    world.trace.statesAt(revision).length > 0;
+  const unapplied: RestorablePoint[] = [];
   await withReader(latest.url, async (reader) => {
     const ends = (await reader.timelines()).flatMap(({ id, spans }) =>
       spans.map(({ end }) => ({
@@ -56,9 +60,15 @@ export async function checkBackups(world: World, current?: string): Promise<void
       })),
     );
     const end = world.pick(ends.slice(-3));
-    if (end !== undefined) await checkPoint(world, reader, end, "listed");
+    if (end !== undefined && isApplied(end)) await checkPoint(world, reader, end, "listed");
+    else if (end !== undefined) unapplied.push(end);
     await checkDefaultTimeline(world, reader, current);
   });
+  // The archiver uploads committed entries, which no member may have applied yet.
+  for (const end of unapplied) {
+    await world.time.run(world.time.nowMs + APPLY_MS_MAX, () => isApplied(end));
+    await withReader(latest.url, (reader) => checkPoint(world, reader, end, "listed"));
+  }
 }
 
 async function checkPoint(
