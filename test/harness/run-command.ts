@@ -24,7 +24,8 @@ const quote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 
 /** An environment for commands that must not depend on the user's settings. Deprecation warnings are fatal. */
 export function minimalEnv(extra: NodeJS.ProcessEnv = {}): NodeJS.ProcessEnv {
-  return { PATH: process.env["PATH"], NODE_OPTIONS: "--throw-deprecation", ...extra };
+  const options = `--throw-deprecation ${process.env["KVORUM_TEST_NODE_OPTIONS"] ?? ""}`.trim();
+  return { PATH: process.env["PATH"], NODE_OPTIONS: options, ...extra };
 }
 
 /** Starts a command without waiting for it. It is killed when this process exits. */
