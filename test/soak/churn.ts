@@ -38,12 +38,13 @@ const SOURCES = [
 
 const ATTEMPTS = 100;
 
+/** A member that lags or has a compaction backlog responds with `too many requests`, which asks for a retry. */
 export async function withRetry<T>(request: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {
       return await request();
     } catch (error) {
-      if (!isTransient(error) || attempt === ATTEMPTS) throw error;
+      if (!isTransient(error, "overloaded") || attempt === ATTEMPTS) throw error;
       await pause(200);
     }
   }

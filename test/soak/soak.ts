@@ -113,10 +113,6 @@ class SoakRun {
     assert.equal(new Set(responses.map(({ hash }) => hash)).size, 1, "the members' hashes differ");
     assert.deepEqual((await root.maintenance.alarm({})).alarms, []);
     assert.ok(this.#churn.events > 0, "the watchers received nothing");
-    assert.ok(
-      this.#peakStoreBytes <= this.#storeBytesMax,
-      `a store reached ${megabytes(this.#peakStoreBytes)}`,
-    );
   }
 
   /** Compares at one revision, because kube-apiserver's leases go on writing. */
@@ -223,9 +219,11 @@ class SoakRun {
   #sample(): void {
     const { cluster } = this.#deployment;
     this.#peakLiveBytes = Math.max(this.#peakLiveBytes, this.#churn.liveBytes);
-    this.#peakStoreBytes = Math.max(this.#peakStoreBytes, ...cluster.members.map(storeBytes));
     this.samples.push(measureResources(cluster.member(0)));
     for (const member of cluster.members) {
+      const bytes = storeBytes(member);
+      this.#peakStoreBytes = Math.max(this.#peakStoreBytes, bytes);
+      assert.ok(bytes <= this.#storeBytesMax, `${member.name}'s store reached ${megabytes(bytes)}`);
       assert.ok(!member.hasLogged("NOSPACE"), `${member.name} raised an alarm`);
     }
   }
