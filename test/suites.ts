@@ -77,8 +77,12 @@ function repeatsOf(file: string): Repeat[] {
   });
 }
 
+/** The limit only ends a hang. Many long suites take several minutes while another suite shares the cores. */
+const LONG_SUITE_MINUTES = 15;
+
 function timeoutOf(file: string): Pick<Suite, "timeoutMs"> {
-  const minutes = /^\/\/ @minutes (\d+)$/m.exec(readFileSync(join(root, file), "utf8"))?.[1];
+  const declared = /^\/\/ @minutes (\d+)$/m.exec(readFileSync(join(root, file), "utf8"))?.[1];
+  const minutes = declared ?? (tierOf(file) === "long" ? LONG_SUITE_MINUTES : undefined);
   return minutes === undefined ? {} : { timeoutMs: Number(minutes) * 60_000 };
 }
 

@@ -1,5 +1,4 @@
 /** Failures, interruptions and downtime in `cluster roll`. */
-// @minutes 12
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

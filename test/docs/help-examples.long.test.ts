@@ -1,5 +1,4 @@
 /** Runs the examples of the help on a terminal, on hosts with the shipped unit and directory layout. */
-// @minutes 15
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";

@@ -1,4 +1,3 @@
-// @minutes 10
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createClient, putOp } from "@kvorum/client";

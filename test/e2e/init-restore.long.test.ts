@@ -1,5 +1,4 @@
 /** `cert save-ca` and `kvorum init --restore`: the sources, the certificates that come back, and the refusals. */
-// @minutes 10
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import * as fs from "node:fs";

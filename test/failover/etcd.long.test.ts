@@ -1,4 +1,3 @@
-// @minutes 15
 import { goTools } from "../harness/go-tools.ts";
 import { SITUATIONS, testFailover } from "./matrix.ts";
 import { AUTH_KINDS } from "./scene.ts";

@@ -1,5 +1,4 @@
 /** A short version of `pnpm test growth`, and what clients see of a follower with a small heap. */
-// @minutes 10
 import assert from "node:assert/strict";
 import { connect } from "node:http2";
 import { join } from "node:path";

@@ -1,4 +1,3 @@
-// @minutes 15
 /** Builds the archives and the system packages, and runs them without installing them. */
 import assert from "node:assert/strict";
 import { copyFileSync, mkdirSync, readFileSync } from "node:fs";

@@ -1,4 +1,3 @@
-// @minutes 15
 /** Installs, upgrades and removes the .deb and the .rpm, on a simulated host whose /usr is an overlay. */
 import assert from "node:assert/strict";
 import { test } from "node:test";

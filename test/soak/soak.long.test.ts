@@ -4,10 +4,7 @@ import { soak } from "./soak.ts";
 
 const skip = process.platform !== "linux" && "measuring members needs /proc";
 
-test("churn beyond the quota raises no alarm and loses no write", {
-  skip,
-  timeout: 280_000,
-}, async (t) => {
+test("churn beyond the quota raises no alarm and loses no write", { skip }, async (t) => {
   await soak({
     quotaBytes: 256 * 1024 * 1024,
     quotas: 1.75,
