@@ -201,7 +201,8 @@ test("entries that take longer than an election timeout to send depose no leader
 test("this release and 0.4.0 forward lease requests to each other over a distant link", async (t) => {
   const old = await releasedBuild(RELEASES.find(({ version }) => version === "0.4.0")!);
   if (old.skip !== false) return t.skip(old.skip);
-  const cluster = await Cluster.create({ size: 2 });
+  // The relays run in this process, which a thousand calls at once can stall for more than a second on a busy host.
+  const cluster = await Cluster.create({ size: 2, flags: { "election-timeout": "5000" } });
   t.after(() => cluster.dispose());
   cluster.member(0).command = old.command;
   await startRelays(t, cluster, 150);
