@@ -1,41 +1,71 @@
 import { createRequire } from "node:module";
 import type * as Koffi from "koffi";
 
-interface MallocTrim {
-  async(padBytes: number, done: () => void): void;
+interface Glibc {
+  readonly mallocTrim: { async(padBytes: number, done: () => void): void };
+  mallopt(parameter: number, value: number): number;
 }
 
+const MIB = 1024 * 1024;
 /** Pages that are needed again must be faulted back in, so a busy member trims no more often than this. */
 const INTERVAL_MS = 5000;
 /** V8 frees dead buffers in the background, shortly after a collection. */
 const DELAY_MS = 50;
 
-let mallocTrim: MallocTrim | null | undefined;
+/** The parameters of mallopt(3). */
+const M_TRIM_THRESHOLD = -1;
+const M_MMAP_THRESHOLD = -3;
+const TRIM_THRESHOLD_BYTES = MIB;
+/** Above the size of a request, whose buffer would otherwise cost a mapping of its own. */
+const MMAP_THRESHOLD_BYTES = 4 * MIB;
+
+let glibc: Glibc | null | undefined;
 let isPending = false;
 let isRunning = false;
+let hasThresholds = false;
 let lastMs = -Infinity;
 
 /** Returns null without glibc, or without the optional package koffi. */
-function loadMallocTrim(): MallocTrim | null {
+function loadGlibc(): Glibc | null {
   if (process.platform !== "linux") return null;
   try {
     const koffi = createRequire(import.meta.url)("koffi") as typeof Koffi;
-    return koffi.load(null).func("int malloc_trim(size_t)");
+    const library = koffi.load(null);
+    return {
+      mallocTrim: library.func("int malloc_trim(size_t)"),
+      mallopt: library.func("int mallopt(int, int)"),
+    };
   } catch {
     return null;
   }
 }
 
-/** Like `trimMalloc`, for a process that is close to its limit. */
+function getGlibc(): Glibc | null {
+  if (glibc === undefined) glibc = loadGlibc();
+  return glibc;
+}
+
+/** Like `trimMalloc`, for a process that is close to its limit. It changes no setting, so it suits an embedded member. */
 export function trimMallocNow(): void {
   if (isRunning) return;
   isRunning = true;
-  if (mallocTrim === undefined) mallocTrim = loadMallocTrim();
-  mallocTrim?.async(0, () => {
+  getGlibc()?.mallocTrim.async(0, () => {
     isRunning = false;
     isPending = false;
     lastMs = performance.now();
   });
+}
+
+/**
+ * `malloc_trim` skips the end of every arena but the main one. glibc returns such an end only above its trim threshold,
+ * which it raises to as much as 64 MiB once a large buffer has been freed. Each worker thread that exits would thus leave
+ * its buffers' pages resident. Setting either threshold stops the adjustment of both.
+ */
+function setThresholds(): void {
+  if (hasThresholds) return;
+  hasThresholds = true;
+  getGlibc()?.mallopt(M_TRIM_THRESHOLD, TRIM_THRESHOLD_BYTES);
+  getGlibc()?.mallopt(M_MMAP_THRESHOLD, MMAP_THRESHOLD_BYTES);
 }
 
 /**
@@ -45,5 +75,9 @@ export function trimMallocNow(): void {
 export function trimMalloc(): void {
   if (isPending) return;
   isPending = true;
-  setTimeout(trimMallocNow, Math.max(DELAY_MS, lastMs + INTERVAL_MS - performance.now())).unref();
+  const delayMs = Math.max(DELAY_MS, lastMs + INTERVAL_MS - performance.now());
+  setTimeout(() => {
+    setThresholds();
+    trimMallocNow();
+  }, delayMs).unref();
 }
