@@ -34,6 +34,6 @@ const samples = await soak({
 });
 const peakBytes = Math.max(...samples.map(({ memoryBytes }) => memoryBytes));
 console.log(`peak memory: ${Math.round(peakBytes / 1024 / 1024)} MiB`);
+assertNoLeak(samples, console.log);
 assert.ok(peakBytes < MEMORY_BYTES_MAX, "the member used too much memory");
-assertNoLeak(samples);
 console.log("1 passed, 0 failed");

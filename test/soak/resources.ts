@@ -34,7 +34,7 @@ export function measureResources({ pid }: Member): Resources {
  * Compares the medians of the second and last quarters of a run. The first quarter is skipped because caches warm up in
  * it. With a steady leak, the last median would be about twice the earlier one.
  */
-export function assertNoLeak(samples: readonly Resources[]): void {
+export function assertNoLeak(samples: readonly Resources[], log: (line: string) => void): void {
   const quarter = Math.floor(samples.length / 4);
   for (const name of ["memoryBytes", "descriptors"] as const) {
     const median = (start: number): number =>
@@ -43,6 +43,7 @@ export function assertNoLeak(samples: readonly Resources[]): void {
         .map((sample) => sample[name])
         .sort((a, b) => a - b)[quarter >> 1]!;
     const [early, late] = [median(quarter), median(3 * quarter)];
+    log(`${name}: a median of ${early} in the second quarter, and ${late} in the last`);
     assert.ok(late <= early * 1.25, `${name} has grown from ${early} to ${late}`);
   }
 }
