@@ -1,19 +1,10 @@
-// @minutes 20
+/** The oldest release that can be taken over while it runs. `pnpm test migration trip` covers the latest ones. */
 import { test } from "node:test";
-import { findSkipReason, withCluster } from "./mixed-cluster.ts";
-import { runRoundTrip, runRoundTripOn } from "./round-trip.ts";
-
-for (const version of ["3.5.15", "3.5", "3.6"] as const) {
-  test(
-    `Kvorum takes over etcd ${version}, gives it back, and takes it again`,
-    { skip: await findSkipReason(version) },
-    (t) => runRoundTripOn(version, (stage) => t.diagnostic(stage)),
-  );
-}
+import { findSkipReason } from "./mixed-cluster.ts";
+import { runRoundTripOn } from "./round-trip.ts";
 
 test(
-  "Kvorum takes over etcd 3.7, gives it back, and takes it again",
-  { skip: await findSkipReason("3.7") },
-  (t) =>
-    withCluster({ isSecure: true }, (mixed) => runRoundTrip(mixed, (stage) => t.diagnostic(stage))),
+  "Kvorum takes over etcd 3.5.15, gives it back, and takes it again",
+  { skip: await findSkipReason("3.5.15") },
+  (t) => runRoundTripOn("3.5.15", (stage) => t.diagnostic(stage)),
 );

@@ -9,10 +9,7 @@ import { Application } from "./application.ts";
 import { behaves, type EtcdVersion, type MixedCluster, withCluster } from "./mixed-cluster.ts";
 
 /** `log` is told each stage that has been completed. */
-export async function runRoundTrip(
-  mixed: MixedCluster,
-  log: (stage: string) => void,
-): Promise<void> {
+async function runRoundTrip(mixed: MixedCluster, log: (stage: string) => void): Promise<void> {
   const members = [...mixed.members];
   const application = await Application.start(mixed.deployment!);
   const check = async (stage: string, phase: string): Promise<void> => {
