@@ -14,7 +14,13 @@ import { readSource } from "./source.ts";
 const root = join(import.meta.dirname, "../..");
 const dir = join(root, "node_modules/.cache/release");
 /** Left over in a shell, each of these would change what a passed step means. */
-const OVERRIDES = ["KVORUM_TEST_SERVER", "KVORUM_TEST_ENGINE", "REWRITE", "SEED"];
+const OVERRIDES = [
+  "KVORUM_TEST_SERVER",
+  "KVORUM_TEST_ENGINE",
+  "KVORUM_TEST_NODE_OPTIONS",
+  "REWRITE",
+  "SEED",
+];
 
 function parseCount(flag: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
