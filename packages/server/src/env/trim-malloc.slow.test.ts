@@ -5,6 +5,7 @@ import { promisify } from "node:util";
 
 const MIB = 1024 * 1024;
 const BUFFERS_MIB = 24;
+const REMAINING_BYTES_MAX = (BUFFERS_MIB / 2) * MIB;
 
 /** Prints how much more memory is resident after a worker thread has exited. The settings are process-wide. */
 const PROGRAM = `
@@ -22,8 +23,11 @@ const PROGRAM = `
   const before = readAnonymousBytes();
   const fill = "globalThis.kept = Array.from({ length: ${BUFFERS_MIB} }, () => Buffer.alloc(${MIB}, 1))";
   await runWorker(fill);
-  trimMallocNow();
-  await sleep(100);
+  // A trim runs on a pool thread, which a busy host can delay.
+  for (let i = 0; i < 100 && readAnonymousBytes() - before >= ${REMAINING_BYTES_MAX}; i++) {
+    trimMallocNow();
+    await sleep(100);
+  }
   console.log(readAnonymousBytes() - before);
 `;
 
@@ -33,5 +37,5 @@ const skip = header.glibcVersionRuntime === undefined && "needs glibc";
 test("the buffers of a worker thread that has exited do not stay resident", { skip }, async () => {
   const args = ["--conditions=source", "--import=tsx", "--input-type=module", "--eval", PROGRAM];
   const { stdout } = await promisify(execFile)(process.execPath, args);
-  assert.ok(Number.parseInt(stdout, 10) < (BUFFERS_MIB / 2) * MIB, `${stdout} bytes remain`);
+  assert.ok(Number.parseInt(stdout, 10) < REMAINING_BYTES_MAX, `${stdout} bytes remain`);
 });
