@@ -3,6 +3,7 @@ import { SCRIPTS } from "../../scripts/tasks.ts";
 import { NODE_MAJORS, SHIPPED_MAJOR } from "../harness/node-releases.ts";
 import type { Suite } from "../harness/suite-process.ts";
 import { allSuites, onRocksdb, type TieredSuite, TIERS, UNIT } from "../suites.ts";
+import { SCENARIOS } from "../vm/scenarios.ts";
 
 /** Its name identifies its result between runs, so it contains neither the seed nor the scale. */
 export interface Step extends Suite {
@@ -24,12 +25,31 @@ const TASK_TIMEOUT_MS = 4 * 3_600_000;
 const FAULT_SUITES =
   /^test\/(failover\/(?!etcd)|linearizability\/|soak\/soak\.|e2e\/(failover|leader-step-down|paused-member|split-brain)\.)/;
 
+/** Each selects checks of `pnpm test deploy`. Those that build the same image share a step. */
+const DEPLOY_FILTERS = [
+  "systemd",
+  "ansible",
+  "migrate",
+  "interrupted rolling",
+  "interrupted stopped",
+  "image",
+  "kubeadm",
+  "helm",
+  "alerts",
+  "dashboard",
+];
+
 /** Runs `pnpm test NAME FLAGS`. */
 function task(name: string, flags = ""): Step {
   const [command = "", ...args] = `${name} ${flags}`.trim().split(" ");
   const program = SCRIPTS["test"]?.[command]?.programs[0];
   if (program === undefined) throw new Error(`scripts/tasks.ts has no test "${command}"`);
   return { name, script: [...program, ...args], isScript: true, timeoutMs: TASK_TIMEOUT_MS };
+}
+
+function deploy(filter: string): Step {
+  const step = task("deploy");
+  return { ...step, name: `deploy ${filter}`, script: [...step.script, filter] };
 }
 
 const onBothEngines = (...steps: Step[]): Step[] => [...steps, ...steps.map(onRocksdb)];
@@ -96,14 +116,14 @@ export function listParts(seed: number, scale = 1): Part[] {
     ],
     etcd: ["common", "e2e", "robustness"].map((suite) => task(`etcd --suite ${suite}`)),
     install: [task("package"), task("platform")],
-    deploy: [task("deploy")],
+    deploy: DEPLOY_FILTERS.map(deploy),
     soak: [
       seeded("soak", "--minutes 60"),
       onRocksdb(seeded("soak", "--minutes 20")),
       task("small-member"),
     ],
     growth: onBothEngines(seeded("growth --limit-mib 512"), seeded("growth --limit-mib 2048")),
-    vm: [task("vm", `--artifacts ${VM_ARTIFACTS}`)],
+    vm: SCENARIOS.map(({ name }) => task(`vm ${name}`, `--artifacts ${VM_ARTIFACTS}`)),
   };
   const simulators = [
     simulate("sim", 100),

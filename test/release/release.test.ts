@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { parse } from "yaml";
 import { SCRIPTS } from "../../scripts/tasks.ts";
+import { listChecks } from "../deploy/checks.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { minimalEnv } from "../harness/run-command.ts";
 import type { Counts } from "../harness/suite-process.ts";
@@ -41,6 +42,13 @@ test("every suite and every test task is in a part", () => {
   const used = ["test/run.ts", "test/release/main.ts", ...STEPS.map(({ script }) => script[0])];
   for (const [name, { programs }] of Object.entries(SCRIPTS["test"]!)) {
     assert.ok(used.includes(programs[0]![0]), `no part runs "pnpm test ${name}"`);
+  }
+});
+
+test("each deployment check is in exactly one step", () => {
+  const filters = selectParts(ALL, ["deploy"])[0]!.steps.map(({ script }) => script.at(-1)!);
+  for (const { name } of listChecks()) {
+    assert.equal(filters.filter((filter) => name.includes(filter)).length, 1, name);
   }
 });
 

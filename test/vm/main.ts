@@ -10,59 +10,10 @@ import { existsSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { netnsSkipReason, UNSHARE_FLAGS } from "../harness/netns.ts";
-import { checkArm64 } from "./arm64.ts";
 import { prepareImage } from "./disk-image.ts";
-import { checkDocker } from "./docker.ts";
-import { checkEtcdTakeover } from "./etcd-takeover.ts";
 import { createBridge } from "./guest.ts";
-import { checkKubernetes } from "./kubernetes.ts";
-import { checkMemoryLimit } from "./memory.ts";
-import { installKubernetes } from "./node.ts";
-import { checkPackageLifecycle } from "./package-lifecycle.ts";
-import { checkStaticPod, findKubelet } from "./static-pod.ts";
+import { type Scenario, SCENARIOS } from "./scenarios.ts";
 import { step } from "./step.ts";
-
-interface Scenario {
-  readonly name: string;
-  readonly programs: readonly string[];
-  /** The endings of the names of the artifacts that `run` takes. */
-  readonly artifacts: readonly string[];
-  /** Fetches further inputs while the network is still reachable. */
-  readonly prepare?: () => Promise<unknown>;
-  readonly run: (...artifacts: string[]) => Promise<void>;
-}
-
-const QEMU = ["qemu-system-x86_64", "ssh"];
-const DEB = "_amd64.deb";
-const X64 = "-linux-x64.tar.gz";
-const ARM64 = "-linux-arm64.tar.gz";
-
-const SCENARIOS: readonly Scenario[] = [
-  {
-    name: "systemd",
-    programs: [...QEMU, "dpkg-deb"],
-    artifacts: [DEB],
-    run: checkPackageLifecycle,
-  },
-  { name: "takeover", programs: QEMU, artifacts: [DEB], run: checkEtcdTakeover },
-  { name: "arm64", programs: ["qemu-aarch64"], artifacts: [X64, ARM64], run: checkArm64 },
-  { name: "docker", programs: QEMU, artifacts: [X64], run: checkDocker },
-  { name: "memory", programs: QEMU, artifacts: [X64], run: checkMemoryLimit },
-  {
-    name: "kubelet",
-    programs: [...QEMU, "micromamba"],
-    artifacts: [X64],
-    prepare: findKubelet,
-    run: checkStaticPod,
-  },
-  {
-    name: "kubernetes",
-    programs: [...QEMU, "micromamba"],
-    artifacts: [X64],
-    prepare: installKubernetes,
-    run: checkKubernetes,
-  },
-];
 
 const { values, positionals: names } = parseArgs({
   allowPositionals: true,
