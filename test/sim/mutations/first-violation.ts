@@ -20,8 +20,11 @@ async function findViolation(kind: Mutation["simulation"], seed: number): Promis
 export async function firstViolation({
   simulation,
   symptom,
+  firstSeed = 1,
 }: Mutation): Promise<string | undefined> {
-  for (let seed = 1; seed <= SEEDS_MAX[simulation]; seed++) {
+  const seeds = SEEDS_MAX[simulation];
+  for (let tried = 0; tried < seeds; tried++) {
+    const seed = 1 + ((firstSeed - 1 + tried) % seeds);
     const violation = await findViolation(simulation, seed);
     if (violation instanceof Error && symptom.test(violation.message)) {
       return `seed ${seed}: ${violation.message.replace(/^seed \d+, /, "")}`;

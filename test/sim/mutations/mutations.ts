@@ -14,6 +14,8 @@ export interface Mutation {
   readonly edits: readonly Edit[];
   /** Matches the violation that the simulation must report. */
   readonly symptom: RegExp;
+  /** The search starts here and wraps around. A seed with links takes many seconds, so name one that finds the bug. */
+  readonly firstSeed?: number;
 }
 
 const LEADER_READS = "raft/leader-reads.ts";
@@ -104,6 +106,7 @@ export const MUTATIONS: readonly Mutation[] = [
       countsAsQuorum("raft.tracker.ordered.length === 1"),
     ],
     symptom: /serves no linearizable read/,
+    firstSeed: 24,
   },
   {
     name: "renewals-capped",
@@ -116,6 +119,7 @@ export const MUTATIONS: readonly Mutation[] = [
       },
     ],
     symptom: /being renewed expired/,
+    firstSeed: 8,
   },
   {
     name: "log-not-retained",
