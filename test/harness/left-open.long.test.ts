@@ -61,6 +61,8 @@ test("a hanging unit test is aborted and reported", async (t) => {
   assert.match(result.stderr, /did not end: "a broken test"/);
 });
 
-test("a server leaked by a failed test in a suite is reported", async (t) => {
-  assertLeakReported(await runBroken(t, 'throw new Error("failed");', [SUITE, "broken.test.mts"]));
+test("a server leaked by a failed test in a suite is reported, with the test's error", async (t) => {
+  const result = await runBroken(t, 'throw new Error("the cause");', [SUITE, "broken.test.mts"]);
+  assertLeakReported(result);
+  assert.match(result.stderr, /failed: a broken test\nError: the cause/);
 });

@@ -1,6 +1,6 @@
 /** Runs test files in this process. If the process hangs, prints what it is waiting for. */
 import assert from "node:assert/strict";
-import { after, beforeEach, test } from "node:test";
+import { after, afterEach, beforeEach, test } from "node:test";
 import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { inspect } from "node:util";
@@ -18,7 +18,11 @@ const EXIT_TIMEOUT_MS = 15_000;
 /** Errors thrown by callbacks, which a test that is waiting for something else would not notice. */
 const uncaught: unknown[] = [];
 
+/** The reporter prints these only when the process ends by itself, and a failed test often leaves something open. */
+const failures: string[] = [];
+
 function reportAndExit(): void {
+  process.stderr.write(failures.join(""));
   const open = openHandles().map((line) => `  ${line}\n`);
   const errors =
     uncaught.length === 0
@@ -33,6 +37,10 @@ export async function runTestFiles(files: readonly string[]): Promise<void> {
   process.once(REPORT_SIGNAL, reportAndExit);
   process.on("uncaughtExceptionMonitor", (error) => uncaught.push(error));
   beforeEach(() => void uncaught.splice(0));
+  afterEach((context) => {
+    const { name, error } = context as { name: string; error?: Error | null };
+    if (error) failures.push(`\nfailed: ${name}\n${inspect(error.cause ?? error)}\n`);
+  });
   for (const file of files) {
     await import(pathToFileURL(file).href);
   }

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { ArchiveCommands, waitUntilArchived } from "../backup/archive-commands.ts";
 import { directoryLocation } from "../backup/archive-location.ts";
 import { readPairs } from "../backup/contents.ts";
+import type { Member } from "../harness/member.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { Churn, withRetry } from "./churn.ts";
 import { deploy, type Deployment } from "./deployment.ts";
@@ -66,6 +67,7 @@ class SoakRun {
   readonly #stop = new AbortController();
   /** The revision of the next compaction. */
   #compactRevision = 0;
+  #isClosed = false;
   #peakLiveBytes = 0;
   #peakStoreBytes = 0;
   readonly #startedAt = performance.now();
@@ -134,6 +136,7 @@ class SoakRun {
 
   async close(): Promise<void> {
     const { app, cluster, root } = this.#deployment;
+    this.#isClosed = true;
     this.#stop.abort();
     this.#kubernetes?.stop();
     for (const client of [app, root]) client.close();
@@ -188,8 +191,7 @@ class SoakRun {
     const member = cluster.member(index);
     await member.kill();
     await this.#waitForWrites(round % 3 === 2 ? 1.25 : this.#options.faultInterval / 4);
-    member.spawn();
-    await member.ready(STALL_TIMEOUT.timeoutMs);
+    await this.#start(member);
     this.#options.log(`${member.name} was killed and has caught up`);
   }
 
@@ -198,10 +200,16 @@ class SoakRun {
     if (!this.#options.hasRestarts) return;
     for (const member of this.#deployment.cluster.members.slice(1)) {
       await member.stop();
-      member.spawn();
-      await member.ready(STALL_TIMEOUT.timeoutMs);
+      await this.#start(member);
       this.#options.log(`${member.name} was restarted`);
     }
+  }
+
+  /** After a failure, the faults in progress outlive `close`, and nothing would stop the new process. */
+  async #start(member: Member): Promise<void> {
+    assert.ok(!this.#isClosed, "the run has failed");
+    member.spawn();
+    await member.ready(STALL_TIMEOUT.timeoutMs);
   }
 
   async #saveSnapshot(): Promise<void> {
