@@ -4,13 +4,14 @@ import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import {
   EtcdError,
+  EtcdErrors,
   GrpcCode,
   ResponseHeader,
   type RestoreRequest,
   RestoreResponse,
   RestoreResponse_Phase as Phase,
 } from "@kvorum/proto";
-import { RestoreSteps, UnknownOutcomeError } from "./restore-steps.ts";
+import { RestoreSteps, type SendStep, UnknownOutcomeError } from "./restore-steps.ts";
 
 const COMMIT = { revisionMin: 0, bump: 2, keepUsers: false };
 const unavailable = new EtcdError(GrpcCode.Unavailable, "no leader");
@@ -61,6 +62,32 @@ test("the upload keeps more chunks in flight while their latency does not rise",
   const upload = { totalBytes: 500, chunks: Readable.from([Buffer.alloc(500)]) };
   await new RestoreSteps(send, new AbortController().signal).upload(upload, () => undefined);
   assert.equal(peak, 128);
+});
+
+test("the upload resends one chunk at a time after a full window has timed out", async (t) => {
+  t.mock.method(performance, "now", () => 0);
+  const space = { unmeasuredMemberIds: [], unreachableMemberIds: [] };
+  const timedOut = new Set<number>();
+  const resent = { count: 0, inFlight: 0, peak: 0 };
+  const send: SendStep = async ({ chunk }) => {
+    const number = chunk?.number ?? 0;
+    const isRetry = timedOut.has(number);
+    if (isRetry) resent.peak = Math.max(resent.peak, ++resent.inFlight);
+    await setImmediate();
+    if (isRetry) {
+      resent.inFlight--;
+      resent.count++;
+    } else if (number >= 300 && number < 400) {
+      timedOut.add(number);
+      throw EtcdError.from(EtcdErrors.contextDeadlineExceeded);
+    }
+    return RestoreResponse.create({ phase: Phase.STAGING, chunkBytes: 1, space });
+  };
+  let sentBytes = 0;
+  const upload = { totalBytes: 500, chunks: Readable.from([Buffer.alloc(500)]) };
+  const steps = new RestoreSteps(send, new AbortController().signal);
+  await steps.upload(upload, (bytes) => (sentBytes = bytes));
+  assert.deepEqual([sentBytes, resent.count, resent.peak], [500, 100, 1]);
 });
 
 test("preparing stops waiting for a member that may not support restores, but for no other", async () => {

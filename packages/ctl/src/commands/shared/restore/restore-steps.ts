@@ -3,7 +3,9 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type CallOptions, type RetryLimits, retryTransient } from "@kvorum/client";
 import {
+  isTransient,
   PipelineWindow,
+  type RestoreChunk,
   type RestoreCommit,
   type RestoreRequest,
   type RestoreResponse,
@@ -63,6 +65,8 @@ export class RestoreSteps {
   readonly #signal: AbortSignal;
   /** The cluster's revision in the last response to a step that is in progress. */
   #revision = 0;
+  /** Settles after the last chunk that is waiting to be sent again. */
+  #retries: Promise<unknown> = Promise.resolve();
 
   /** `signal` interrupts every step except `abort`. */
   constructor(send: SendStep, signal: AbortSignal) {
@@ -78,7 +82,7 @@ export class RestoreSteps {
     let [number, sentBytes] = [0, 0];
     for await (const data of rechunk(chunks, chunkBytes)) {
       const startMs = performance.now();
-      const sending = this.#step({ chunk: { number: number++, data } }).then(() => {
+      const sending = this.#sendChunk({ number: number++, data }).then(() => {
         window.onResponse(performance.now() - startMs);
         onProgress((sentBytes += data.length));
       });
@@ -164,8 +168,26 @@ export class RestoreSteps {
     return this.#request({ abort: true }, { timeoutMs: ABORT_LIMIT_MS });
   }
 
+  /**
+   * Retries one chunk at a time. A chunk that timed out usually stays in the leader's log, so resending a whole window
+   * would add more than a slow cluster can commit before the next timeout.
+   */
+  async #sendChunk(chunk: RestoreChunk): Promise<void> {
+    try {
+      this.#accept(await this.#send({ id: this.#id, chunk }, { signal: this.#signal }));
+    } catch (error) {
+      if (!isTransient(error, "overloaded")) throw error;
+      this.#retries = this.#retries.then(() => this.#step({ chunk }));
+      await this.#retries;
+    }
+  }
+
   async #step(step: Partial<RestoreRequest>, timeoutMs = STEP_LIMIT_MS): Promise<RestoreResponse> {
-    const state = await this.#request(step, { timeoutMs, signal: this.#signal });
+    return this.#accept(await this.#request(step, { timeoutMs, signal: this.#signal }));
+  }
+
+  /** Throws if the cluster no longer has this restore. */
+  #accept(state: RestoreResponse): RestoreResponse {
     if (state.phase !== Phase.NONE) {
       this.#revision = state.header?.revision ?? 0;
       return state;
