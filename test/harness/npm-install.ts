@@ -1,6 +1,14 @@
 /** Installs npm packages on first use, into a directory that Git ignores. */
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { dirname, join } from "node:path";
 import { runCommand } from "./run-command.ts";
 
 const CACHE = join(import.meta.dirname, "../../node_modules/.cache");
@@ -15,13 +23,26 @@ export async function npmInstall(
   ...flags: readonly string[]
 ): Promise<Installed> {
   const dir = join(CACHE, subdir);
-  const name = spec.slice(0, spec.lastIndexOf("@"));
-  if (existsSync(join(dir, "node_modules", name))) return { dir };
-  mkdirSync(dir, { recursive: true });
-  writeFileSync(join(dir, "package.json"), '{ "private": true }\n');
-  const args = ["install", "--no-audit", "--no-fund", "--prefix", dir, ...flags, spec];
-  const failure = await tryRun("npm", args, dir);
-  return failure === undefined ? { dir } : { skip: `npm cannot fetch ${spec}: ${failure}` };
+  const installed = join(dir, "node_modules", spec.slice(0, spec.lastIndexOf("@")));
+  if (existsSync(installed)) return { dir };
+  // Concurrent suites must not see the package before its install script has finished.
+  mkdirSync(dirname(dir), { recursive: true });
+  const staging = mkdtempSync(`${dir}.`);
+  try {
+    writeFileSync(join(staging, "package.json"), '{ "private": true }\n');
+    const args = ["install", "--no-audit", "--no-fund", "--prefix", staging, ...flags, spec];
+    const failure = await tryRun("npm", args, staging);
+    if (failure !== undefined) return { skip: `npm cannot fetch ${spec}: ${failure}` };
+    // Some tests run its programs as another user.
+    chmodSync(staging, 0o755);
+    renameSync(staging, dir);
+  } catch (error) {
+    // The rename fails if another suite has finished first.
+    if (!existsSync(installed)) throw error;
+  } finally {
+    rmSync(staging, { recursive: true, force: true });
+  }
+  return { dir };
 }
 
 /** Runs a command. Returns the first line of its stderr if it fails, or undefined if it succeeds. */
