@@ -97,7 +97,9 @@ async function run(suite: Suite, { program, cwd }: BuiltSuite): Promise<Counts> 
   const child = startCommand(file, args, { cwd, env });
   const log = `${program}.log`;
   const count: Counts = { PASS: 0, FAIL: 0, SKIP: 0 };
+  let hasLeak = false;
   createInterface({ input: child.stdout! }).on("line", (line) => {
+    hasLeak ||= line.includes("Found leaked goroutined BEFORE test");
     const [, outcome] = /^--- (PASS|FAIL|SKIP): /.exec(line) ?? [];
     if (outcome !== undefined) count[outcome as keyof Counts]++;
     if (/^\s*--- (PASS|FAIL|SKIP)|^panic:/.test(line)) console.log(line);
@@ -107,6 +109,11 @@ async function run(suite: Suite, { program, cwd }: BuiltSuite): Promise<Counts> 
   if (child.exitCode !== (count.FAIL === 0 ? 0 : 1)) {
     const status = child.signalCode ?? `exit status ${child.exitCode}`;
     console.log(`the suite ended early with ${status}; its remaining tests did not run`);
+    count.FAIL++;
+  }
+  // These skips look like the ones that a release allows.
+  if (hasLeak) {
+    console.log("a test leaked a goroutine, so later tests skipped themselves");
     count.FAIL++;
   }
   console.log(`test output: ${log}`);
