@@ -9,7 +9,7 @@ import {
   UnreachableError,
   type UnreachableReason,
 } from "@kvorum/client";
-import { Auth, EtcdErrors } from "@kvorum/proto";
+import { Auth, Backup, EtcdErrors } from "@kvorum/proto";
 import { Explanation } from "../ctl-error.ts";
 import type { Io } from "../io/io.ts";
 
@@ -97,7 +97,8 @@ function remedyLines(error: CallError): string[] {
   ) {
     return ["a password login needs a quorum; without one, use --cert and --key instead of --user"];
   }
-  if (!error.isOutcomeUnknown) return [];
+  // A live restore finds out its outcome, and its own message states it.
+  if (!error.isOutcomeUnknown || error.method === Backup.restore.path) return [];
   const check = CHECKS.find(([pattern]) => pattern.test(error.method))?.[1] ?? "status";
   return [
     `the outcome is unknown: the change may have been applied, or may still be; check with kvorumctl ${check}`,
