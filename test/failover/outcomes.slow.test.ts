@@ -147,6 +147,32 @@ test("after a lost response, put says that the outcome is unknown, and member ad
   assert.match(added, /added as learner[^]*ETCD_INITIAL_CLUSTER=.*new=unix:\/\/lost:2380/);
 });
 
+test("after a lost response, edit names its draft on a terminal, and does not deny the write", async (t) => {
+  const cluster = await startCluster(t, { size: 1 });
+  const endpoint = await loseResponses(t, cluster.member(0).clientPort);
+  const dir = makeTempDir("edit");
+  const edit = async (target: string, script: string): Promise<string> => {
+    const editor = join(dir, "editor");
+    writeFileSync(editor, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    const [program = "", ...base] = launcher("kvorumctl");
+    const args = [...base, `--endpoints=${target}`, "--command-timeout=2s", "edit", "k"];
+    const env = minimalEnv({ EDITOR: editor, TMPDIR: dir });
+    const { code, stdout } = await runCommand(program, args, { env, pty: true });
+    assert.equal(code, 1, stdout);
+    return stdout;
+  };
+  assert.match(
+    await edit(endpoint, 'echo lost >"$1"'),
+    /the value may have been written, and your edits are saved in /,
+  );
+  await waitFor(() => connect(t, cluster).kv.get("k"), "the write");
+  const { pid, endpoint: direct } = cluster.member(0);
+  assert.match(
+    await edit(direct, `echo new >"$1"; kill -KILL ${pid}; sleep 1`),
+    /connection refused[^]* your edits are saved in /,
+  );
+});
+
 test("a context writes to one cluster, and follows it to a new ID", async (t) => {
   const [own, other] = [await startCluster(t, { size: 1 }), await getCluster()];
   const targets = [other, own, own].map((cluster) => ({

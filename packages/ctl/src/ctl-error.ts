@@ -27,3 +27,12 @@ export class SilentExit extends Error {
 export class Explanation extends Error {
   override readonly name: string = "Explanation";
 }
+
+/** Reports whether the message has a clause after its cause, which says what was changed or what to do next. */
+export function addsToCause(error: unknown): boolean {
+  return (
+    error instanceof CtlError &&
+    !(error.cause instanceof Explanation) &&
+    error.message.includes("; ")
+  );
+}

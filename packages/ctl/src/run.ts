@@ -1,7 +1,7 @@
 /** Runs a command line: resolves the command, parses its flags, calls its handler and returns the exit code. */
 import { DecodeError, EtcdError } from "@kvorum/proto";
 import type { Command, CommandContext, ShellLine } from "./command.ts";
-import { CtlError, SilentExit } from "./ctl-error.ts";
+import { addsToCause, CtlError, SilentExit } from "./ctl-error.ts";
 import { selectProgram } from "./etcd-programs.ts";
 import { formatError } from "./format-error.ts";
 import { ExitCode } from "./exit-codes.ts";
@@ -114,7 +114,7 @@ class Invocation {
       const isExplained = await this.#explain(error);
       // Scripts look for etcdctl's last line. On a terminal it is omitted, because the printed causes are
       // more specific.
-      const omitsMessage = isExplained && this.#io.stderrIsTTY;
+      const omitsMessage = isExplained && this.#io.stderrIsTTY && !addsToCause(error);
       throw omitsMessage ? new SilentExit(describeError(error).code) : error;
     } finally {
       await this.#end("close");

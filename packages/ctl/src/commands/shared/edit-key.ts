@@ -1,6 +1,6 @@
 /** Edits a value in the user's editor, for `edit` and `ui`. The write fails if the key has changed since it was read. */
 import { isUtf8 } from "node:buffer";
-import { putOp } from "@kvorum/client";
+import { isOutcomeUnknown, putOp } from "@kvorum/client";
 import type { KeyValue } from "@kvorum/proto";
 import { toUtf8 } from "@kvorum/proto/text";
 import { fromBytes, toBytes } from "@kvorum/proto/go";
@@ -62,7 +62,8 @@ function draftSavedError(error: unknown, key: Uint8Array, path: string): CtlErro
   const reason = isConflict
     ? `${formatKey(key)} has been modified concurrently by another client`
     : formatError(error);
-  const text = `${reason}; nothing was written, and your edits are saved in ${path}`;
+  const state = isOutcomeUnknown(error) ? "the value may have been written" : "nothing was written";
+  const text = `${reason}; ${state}, and your edits are saved in ${path}`;
   return new CtlError(ExitCode.error, text, { cause: error });
 }
 
