@@ -29,6 +29,8 @@ export const unsupportedTests: Readonly<Record<Suite, Readonly<Record<string, st
       "uses the same name for the CA and the members, which OpenSSL treats as self-signed",
     "TestCtlV3MemberAddAsLearnerWithOneMemberDown/.*reject_adding_member":
       "expects etcd's refusal of a learner, which Kvorum adds while the voters have a quorum",
+    TestV2DeprecationNotYet:
+      "waits for the rejection of a value that Kvorum accepts, as etcd 3.5 does",
     TestNoMetricsMissing: "expects Go runtime and bbolt metrics",
     "TestHTTPLivezReadyzHandler/corrupt": BBOLT,
     TestEtcdExampleConfig: "reads a file that is not in etcd's tests module",
