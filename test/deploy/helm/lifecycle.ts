@@ -126,7 +126,7 @@ function recoverySteps(archive: string): Steps {
       // These volumes may hold the last copy of that cluster, so only the operator may discard them.
       // A member that was stopped before it learned of its removal campaigns instead.
       const staysOut = (pod: PodRunner): boolean =>
-        /the others belong to cluster|starting a new election/.test(pod.log());
+        /may be the only copy|starting a new election/.test(pod.log());
       const added = (): PodRunner[] => release.pods.slice(3);
       await waitFor(() => added().filter(staysOut).length === 2, "both to stay out", LONG_WAIT);
       assert.equal((await release.members()).length, 3);
