@@ -66,6 +66,14 @@ export function startMonitoredCluster(): Promise<Cluster> {
   return Cluster.start({ size: 3, flags });
 }
 
+/** Splits a rule at its set operators, and drops the thresholds, so that each part has data on a healthy cluster. */
+function operandsOf(expr: string): string[] {
+  return expr
+    .trim()
+    .split(/\s(?:and|unless) (?:on \([^)]*\) )?/)
+    .map((operand) => operand.replace(/ [<=>]+ [\d.]+$/, ""));
+}
+
 /** Checks that every dashboard query and every alert's metrics return data. */
 export async function checkDashboard(): Promise<void> {
   const cluster = await startMonitoredCluster();
@@ -85,10 +93,9 @@ export async function checkDashboard(): Promise<void> {
     );
     const queries = [
       ...dashboardQueries(),
-      ...rules.map(({ alert, expr }) => ({
-        title: alert,
-        expr: expr.replace(/ [<=>]+ [\d.]+$/, ""),
-      })),
+      ...rules.flatMap(({ alert, expr }) =>
+        operandsOf(expr).map((operand) => ({ title: alert, expr: operand })),
+      ),
     ];
     let empty: string[] = [];
     await waitFor(
