@@ -65,7 +65,12 @@ test("reruns and dry runs report the truth about a member that has not started",
   assert.ok(
     (await fetch(`${member.clientUrl}/v3/cluster/member/add`, { method: "POST", body })).ok,
   );
-  await expectRun(member, `${ADD} --if-not-exists --dry-run`, 0, /already a member/);
+  await expectRun(
+    member,
+    `${ADD} --if-not-exists --dry-run`,
+    0,
+    /Would add nothing: new is already member/,
+  );
   await expectRun(
     member,
     "member remove new --if-exists",
