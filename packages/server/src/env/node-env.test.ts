@@ -104,6 +104,20 @@ test("a canceled timer does not fire, and a deferred call runs after the current
   assert.ok(nodeClock.wallMs() > 1_600_000_000_000);
 });
 
+test("a timer waits for a delay beyond the range of setTimeout", (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const calls: string[] = [];
+  const limitMs = 2 ** 31 - 1;
+  nodeClock.setTimer(limitMs + 1000, () => calls.push("kept"));
+  const canceled = nodeClock.setTimer(limitMs + 1000, () => calls.push("canceled"));
+  t.mock.timers.tick(limitMs);
+  t.mock.timers.tick(999);
+  assert.deepEqual(calls, []);
+  canceled.cancel();
+  t.mock.timers.tick(1);
+  assert.deepEqual(calls, ["kept"]);
+});
+
 test("random numbers stay in their range", () => {
   for (let i = 0; i < 100; i++) {
     assert.ok(nodeRandom.nextInt(3) < 3);

@@ -10,16 +10,27 @@ import { NodeFileSystem } from "./node-file-system.ts";
 
 const WRITE_ATTEMPTS_MAX = 1000;
 
+/** About 25 days. `setTimeout` replaces a longer delay with 1 ms. */
+const TIMEOUT_MS_MAX = 2 ** 31 - 1;
+
 class NodeTimer implements Timer {
-  readonly #handle: NodeJS.Timeout;
+  #handle: NodeJS.Timeout;
 
   constructor(delayMs: number, callback: () => void) {
-    this.#handle = setTimeout(callback, delayMs);
-    this.#handle.unref();
+    this.#handle = this.#start(delayMs, callback);
   }
 
   cancel(): void {
     clearTimeout(this.#handle);
+  }
+
+  #start(delayMs: number, callback: () => void): NodeJS.Timeout {
+    if (delayMs > TIMEOUT_MS_MAX) {
+      return this.#start(TIMEOUT_MS_MAX, () => {
+        this.#handle = this.#start(delayMs - TIMEOUT_MS_MAX, callback);
+      });
+    }
+    return setTimeout(callback, delayMs).unref();
   }
 }
 
