@@ -191,7 +191,6 @@ export class Member<F extends Features = Features> {
       this.divergence,
       this.leaderLoss,
       ...createLeaderRoutines(parts, this.#corruptionCheck),
-      this.watches,
       ...this.#features,
     ];
     this.#ticker = new ComponentTicker({

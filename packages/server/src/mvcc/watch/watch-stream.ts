@@ -7,8 +7,8 @@ import {
   WatchCreateRequest_FilterType,
   WatchResponse,
 } from "@kvorum/proto";
+import type { Timer } from "../../env/env.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
-import type { DueEntry } from "../../lib/due-queue.ts";
 import { FifoQueue } from "../../lib/fifo-queue.ts";
 import type { LongMessage } from "../../lib/long-message.ts";
 import type { Change } from "../change.ts";
@@ -48,6 +48,8 @@ export interface StreamOwner {
   removeWatcher(watcher: Watcher): void;
   /** Runs a callback in a later event-loop iteration. */
   defer(callback: () => void): void;
+  /** Runs a callback when the next periodic progress notifications are due. */
+  setProgressTimer(callback: () => void): Timer;
   /** Resumes the blocked watchers of a stream that has capacity again. */
   unblock(watchers: FifoQueue<Watcher>): void;
   /** The watchers of a closed stream receive no more events, and are removed in time slices. */
@@ -61,8 +63,6 @@ export class WatchCreateError extends Error {
 
 export class WatchStream implements WatcherStream, Throttled {
   readonly blocked: FifoQueue<Watcher> = new FifoQueue();
-  /** When the next periodic progress notifications are due. Managed by the store. */
-  progressDue: DueEntry<WatchStream> | undefined = undefined;
   unsyncedCount = 0;
   requester: Requester = UNKNOWN_REQUESTER;
   #getRequester: (() => Requester) | undefined;
@@ -77,7 +77,9 @@ export class WatchStream implements WatcherStream, Throttled {
   #checkedRevision = 0;
   #lastSentMs = Number.NEGATIVE_INFINITY;
   #isProgressRequested = false;
+  /** The number of watchers that have requested periodic progress notifications. */
   #progressWatchers = 0;
+  #progressTimer: Timer | undefined = undefined;
 
   constructor(store: StreamOwner, sink: WatchSink, getRequester?: () => Requester) {
     this.#getRequester = getRequester;
@@ -101,11 +103,6 @@ export class WatchStream implements WatcherStream, Throttled {
     return this.#isClosed;
   }
 
-  /** True if any watcher has requested periodic progress notifications. */
-  get wantsProgress(): boolean {
-    return this.#progressWatchers > 0;
-  }
-
   /**
    * Creates a watcher and returns its ID. `onCreated` receives the ID before any event is sent. The caller
    * must have checked permissions. Throws `WatchCreateError`.
@@ -122,6 +119,7 @@ export class WatchStream implements WatcherStream, Throttled {
     const watcher = new Watcher(this, id, spec);
     this.#watchers.set(id, watcher);
     this.#progressWatchers += Number(spec.progressNotify);
+    if (this.#progressTimer === undefined) this.#scheduleProgress();
     this.#store.addWatcher(watcher);
     return id;
   }
@@ -185,7 +183,8 @@ export class WatchStream implements WatcherStream, Throttled {
   /** Removes all watchers and stops sending. Idempotent. */
   close(): void {
     if (this.#isClosed) return;
-    this.#progressWatchers = 0;
+    // The timer would retain the stream, its call and its connection.
+    this.#progressTimer?.cancel();
     this.#isClosed = true;
     this.#store.removeStream(this);
   }
@@ -237,18 +236,27 @@ export class WatchStream implements WatcherStream, Throttled {
     }
   }
 
+  #scheduleProgress(): void {
+    if (this.#progressWatchers === 0) return;
+    this.#progressTimer = this.#store.setProgressTimer(() => {
+      this.#progressTimer = undefined;
+      this.#scheduleProgress();
+      if (this.#progressWatchers > 0) this.#notifyProgress();
+    });
+  }
+
   /**
    * Sends a periodic progress notification to each watcher that requested it and has received no event since
    * the last one. With many watchers this spans several event-loop iterations.
    */
-  notifyProgress(watchers: Iterator<Watcher> = this.#watchers.values()): void {
+  #notifyProgress(watchers: Iterator<Watcher> = this.#watchers.values()): void {
     for (let i = 0; i < NOTIFY_BATCH; i++) {
       const next = watchers.next();
       if (next.done === true || this.#isClosed) return;
       if (next.value.progressNotify) this.#notifyIdle(next.value);
     }
     this.#store.defer(() => {
-      this.notifyProgress(watchers);
+      this.#notifyProgress(watchers);
     });
   }
 

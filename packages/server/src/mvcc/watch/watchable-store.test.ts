@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { nodeClock } from "../../env/node-env.ts";
+import { ManualClock } from "../../env/testing/manual-clock.ts";
 import { alwaysYieldClock } from "../testing/test-store.ts";
 import { TestWatch } from "../testing/test-watch.ts";
 import { WatchCreateError } from "./watch-stream.ts";
@@ -346,55 +346,63 @@ test("a full stream receives its progress notification after the pending events"
 });
 
 test("periodic progress notifications go to idle watchers that requested them", async () => {
-  let nowMs = 0;
-  const clock = { ...nodeClock, monotonicMs: () => nowMs };
+  const clock = new ManualClock();
   const w = await TestWatch.open({ clock, progressIntervalMs: 1000 });
   const client = w.client();
   const busy = client.watch("a", "", { progressNotify: true });
   const idle = client.watch("b", "", { progressNotify: true });
   client.watch("c");
   w.t.put("a", "1");
-  nowMs = 999;
-  w.watchable.tick();
+  clock.advance(999);
   assert.equal(client.responses.length, 1);
-  nowMs = 1000;
-  w.watchable.tick();
-  w.watchable.tick();
+  clock.advance(1);
   assert.deepEqual(
     client.responses.slice(1).map(({ watchId, header }) => [watchId, header?.revision]),
     [[idle, 2]],
   );
-  nowMs = 2000;
-  w.watchable.tick();
+  clock.advance(1000);
   assert.deepEqual(
     client.responses.slice(2).map(({ watchId }) => watchId),
     [busy, idle],
   );
 });
 
-test("a closed stream is removed from the progress queue immediately", async () => {
-  let nowMs = 0;
-  const clock = { ...nodeClock, monotonicMs: () => nowMs };
+test("a closed stream gets no periodic progress notification", async () => {
+  const clock = new ManualClock();
   const w = await TestWatch.open({ clock, progressIntervalMs: 1000 });
   const [closedClient, openClient] = [w.client(), w.client()];
   openClient.watch("a", "", { progressNotify: true });
   closedClient.watch("a", "", { progressNotify: true });
   closedClient.stream.close();
-  nowMs = 1000;
-  w.watchable.tick();
+  clock.advance(1000);
   assert.deepEqual([closedClient.responses.length, openClient.responses.length], [0, 1]);
 });
 
+test("periodic progress notifications follow a short interval, and resume for a later watcher", async () => {
+  const clock = new ManualClock();
+  const w = await TestWatch.open({ clock, progressIntervalMs: 100 });
+  const client = w.client();
+  const first = client.watch("a", "", { progressNotify: true });
+  clock.advance(300);
+  client.stream.cancel(first);
+  clock.advance(300);
+  const second = client.watch("a", "", { progressNotify: true });
+  client.watch("b");
+  clock.advance(200);
+  assert.deepEqual(
+    client.responses.map(({ watchId }) => watchId),
+    [first, first, first, second, second],
+  );
+});
+
 test("periodic progress notifications for many watchers span several event-loop iterations", async () => {
-  let nowMs = 0;
-  const clock = { ...nodeClock, monotonicMs: () => nowMs };
+  const clock = new ManualClock();
   const w = await TestWatch.open({ clock, progressIntervalMs: 1000 });
   const client = w.client();
   for (let i = 0; i < 1200; i++) {
     client.watch("a", "", { progressNotify: true });
   }
-  nowMs = 1000;
-  w.watchable.tick();
+  clock.advance(1000);
   const first = client.responses.length;
   assert.ok(first > 0 && first < 1200, `${first} responses in the first iteration`);
   await w.settle();

@@ -6,9 +6,8 @@
  * revision and catches up from history when the stream resumes, like a watcher that starts at an old revision. If that
  * history has been compacted, the watcher is canceled with that reason. Events are never skipped.
  */
-import type { Clock, Random } from "../../env/env.ts";
+import type { Clock, Random, Timer } from "../../env/env.ts";
 import { assert } from "../../lib/assert.ts";
-import { DueQueue } from "../../lib/due-queue.ts";
 import type { FifoQueue } from "../../lib/fifo-queue.ts";
 import type { Change } from "../change.ts";
 import type { Requester } from "../../lib/client-share.ts";
@@ -77,8 +76,6 @@ export class WatchableStore implements StreamOwner {
   readonly #sync: WatchSync;
   readonly #reaper: Reaper;
   readonly #streams = new Set<WatchStream>();
-  /** Streams, ordered by when their next periodic progress notifications are due. */
-  readonly #progress = new DueQueue<WatchStream>();
   #watcherCount = 0;
   #watcherBytes = 0;
   #prevKvWatchers = 0;
@@ -155,19 +152,7 @@ export class WatchableStore implements StreamOwner {
     const stream = new WatchStream(this, sink, getRequester);
     this.#streams.add(stream);
     this.#store.capturesRecords = true;
-    this.#scheduleProgress(stream);
     return stream;
-  }
-
-  /** Sends the periodic progress notifications that are due. Call it every 100 ms or so. */
-  tick(): void {
-    const nowMs = this.#options.clock.monotonicMs();
-    const queue = this.#progress;
-    for (let due = queue.takeDue(nowMs); due !== undefined; due = queue.takeDue(nowMs)) {
-      assert(!due.isClosed, "a closed stream is due for a progress notification");
-      this.#scheduleProgress(due);
-      if (due.wantsProgress) due.notifyProgress();
-    }
   }
 
   addWatcher(watcher: Watcher): void {
@@ -206,6 +191,12 @@ export class WatchableStore implements StreamOwner {
     this.#options.clock.defer(callback);
   }
 
+  setProgressTimer(callback: () => void): Timer {
+    const { clock, random, progressIntervalMs = PROGRESS_INTERVAL_MS } = this.#options;
+    const jitterMs = random.nextInt(Math.max(1, Math.floor(progressIntervalMs / 10)));
+    return clock.setTimer(progressIntervalMs + jitterMs, callback);
+  }
+
   unblock(watchers: FifoQueue<Watcher>): void {
     for (let watcher = watchers.shift(); watcher !== undefined; watcher = watchers.shift()) {
       this.#sync.add(watcher);
@@ -214,8 +205,6 @@ export class WatchableStore implements StreamOwner {
 
   removeStream(stream: WatchStream): void {
     this.#streams.delete(stream);
-    // Otherwise the queue would retain the stream, its call and its connection until the next notification is due.
-    if (stream.progressDue !== undefined) this.#progress.delete(stream.progressDue);
     this.#reaper.add(stream.watchers[Symbol.iterator]());
   }
 
@@ -355,13 +344,6 @@ export class WatchableStore implements StreamOwner {
       this.#prevKvWatchers += delta;
       this.#store.capturesPrevious = this.#prevKvWatchers > 0;
     }
-  }
-
-  #scheduleProgress(stream: WatchStream): void {
-    const { clock, random, progressIntervalMs = PROGRESS_INTERVAL_MS } = this.#options;
-    const jitterMs = random.nextInt(Math.max(1, Math.floor(progressIntervalMs / 10)));
-    const dueMs = clock.monotonicMs() + progressIntervalMs + jitterMs;
-    stream.progressDue = this.#progress.add(stream, dueMs);
   }
 }
 
