@@ -65,7 +65,8 @@ ${ctl} defrag; ${ctl} user add root:secret; ${ctl} auth enable`);
   });
   await withMember(arm64, flags, async () => {
     assert.equal(await sh(readAll), written);
-    assert.match(await sh(`${native} status`), new RegExp(engine));
+    // Under emulation, a few password checks saturate the member.
+    assert.match(await sh(`${native} status --skip overload`), new RegExp(engine));
     await sh(`${emulated} put from arm64; ${native} compaction --physical 4; ${native} defrag
 ${native} snapshot save arm64.db; ${native} snapshot status arm64.db`);
     written = await sh(readAll);
