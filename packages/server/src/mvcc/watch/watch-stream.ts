@@ -48,8 +48,7 @@ export interface StreamOwner {
   removeWatcher(watcher: Watcher): void;
   /** Runs a callback in a later event-loop iteration. */
   defer(callback: () => void): void;
-  /** Runs a callback when the next periodic progress notifications are due. */
-  setProgressTimer(callback: () => void): Timer;
+  setTimer(delayMs: number, callback: () => void): Timer;
   /** Resumes the blocked watchers of a stream that has capacity again. */
   unblock(watchers: FifoQueue<Watcher>): void;
   /** The watchers of a closed stream receive no more events, and are removed in time slices. */
@@ -68,6 +67,7 @@ export class WatchStream implements WatcherStream, Throttled {
   #getRequester: (() => Requester) | undefined;
   readonly #store: StreamOwner;
   readonly #sink: WatchSink;
+  readonly #progressIntervalMs: number;
   readonly #watchers = new Map<number, Watcher>();
   #nextId = 0;
   #isPaused = false;
@@ -81,10 +81,16 @@ export class WatchStream implements WatcherStream, Throttled {
   #progressWatchers = 0;
   #progressTimer: Timer | undefined = undefined;
 
-  constructor(store: StreamOwner, sink: WatchSink, getRequester?: () => Requester) {
+  constructor(
+    store: StreamOwner,
+    sink: WatchSink,
+    progressIntervalMs: number,
+    getRequester?: () => Requester,
+  ) {
     this.#getRequester = getRequester;
     this.#store = store;
     this.#sink = sink;
+    this.#progressIntervalMs = progressIntervalMs;
   }
 
   get watchers(): Iterable<Watcher> {
@@ -238,7 +244,7 @@ export class WatchStream implements WatcherStream, Throttled {
 
   #scheduleProgress(): void {
     if (this.#progressWatchers === 0) return;
-    this.#progressTimer = this.#store.setProgressTimer(() => {
+    this.#progressTimer = this.#store.setTimer(this.#progressIntervalMs, () => {
       this.#progressTimer = undefined;
       this.#scheduleProgress();
       if (this.#progressWatchers > 0) this.#notifyProgress();

@@ -149,7 +149,10 @@ export class WatchableStore implements StreamOwner {
   }
 
   openStream(sink: WatchSink, getRequester?: () => Requester): WatchStream {
-    const stream = new WatchStream(this, sink, getRequester);
+    const { random, progressIntervalMs = PROGRESS_INTERVAL_MS } = this.#options;
+    // Streams that were opened together, as after a restart, must not all be notified at once.
+    const jitterMs = random.nextInt(Math.max(1, Math.floor(progressIntervalMs / 10)));
+    const stream = new WatchStream(this, sink, progressIntervalMs + jitterMs, getRequester);
     this.#streams.add(stream);
     this.#store.capturesRecords = true;
     return stream;
@@ -191,10 +194,8 @@ export class WatchableStore implements StreamOwner {
     this.#options.clock.defer(callback);
   }
 
-  setProgressTimer(callback: () => void): Timer {
-    const { clock, random, progressIntervalMs = PROGRESS_INTERVAL_MS } = this.#options;
-    const jitterMs = random.nextInt(Math.max(1, Math.floor(progressIntervalMs / 10)));
-    return clock.setTimer(progressIntervalMs + jitterMs, callback);
+  setTimer(delayMs: number, callback: () => void): Timer {
+    return this.#options.clock.setTimer(delayMs, callback);
   }
 
   unblock(watchers: FifoQueue<Watcher>): void {
