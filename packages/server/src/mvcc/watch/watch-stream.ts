@@ -243,7 +243,7 @@ export class WatchStream implements WatcherStream, Throttled {
   }
 
   #scheduleProgress(): void {
-    if (this.#progressWatchers === 0) return;
+    if (this.#progressWatchers === 0 || this.#isClosed) return;
     this.#progressTimer = this.#store.setTimer(this.#progressIntervalMs, () => {
       this.#progressTimer = undefined;
       this.#scheduleProgress();

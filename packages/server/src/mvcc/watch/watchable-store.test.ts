@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { WatchCreateRequest } from "@kvorum/proto";
 import { ManualClock } from "../../env/testing/manual-clock.ts";
 import { alwaysYieldClock } from "../testing/test-store.ts";
 import { TestWatch } from "../testing/test-watch.ts";
@@ -376,6 +377,19 @@ test("a closed stream gets no periodic progress notification", async () => {
   closedClient.stream.close();
   clock.advance(1000);
   assert.deepEqual([closedClient.responses.length, openClient.responses.length], [0, 1]);
+});
+
+test("a closed stream leaves no timer, even if it closes while a watcher is being created", async (t) => {
+  const clock = new ManualClock();
+  const w = await TestWatch.open({ clock, progressIntervalMs: 1000 });
+  const [earlier, later] = [w.client(), w.client()];
+  earlier.watch("a", "", { progressNotify: true });
+  earlier.stream.close();
+  const request = WatchCreateRequest.create({ key: Buffer.from("a"), progressNotify: true });
+  later.stream.create(request, () => later.stream.close());
+  const setTimer = t.mock.method(w.watchable, "setTimer");
+  clock.advance(3000);
+  assert.equal(setTimer.mock.callCount(), 0);
 });
 
 test("periodic progress notifications follow a short interval, and resume for a later watcher", async () => {
