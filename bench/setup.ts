@@ -7,7 +7,8 @@ import { type Load, runLoad } from "./load.ts";
 import { settle } from "./measure.ts";
 import { runLoadOn, type Target } from "./target.ts";
 
-const TIMEOUT_MS = 180_000;
+/** A physical compaction under load takes minutes, and that duration is a result. */
+const COMMAND_TIMEOUT_S = 900;
 const PUTS_PER_TXN = 100;
 export const KEY_BYTES = 16;
 
@@ -15,9 +16,9 @@ export const KEY_BYTES = 16;
 export async function backgroundEtcdctl(endpoints: string, ...args: string[]): Promise<string> {
   const tools = await goTools("etcdctl");
   if (tools.skip !== false) throw new Error(tools.skip);
-  const flags = [`--endpoints=${endpoints}`, "--command-timeout=2m"];
+  const flags = [`--endpoints=${endpoints}`, `--command-timeout=${COMMAND_TIMEOUT_S}s`];
   const [program = "", ...argv] = asBackground([tools.path.etcdctl, ...flags, ...args]);
-  const options = { env: minimalEnv(), timeoutMs: TIMEOUT_MS };
+  const options = { env: minimalEnv(), timeoutMs: (COMMAND_TIMEOUT_S + 60) * 1000 };
   const result = await runCommand(program, argv, options);
   if (result.code !== 0) throw new Error(`${program} ${argv.join(" ")}: ${result.stderr}`);
   return result.stdout;
