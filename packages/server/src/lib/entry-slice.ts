@@ -39,8 +39,10 @@ export class EntrySlice {
     return this.bytes.subarray(this.valueStart, this.end);
   }
 
+  /** Copies the key, so that keeping the result does not retain the larger buffer. */
   withoutValue(): EntrySlice {
-    return new EntrySlice(this.bytes, this.start, this.valueStart, this.valueStart);
+    const { keyLength } = this;
+    return new EntrySlice(Buffer.from(this.key), 0, keyLength, keyLength);
   }
 
   /** Compares the keys. Returns a negative number, zero or a positive number. */

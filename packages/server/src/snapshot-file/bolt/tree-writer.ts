@@ -50,7 +50,7 @@ export class TreeWriter {
     this.#layout = new TreeLayout({ ...options, onPage: (page) => this.#writePage(page) });
   }
 
-  /** Adds an element; its key must be greater than the previous key. Retains a reference to the entry's buffer. */
+  /** Adds an element; its key must be greater than the previous key. Retains the entry's buffer until its leaf is written. */
   add(entry: EntrySlice): void {
     this.#check(entry);
     this.#last = entry;
