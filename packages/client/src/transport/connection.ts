@@ -1,14 +1,7 @@
-/** The gRPC channel to one endpoint, with its connectivity state and the reason for its last failure. */
-import { isIP, type Socket } from "node:net";
-import { type ConnectionOptions, createSecureContext } from "node:tls";
-import type {
-  ChannelCredentials,
-  Client,
-  ClientDuplexStream,
-  ClientReadableStream,
-  Metadata,
-} from "@grpc/grpc-js";
+/** The connection to one endpoint, with its connectivity state and the reason for its last failure. */
+import type { ClientDuplexStream, ClientReadableStream, Metadata } from "@grpc/grpc-js";
 import {
+  Backoff,
   CLUSTER_ID_METADATA,
   EtcdError,
   EtcdErrors,
@@ -17,22 +10,18 @@ import {
   type MethodDefinition,
 } from "@kvorum/proto";
 import { type EndpointFailure, NO_RESPONSE, toFailure } from "../diagnostics/errors.ts";
-import { parseAddress, type Endpoint } from "../net/endpoint.ts";
-import { proxyFor } from "../net/proxy.ts";
-import { type TlsOptions, verifyHost } from "../net/verify-host.ts";
+import type { Endpoint } from "../net/endpoint.ts";
 import { type CallScope, TIMER_MS_MAX } from "./call-scope.ts";
+import { Channel } from "./channel.ts";
 import type { GrpcJs } from "./grpc-js.ts";
 import type { TransportOptions } from "./options.ts";
 import { readStream } from "./read-stream.ts";
 import { toEtcdError } from "./to-etcd-error.ts";
 
 const API_VERSION = "3.7";
-const KEEPALIVE_MS_MIN = 10_000;
-const KEEPALIVE_MS = 30_000;
-const KEEPALIVE_TIMEOUT_MS = 10_000;
-const SEND_BYTES_MAX = 2 * 1024 * 1024;
-const RECONNECT_INITIAL_MS = 50;
-const RECONNECT_MS_MAX = 1000;
+const HEDGE_INITIAL_MS = 2000;
+/** The time that gRPC's connection backoff protocol gives an attempt. */
+const HEDGE_MS_MAX = 20_000;
 /** How long a diagnosis is cached. */
 const FAILURE_CACHE_MS = 1000;
 /** Pings and probes add up to less than this. */
@@ -57,45 +46,40 @@ export interface UnaryScope {
 export class Connection {
   readonly endpoint: Endpoint;
   readonly #grpc: GrpcJs;
-  readonly #client: Client;
   readonly #options: TransportOptions;
   readonly #listeners = new Set<() => void>();
+  readonly #hedgeBackoff = new Backoff(HEDGE_INITIAL_MS, HEDGE_MS_MAX);
+  #channel: Channel;
+  /** Replaces `#channel` if it is ready first. */
+  #hedge: Channel | undefined;
+  #hedgeAt = Infinity;
   #failure: Promise<EndpointFailure | undefined> | undefined;
   #failureAt = 0;
   #connectingSince: number | undefined;
   #loggedFailure = "";
-  #isClosed = false;
-  #socket: Socket | undefined;
 
   constructor(grpc: GrpcJs, endpoint: Endpoint, options: TransportOptions) {
     this.endpoint = endpoint;
     this.#grpc = grpc;
     this.#options = options;
-    const credentials = endpoint.isSecure
-      ? tlsCredentials(grpc, options.tls ?? {})
-      : grpc.credentials.createInsecure();
-    onSocket(credentials, (socket) => (this.#socket = socket));
-    const route = resolveRoute(endpoint);
-    const settings = { ...route.channelOptions, ...channelOptions(endpoint, options) };
-    this.#client = new grpc.Client(route.target, credentials, settings);
-    this.#watchState();
+    this.#channel = this.#openChannel();
   }
 
   get isReady(): boolean {
-    return this.#state() === this.#grpc.connectivityState.READY;
+    return this.#channel.isReady;
   }
 
   get hasFailed(): boolean {
-    return this.#state() === this.#grpc.connectivityState.TRANSIENT_FAILURE;
+    return this.#channel.hasFailed;
   }
 
   get isClosed(): boolean {
-    return this.#isClosed;
+    return this.#channel.isClosed;
   }
 
   /** The bytes received on the current socket, which show progress within a large response. */
   get bytesRead(): number {
-    return this.#socket?.bytesRead ?? 0;
+    return this.#channel.bytesRead;
   }
 
   /** The time since the first call of `connect` after the connection was last ready. */
@@ -103,9 +87,24 @@ export class Connection {
     return this.#connectingSince === undefined ? 0 : performance.now() - this.#connectingSince;
   }
 
+  /**
+   * Call repeatedly while waiting for the connection. grpc-js never times out an attempt, so one that DNS or a load
+   * balancer has routed to a dead host would block the endpoint. It is hedged, not aborted, because the link may be slow.
+   */
   connect(): void {
-    if (!this.isReady) this.#connectingSince ??= performance.now();
-    if (!this.#isClosed) this.#client.getChannel().getConnectivityState(true);
+    if (this.isReady || this.isClosed) return;
+    const now = performance.now();
+    if (this.#connectingSince === undefined) {
+      this.#connectingSince = now;
+      this.#hedgeBackoff.reset();
+      this.#hedgeAt = now + this.#hedgeBackoff.nextMs();
+    } else if (now >= this.#hedgeAt) {
+      this.#hedgeAt = now + this.#hedgeBackoff.nextMs();
+      this.#hedge?.close();
+      this.#hedge = this.#openChannel();
+    }
+    this.#channel.connect();
+    this.#hedge?.connect();
   }
 
   /** Calls `listener` whenever `isReady` or `hasFailed` may have changed. Returns a function that removes it. */
@@ -122,7 +121,7 @@ export class Connection {
   ): Promise<Response> {
     const isRenewable = renewalMs > 0 && renewalMs <= TIMER_MS_MAX;
     return new Promise((resolve, reject) => {
-      const call = this.#client.makeUnaryRequest(
+      const call = this.#channel.client.makeUnaryRequest(
         method.path,
         method.requestType.encode,
         method.responseType.decode,
@@ -163,7 +162,7 @@ export class Connection {
     const { encode } = method.requestType;
     const { decode } = method.responseType;
     const options = { deadline: scope.deadline };
-    return this.#client.makeServerStreamRequest(
+    return this.#channel.client.makeServerStreamRequest(
       method.path,
       encode,
       decode,
@@ -180,9 +179,15 @@ export class Connection {
   ): ClientDuplexStream<Request, Response> {
     const { encode } = method.requestType;
     const { decode } = method.responseType;
-    return this.#client.makeBidiStreamRequest(method.path, encode, decode, this.#encode(metadata), {
-      deadline: scope.deadline,
-    });
+    return this.#channel.client.makeBidiStreamRequest(
+      method.path,
+      encode,
+      decode,
+      this.#encode(metadata),
+      {
+        deadline: scope.deadline,
+      },
+    );
   }
 
   /** Sends one request on a bidirectional stream, and resolves to the first response. */
@@ -223,8 +228,8 @@ export class Connection {
   }
 
   close(): void {
-    this.#isClosed = true;
-    this.#client.close();
+    this.#channel.close();
+    this.#hedge?.close();
   }
 
   #encode({ token, hasLeader, canFailOver, clusterId, extra }: RequestMetadata): Metadata {
@@ -249,119 +254,21 @@ export class Connection {
     return failure;
   }
 
-  #state(): number {
-    return this.#isClosed
-      ? this.#grpc.connectivityState.SHUTDOWN
-      : this.#client.getChannel().getConnectivityState(false);
+  #openChannel(): Channel {
+    return new Channel(this.#grpc, this.endpoint, this.#options, () => this.#onChannelChange());
   }
 
-  #watchState(): void {
-    this.#client.getChannel().watchConnectivityState(this.#state(), Infinity, () => {
-      if (this.isReady) this.#connectingSince = undefined;
-      for (const listener of this.#listeners) {
-        listener();
-      }
-      if (!this.#isClosed) this.#watchState();
-    });
-  }
-}
-
-function channelOptions(
-  endpoint: Endpoint,
-  options: TransportOptions,
-): Record<string, string | number> {
-  const settings: Record<string, string | number> = {
-    "grpc.max_receive_message_length": options.maxRecvBytes ?? -1,
-    "grpc.max_send_message_length": options.maxSendBytes ?? SEND_BYTES_MAX,
-    "grpc.initial_reconnect_backoff_ms": RECONNECT_INITIAL_MS,
-    "grpc.max_reconnect_backoff_ms": RECONNECT_MS_MAX,
-    "grpc.service_config_disable_resolution": 1,
-    "grpc.use_local_subchannel_pool": 1,
-    "grpc.enable_http_proxy": 0,
-    "grpc.enable_channelz": 0,
-    // The default of 64 KiB per round trip limits the throughput of snapshots and large ranges on a busy member
-    // or a high-latency link.
-    "grpc-node.flow_control_window": options.receiveWindowBytes ?? 4 * 1024 * 1024,
-  };
-  const { keepaliveTimeMs = KEEPALIVE_MS, keepaliveTimeoutMs = KEEPALIVE_TIMEOUT_MS } = options;
-  if (keepaliveTimeMs > 0) {
-    settings["grpc.keepalive_time_ms"] = Math.max(keepaliveTimeMs, KEEPALIVE_MS_MIN);
-    settings["grpc.keepalive_timeout_ms"] = keepaliveTimeoutMs;
-  }
-  const serverName = options.tls?.serverName ?? endpoint.serverName;
-  if (endpoint.isSecure && serverName !== undefined) {
-    settings["grpc.ssl_target_name_override"] = serverName;
-    settings["grpc.default_authority"] = serverName;
-  }
-  return settings;
-}
-
-interface Route {
-  readonly target: string;
-  readonly channelOptions: Readonly<Record<string, string>>;
-}
-
-/** Routes grpc-js to the endpoint directly or through a proxy. */
-function resolveRoute(endpoint: Endpoint): Route {
-  const { target } = endpoint;
-  const address = parseAddress(endpoint);
-  const proxy =
-    address === undefined || "path" in address ? undefined : proxyFor(address.host, address.port);
-  if (proxy === undefined) return { target, channelOptions: {} };
-  const { host, port, credentials } = proxy;
-  return {
-    target: `dns:${isIP(host) === 6 ? `[${host}]` : host}:${port}`,
-    channelOptions: {
-      "grpc.http_connect_target": target,
-      "grpc.default_authority": target.slice("dns:".length),
-      ...(credentials !== "" && { "grpc.http_connect_creds": credentials }),
-    },
-  };
-}
-
-function tlsCredentials(grpc: GrpcJs, tls: TlsOptions): ChannelCredentials {
-  const { ca = null, key = null, cert = null } = tls;
-  const verify =
-    tls.insecureSkipVerify === true
-      ? { rejectUnauthorized: false }
-      : { checkServerIdentity: verifyHost };
-  // Go trusts an intermediate CA without its root, and an invitation pins one. Node.js needs this option for that.
-  const options = { ca: tls.ca, key: tls.key, cert: tls.cert, allowPartialTrustChain: true };
-  // `createSsl` finds the default CAs, and rejects half of a key pair.
-  const credentials =
-    ca === null || (key === null) !== (cert === null)
-      ? grpc.credentials.createSsl(ca, key, cert, verify)
-      : grpc.credentials.createFromSecureContext(createSecureContext(options), verify);
-  omitAddressFromSni(credentials);
-  return credentials;
-}
-
-/**
- * grpc-js always sends the host as the TLS server name (SNI). RFC 6066 forbids IP addresses there, and Node.js 26
- * throws on them. Without a server name, the certificate is still verified against the address.
- */
-function omitAddressFromSni(credentials: ChannelCredentials): void {
-  const createConnector = credentials._createSecureConnector.bind(credentials);
-  credentials._createSecureConnector = (...args) => {
-    const connector = createConnector(...args);
-    const { connectionOptions: options } = connector as { connectionOptions?: ConnectionOptions };
-    if (options?.servername !== undefined && isIP(options.servername) !== 0) {
-      options.servername = "";
+  #onChannelChange(): void {
+    if (!this.isReady && this.#hedge?.isReady === true) {
+      [this.#channel, this.#hedge] = [this.#hedge, this.#channel];
     }
-    return connector;
-  };
-}
-
-/** grpc-js does not expose its sockets, but passes each one through the credentials. */
-function onSocket(credentials: ChannelCredentials, listener: (socket: Socket) => void): void {
-  const createConnector = credentials._createSecureConnector.bind(credentials);
-  credentials._createSecureConnector = (...args) => {
-    const connector = createConnector(...args);
-    const connect = connector.connect.bind(connector);
-    connector.connect = (socket) => {
-      listener(socket);
-      return connect(socket);
-    };
-    return connector;
-  };
+    if (this.isReady) {
+      this.#connectingSince = undefined;
+      this.#hedge?.close();
+      this.#hedge = undefined;
+    }
+    for (const listener of this.#listeners) {
+      listener();
+    }
+  }
 }

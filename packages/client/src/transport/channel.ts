@@ -1,0 +1,186 @@
+/** A grpc-js channel to one endpoint: its route, credentials, state and sockets. */
+import { isIP, type Socket } from "node:net";
+import { type ConnectionOptions, createSecureContext } from "node:tls";
+import type { ChannelCredentials, Client } from "@grpc/grpc-js";
+import { parseAddress, type Endpoint } from "../net/endpoint.ts";
+import { proxyFor } from "../net/proxy.ts";
+import { type TlsOptions, verifyHost } from "../net/verify-host.ts";
+import type { GrpcJs } from "./grpc-js.ts";
+import type { TransportOptions } from "./options.ts";
+
+const KEEPALIVE_MS_MIN = 10_000;
+const KEEPALIVE_MS = 30_000;
+const KEEPALIVE_TIMEOUT_MS = 10_000;
+const SEND_BYTES_MAX = 2 * 1024 * 1024;
+const RECONNECT_INITIAL_MS = 50;
+const RECONNECT_MS_MAX = 1000;
+
+export class Channel {
+  readonly client: Client;
+  readonly #grpc: GrpcJs;
+  /** Sockets in their TLS or HTTP/2 handshake, which grpc-js leaves open when it closes a channel. */
+  readonly #handshaking = new Set<Socket>();
+  #socket: Socket | undefined;
+  #isClosed = false;
+
+  constructor(grpc: GrpcJs, endpoint: Endpoint, options: TransportOptions, onChange: () => void) {
+    this.#grpc = grpc;
+    const credentials = endpoint.isSecure
+      ? tlsCredentials(grpc, options.tls ?? {})
+      : grpc.credentials.createInsecure();
+    onSocket(credentials, (socket) => this.#addSocket(socket));
+    const route = resolveRoute(endpoint);
+    const settings = { ...route.channelOptions, ...channelOptions(endpoint, options) };
+    this.client = new grpc.Client(route.target, credentials, settings);
+    this.#watchState(onChange);
+  }
+
+  get isReady(): boolean {
+    return this.#state() === this.#grpc.connectivityState.READY;
+  }
+
+  get hasFailed(): boolean {
+    return this.#state() === this.#grpc.connectivityState.TRANSIENT_FAILURE;
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  get bytesRead(): number {
+    return this.#socket?.bytesRead ?? 0;
+  }
+
+  connect(): void {
+    this.client.getChannel().getConnectivityState(true);
+  }
+
+  /** Calls that have started may finish. */
+  close(): void {
+    if (!this.isReady) for (const socket of this.#handshaking) socket.destroy();
+    this.#isClosed = true;
+    this.client.close();
+  }
+
+  #addSocket(socket: Socket): void {
+    // On an error, grpc-js destroys the socket.
+    if (this.#isClosed) throw new Error("the channel is closed");
+    this.#socket = socket;
+    this.#handshaking.add(socket);
+    socket.once("close", () => this.#handshaking.delete(socket));
+  }
+
+  #state(): number {
+    return this.#isClosed
+      ? this.#grpc.connectivityState.SHUTDOWN
+      : this.client.getChannel().getConnectivityState(false);
+  }
+
+  #watchState(onChange: () => void): void {
+    this.client.getChannel().watchConnectivityState(this.#state(), Infinity, () => {
+      if (this.isReady) this.#handshaking.clear();
+      onChange();
+      if (!this.#isClosed) this.#watchState(onChange);
+    });
+  }
+}
+
+function channelOptions(
+  endpoint: Endpoint,
+  options: TransportOptions,
+): Record<string, string | number> {
+  const settings: Record<string, string | number> = {
+    "grpc.max_receive_message_length": options.maxRecvBytes ?? -1,
+    "grpc.max_send_message_length": options.maxSendBytes ?? SEND_BYTES_MAX,
+    "grpc.initial_reconnect_backoff_ms": RECONNECT_INITIAL_MS,
+    "grpc.max_reconnect_backoff_ms": RECONNECT_MS_MAX,
+    "grpc.service_config_disable_resolution": 1,
+    "grpc.use_local_subchannel_pool": 1,
+    "grpc.enable_http_proxy": 0,
+    "grpc.enable_channelz": 0,
+    // The default of 64 KiB per round trip limits the throughput of snapshots and large ranges on a busy member
+    // or a high-latency link.
+    "grpc-node.flow_control_window": options.receiveWindowBytes ?? 4 * 1024 * 1024,
+  };
+  const { keepaliveTimeMs = KEEPALIVE_MS, keepaliveTimeoutMs = KEEPALIVE_TIMEOUT_MS } = options;
+  if (keepaliveTimeMs > 0) {
+    settings["grpc.keepalive_time_ms"] = Math.max(keepaliveTimeMs, KEEPALIVE_MS_MIN);
+    settings["grpc.keepalive_timeout_ms"] = keepaliveTimeoutMs;
+  }
+  const serverName = options.tls?.serverName ?? endpoint.serverName;
+  if (endpoint.isSecure && serverName !== undefined) {
+    settings["grpc.ssl_target_name_override"] = serverName;
+    settings["grpc.default_authority"] = serverName;
+  }
+  return settings;
+}
+
+interface Route {
+  readonly target: string;
+  readonly channelOptions: Readonly<Record<string, string>>;
+}
+
+/** Routes grpc-js to the endpoint directly or through a proxy. */
+function resolveRoute(endpoint: Endpoint): Route {
+  const { target } = endpoint;
+  const address = parseAddress(endpoint);
+  const proxy =
+    address === undefined || "path" in address ? undefined : proxyFor(address.host, address.port);
+  if (proxy === undefined) return { target, channelOptions: {} };
+  const { host, port, credentials } = proxy;
+  return {
+    target: `dns:${isIP(host) === 6 ? `[${host}]` : host}:${port}`,
+    channelOptions: {
+      "grpc.http_connect_target": target,
+      "grpc.default_authority": target.slice("dns:".length),
+      ...(credentials !== "" && { "grpc.http_connect_creds": credentials }),
+    },
+  };
+}
+
+function tlsCredentials(grpc: GrpcJs, tls: TlsOptions): ChannelCredentials {
+  const { ca = null, key = null, cert = null } = tls;
+  const verify =
+    tls.insecureSkipVerify === true
+      ? { rejectUnauthorized: false }
+      : { checkServerIdentity: verifyHost };
+  // Go trusts an intermediate CA without its root, and an invitation pins one. Node.js needs this option for that.
+  const options = { ca: tls.ca, key: tls.key, cert: tls.cert, allowPartialTrustChain: true };
+  // `createSsl` finds the default CAs, and rejects half of a key pair.
+  const credentials =
+    ca === null || (key === null) !== (cert === null)
+      ? grpc.credentials.createSsl(ca, key, cert, verify)
+      : grpc.credentials.createFromSecureContext(createSecureContext(options), verify);
+  omitAddressFromSni(credentials);
+  return credentials;
+}
+
+/**
+ * grpc-js always sends the host as the TLS server name (SNI). RFC 6066 forbids IP addresses there, and Node.js 26
+ * throws on them. Without a server name, the certificate is still verified against the address.
+ */
+function omitAddressFromSni(credentials: ChannelCredentials): void {
+  const createConnector = credentials._createSecureConnector.bind(credentials);
+  credentials._createSecureConnector = (...args) => {
+    const connector = createConnector(...args);
+    const { connectionOptions: options } = connector as { connectionOptions?: ConnectionOptions };
+    if (options?.servername !== undefined && isIP(options.servername) !== 0) {
+      options.servername = "";
+    }
+    return connector;
+  };
+}
+
+/** grpc-js does not expose its sockets, but passes each one through the credentials. */
+function onSocket(credentials: ChannelCredentials, listener: (socket: Socket) => void): void {
+  const createConnector = credentials._createSecureConnector.bind(credentials);
+  credentials._createSecureConnector = (...args) => {
+    const connector = createConnector(...args);
+    const connect = connector.connect.bind(connector);
+    connector.connect = (socket) => {
+      listener(socket);
+      return connect(socket);
+    };
+    return connector;
+  };
+}
