@@ -8,6 +8,7 @@ import assert from "node:assert/strict";
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, describe, test } from "node:test";
+import { createClient } from "@kvorum/client";
 import { Cluster } from "../harness/cluster.ts";
 import { type Ctl, type CtlName, openCtl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
@@ -222,25 +223,35 @@ async function leadership(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<vo
   );
 }
 
+/**
+ * A member rejects additions until it has been connected to its peers for five seconds. Each member gets there at a
+ * different time, and etcdctl sends every command to a random one. A duplicate URL is detected after that check.
+ */
+async function waitUntilReconfigurable(cluster: Cluster): Promise<void> {
+  for (const member of cluster.members) {
+    const client = createClient({ endpoints: [member.endpoint], commandTimeoutMs: 5000 });
+    const addDuplicate = () => client.cluster.memberAdd({ peerURLs: [member.peerUrl] });
+    await waitFor(
+      () => assert.rejects(addDuplicate, /Peer URLs already exists/).then(() => true),
+      `${member.name} to accept member changes`,
+    ).finally(() => client.close());
+  }
+}
+
 async function membership(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<void> {
   t.title("membership");
   for (const format of ["simple", "table", "json", "fields"]) {
     await t.runUnordered(["member", "list", "-w", format]);
   }
+  await waitUntilReconfigurable(cluster);
   const added = await cluster.newMember("m3");
   t.maskUrls("m3");
-  // Retry, because the cluster rejects additions until its members have been connected for five seconds.
-  const response = await waitFor(async () => {
-    const add = ["member", "add", "m3", "--learner", `--peer-urls=${added.peerUrl}`];
-    const attempt = await ctl.run(add);
-    if (attempt.code !== 0) assert.match(attempt.stderr, /etcdserver: unhealthy cluster/);
-    return attempt.code === 0 ? attempt : undefined;
-  }, "the learner to be added");
-  const id = /^Member\s+([0-9a-f]+) added/.exec(response.stdout)?.[1] ?? "";
+  const output = await ctl.out("member", "add", "m3", "--learner", `--peer-urls=${added.peerUrl}`);
+  const id = /^Member\s+([0-9a-f]+) added/.exec(output)?.[1] ?? "";
   t.maskId(BigInt(`0x${id}`), "<m3>");
-  const initial = /ETCD_INITIAL_CLUSTER="(.*)"/.exec(response.stdout)?.[1] ?? "";
+  const initial = /ETCD_INITIAL_CLUSTER="(.*)"/.exec(output)?.[1] ?? "";
   const sorted = initial.split(",").sort().join(",");
-  t.append(`$ member add m3 --learner\n${response.stdout.replace(initial, sorted)}`);
+  t.append(`$ member add m3 --learner\n${output.replace(initial, sorted)}`);
   await t.runUnordered(["member", "list"]);
   await t.run(["member", "add", "m4", "--learner", "--peer-urls=http://127.0.0.1:1"]);
 
