@@ -121,7 +121,12 @@ async function startRelays(
 type StartProxy = (t: TestContext, cluster: Cluster) => Promise<void>;
 
 async function replaceLeader(t: TestContext, startProxy: StartProxy): Promise<void> {
-  const flags = { "snapshot-count": "10", "snapshot-catchup-entries": "10" };
+  const flags = {
+    "snapshot-count": "10",
+    "snapshot-catchup-entries": "10",
+    // On a busy host, the default timeout can elect a leader before the closed port is detected.
+    "election-timeout": "5000",
+  };
   const cluster = await Cluster.create({ size: 3, flags });
   t.after(() => cluster.dispose());
   await startProxy(t, cluster);
