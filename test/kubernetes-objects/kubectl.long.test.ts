@@ -30,6 +30,8 @@ const directory = makeTempDir("kubectl");
 const KINDS_MIN = 45;
 /** The allocator's state, which no API serves. */
 const INTERNAL_KIND = "RangeAllocation";
+/** kube-apiserver renews its own lease every ten seconds, so two reads of it can differ. */
+const IDENTITY_LEASE_PREFIX = "/registry/leases/kube-system/apiserver-";
 const PROVIDERS = { secrets: "aesgcm", configmaps: "aescbc", serviceaccounts: "secretbox" };
 
 /** Keeps long integers as text, so that a rounded one differs. */
@@ -102,7 +104,10 @@ test("decoded objects equal kubectl's", { skip }, async (t) => {
   /** Resolves to the number of kinds. */
   const compare = async (prefix: string, ...flags: string[]): Promise<number> => {
     const all = await decode(prefix, "--show-secrets", ...flags);
-    const rows = all.filter(({ valueObject }) => valueObject?.kind !== INTERNAL_KIND);
+    const rows = all.filter(
+      ({ key, valueObject }) =>
+        valueObject?.kind !== INTERNAL_KIND && !key.startsWith(IDENTITY_LEASE_PREFIX),
+    );
     for (const { key, valueObject } of rows) assert.ok(valueObject, `${key} is not decoded`);
     const resources = new Set(rows.map(({ valueObject }) => resourceOf(valueObject!)));
     const json = await kubectl(["get", [...resources].join(), "-A -o json", ...flags].join(" "));
@@ -125,7 +130,7 @@ test("decoded objects equal kubectl's", { skip }, async (t) => {
 
   await t.test("protobuf and JSON", async () => {
     for (const flags of [[], ["--show-managed-fields"]]) {
-      // kube-apiserver renews its lease, possibly between the two reads.
+      // kube-apiserver's controllers may still be updating the status of the new objects.
       const kinds = await waitFor(() => compare("/registry/", ...flags), "equal objects");
       assert.ok(kinds >= KINDS_MIN, `only ${kinds} kinds`);
       t.diagnostic(`${kinds} kinds are equal`);
