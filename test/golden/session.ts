@@ -2,11 +2,13 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gunzipSync } from "node:zlib";
+import { createClient } from "@kvorum/client";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { goTools } from "../harness/go-tools.ts";
 import { launcher, type ServerKind } from "../harness/server-kind.ts";
 import { toHelpStructure } from "../harness/help-structure.ts";
+import { waitFor } from "../harness/wait-for.ts";
 import { DROP_IN_RUNS } from "./differences.ts";
 import { Placeholders } from "./placeholders.ts";
 import { normalize } from "./normalize.ts";
@@ -57,12 +59,28 @@ function isProtobuf({ args, env }: CommandLine): boolean {
   return args.some((word) => word.endsWith("protobuf")) || env["ETCDCTL_WRITE_OUT"] === "protobuf";
 }
 
+/** etcd raises a new member's storage version in the background, after it has begun to serve. */
+async function waitForStorageVersion(endpoint: string): Promise<void> {
+  const client = createClient({ endpoints: [endpoint] });
+  try {
+    await waitFor(async () => {
+      const { version, storageVersion } = await client.maintenance.status(endpoint);
+      return storageVersion === version.replace(/\d+$/, "0");
+    }, `the storage version of ${endpoint}`);
+  } finally {
+    client.close();
+  }
+}
+
 /** Starts a cluster whose member IDs all have 16 hex digits, so that table widths match across runs. */
 async function startCluster(kind: ServerKind, size: number): Promise<Cluster> {
   for (;;) {
     const cluster = await Cluster.start({ size, kind });
     const ids = await Promise.all(cluster.members.map((member) => cluster.statusOf(member)));
-    if (ids.every(({ id }) => BigInt(id).toString(16).length === ID_DIGITS)) return cluster;
+    if (ids.every(({ id }) => BigInt(id).toString(16).length === ID_DIGITS)) {
+      await Promise.all(cluster.members.map(({ endpoint }) => waitForStorageVersion(endpoint)));
+      return cluster;
+    }
     await cluster.dispose();
   }
 }
