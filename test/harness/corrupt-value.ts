@@ -5,7 +5,8 @@ import type { Member } from "./member.ts";
 
 /**
  * Flips a bit of a value in a stopped member's SSTables or blob files, as a faulty disk might. Defragment the member
- * first, so that the value is not in the engine's log.
+ * first, so that the value is not in the engine's log. Every copy is corrupted, because a table that a reader pinned
+ * during the compaction stays on disk until the next flush.
  */
 export function corruptValue(member: Member, value: string): void {
   assert.ok(!member.running, `${member.name} is running`);
@@ -20,5 +21,5 @@ export function corruptValue(member: Member, value: string): void {
     writeFileSync(path, bytes);
     found += 1;
   }
-  assert.equal(found, 1, `"${value}" is in ${found} files of ${member.name}`);
+  assert.ok(found > 0, `"${value}" is in no file of ${member.name}`);
 }
