@@ -52,7 +52,8 @@ export const concurrency: Scenario = {
     { end: "observer", signal: "SIGINT" },
     { end: "next", signal: "SIGTERM" },
     "get --prefix office",
-    { run: "lease list", masks: [[/^[0-9a-f]{16}$/gm, "<lease>"]] },
+    // etcdctl leaves its leases to expire, so their number depends on the duration of the scenario.
+    { run: "lease list", masks: [[/\d+ leases(\n[0-9a-f]{16})+/g, "<n> leases"]] },
     "lock a -w yaml",
     "elect a b -w yaml",
   ],
