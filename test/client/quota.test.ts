@@ -32,6 +32,14 @@ async function startFullStore(t: TestContext) {
   return { cluster, kv, maintenance, put, revision: accepted + 1 };
 }
 
+test("a store that has raised NOSPACE reports a size near its quota", async (t) => {
+  const { cluster, maintenance } = await startFullStore(t);
+  await waitFor(async () => (await maintenance.alarm({})).alarms.length > 0, "the alarm");
+  const { dbSize, dbSizeInUse } = await maintenance.status(cluster.endpoints);
+  assert.ok(dbSizeInUse > QUOTA_BYTES - 2 * VALUE_BYTES, `${dbSizeInUse} bytes are in use`);
+  assert.ok(dbSize >= dbSizeInUse);
+});
+
 test("a full store accepts writes again after a compaction", async (t) => {
   const { kv, maintenance, put, revision } = await startFullStore(t);
   await kv.compact({ revision, physical: true });

@@ -251,7 +251,7 @@ function leaseMetrics({ opened, leaseExpiry }: MetricSources): MetricFamily[] {
 
 function diskMetrics(member: MetricSources): MetricFamily[] {
   const { opened, space, disk, maintenance } = member;
-  const { quotaBytes } = space;
+  const { quotaBytes, reportedSizes } = space;
   const { measurements } = opened;
   const growth = space.growth.bytes;
   const { freeBytes } = disk;
@@ -259,12 +259,12 @@ function diskMetrics(member: MetricSources): MetricFamily[] {
     gauge(
       "etcd_mvcc_db_total_size_in_bytes",
       "Size of the store on disk in bytes, measured every second while it changes.",
-      space.sizeBytes,
+      reportedSizes.dbSize,
     ),
     gauge(
       "etcd_mvcc_db_total_size_in_use_in_bytes",
       "Size of live data in the store in bytes. The quota applies to this value.",
-      space.sizeInUseBytes,
+      reportedSizes.dbSizeInUse,
     ),
     gauge(
       "kvorum_db_hourly_growth_in_bytes",

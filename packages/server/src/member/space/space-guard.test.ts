@@ -29,6 +29,18 @@ test("space: bytes written since the last measurement count toward the quota", a
   assert.equal(raised.length, 1);
 });
 
+test("space: during NOSPACE, the reported sizes include unmeasured and pending writes", async () => {
+  const { store, state, guard } = await openAt60PercentOfQuota();
+  const measured = guard.reportedSizes;
+  await overwrite(store, 2);
+  store.put("key", "x".repeat(10 * KB));
+  assert.equal(guard.reportedSizes.dbSize, measured.dbSize);
+  Object.assign(state.alarms, { isActive: () => true });
+  const { dbSize, dbSizeInUse } = guard.reportedSizes;
+  assert.equal(Math.floor(dbSizeInUse / KB), 90);
+  assert.equal(dbSize, dbSizeInUse);
+});
+
 test("space: buckets other than the key bucket count toward the quota", async () => {
   const { store, guard } = await openAt60PercentOfQuota();
   store.backend.put(buckets.lease, Buffer.from("1"), Buffer.alloc(50 * KB));

@@ -127,6 +127,15 @@ export class SpaceGuard {
     return Math.min(this.live.bytes ?? Infinity, this.#sizeBytes);
   }
 
+  /**
+   * The sizes for Status and the metrics. A burst can raise NOSPACE between two measurements, so during the alarm they
+   * include every write that the quota has counted. Otherwise a full store would appear to have free space.
+   */
+  get reportedSizes(): { readonly dbSize: number; readonly dbSizeInUse: number } {
+    const dbSizeInUse = this.hasAlarm ? this.usedBytes : this.sizeInUseBytes;
+    return { dbSize: Math.max(this.#sizeBytes, dbSizeInUse), dbSizeInUse };
+  }
+
   /** The threshold of the last quota warning in percent, or 0 if the store is well below it. */
   get warningPercent(): number {
     return this.#warnings.level;
