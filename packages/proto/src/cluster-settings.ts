@@ -48,6 +48,9 @@ const FLAG_ONLY_SETTINGS = [
 ] as const;
 
 export type ClusterSetting = (typeof CLUSTER_SETTINGS)[number];
+
+/** The smallest cluster-wide quota. Below this, the files of an empty store could exceed it. */
+export const CLUSTER_QUOTA_BYTES_MIN: number = 16 * 1024 ** 2;
 export type ComparedSetting = ClusterSetting | (typeof FLAG_ONLY_SETTINGS)[number];
 
 /**

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ResponseHeader } from "@kvorum/proto";
+import { settings as settingsCheck } from "./checks/configuration.ts";
 import {
   type ClusterState,
   type DeepObservations,
@@ -197,6 +198,24 @@ test("reports clock skew that exceeds the round-trip time", () => {
   );
   assert.match(clock(-90_000, 500).join(), /about 90 s behind the other/);
   assert.deepEqual(clock(4_000, 2_500), []);
+});
+
+test("advises a common quota that config set accepts", () => {
+  const advise = (dbSizeQuota: number) => {
+    const majority = [1, 2].map((id) =>
+      member(id, {
+        status: { value: memberStatus(id, { dbSizeQuota }) },
+        metrics: metrics({ etcd_server_quota_backend_bytes: dbSizeQuota }),
+      }),
+    );
+    return diagnose(cluster([...majority, member(3)]), [settingsCheck]).findings[0]!.next[0];
+  };
+  assert.deepEqual(
+    [GIB, 4_000_000, 0].map(advise),
+    ["1073741824", "16777216", "none"].map(
+      (value) => `kvorumctl config set quota-backend-bytes ${value}`,
+    ),
+  );
 });
 
 test("reports mismatched settings and releases", () => {

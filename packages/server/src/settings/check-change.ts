@@ -1,6 +1,7 @@
 import {
   BACKUP_SETTINGS,
   type BackupSetting,
+  CLUSTER_QUOTA_BYTES_MIN,
   CLUSTER_SETTINGS,
   type ClusterSetting,
   type EtcdError,
@@ -32,14 +33,12 @@ interface SettingRule {
   readonly accepts: (text: string) => boolean;
 }
 
-/** Below this, the files of an empty store could exceed the quota. */
-const QUOTA_BYTES_MIN = 16 * 1024 ** 2;
 const MODES = ["periodic", "revision"];
 
 const SETTING_RULES: Readonly<Record<ClusterSetting, SettingRule>> = {
   "quota-backend-bytes": {
     expected: "a size of at least 16MiB, such as 8GiB, or none",
-    accepts: (text) => text === "none" || (parseQuota(text) ?? 0) >= QUOTA_BYTES_MIN,
+    accepts: (text) => text === "none" || (parseQuota(text) ?? 0) >= CLUSTER_QUOTA_BYTES_MIN,
   },
   "auto-compaction-mode": {
     expected: "periodic or revision",

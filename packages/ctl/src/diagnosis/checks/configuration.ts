@@ -1,5 +1,5 @@
 /** Checks that all members have the same settings and release. */
-import { CLUSTER_SETTINGS, COMPARED_SETTINGS } from "@kvorum/proto";
+import { CLUSTER_QUOTA_BYTES_MIN, CLUSTER_SETTINGS, COMPARED_SETTINGS } from "@kvorum/proto";
 import {
   type ClusterState,
   type MemberState,
@@ -60,12 +60,18 @@ function findDifferences({ members }: ClusterState, name: string): readonly Find
     ([value, holders]) => `${value} (${holders.map((holder) => holder.name).join(", ")})`,
   );
   const problem = `--${name} differs between members: ${parts.join(", ")}`;
+  const advised = name === QUOTA ? toClusterQuota(Number(mostCommon)) : mostCommon;
   const next = [
     canSetClusterWide(members, name)
-      ? `kvorumctl config set ${name} ${mostCommon}`
+      ? `kvorumctl config set ${name} ${advised}`
       : "give all members the same value, and restart them one by one",
   ];
   return [{ where: CLUSTER, severity: "warning", problem, next }];
+}
+
+/** Returns the nearest value that `config set` accepts. The flag has no minimum, and a member without a quota reports 0. */
+function toClusterQuota(bytes: number): string {
+  return bytes > 0 ? String(Math.max(bytes, CLUSTER_QUOTA_BYTES_MIN)) : "none";
 }
 
 /** True if the setting can be changed cluster-wide. etcd and Kvorum 0.1.0 members only support flags. */
