@@ -48,10 +48,10 @@ const FLAG_ONLY_SETTINGS = [
 ] as const;
 
 export type ClusterSetting = (typeof CLUSTER_SETTINGS)[number];
+export type ComparedSetting = ClusterSetting | (typeof FLAG_ONLY_SETTINGS)[number];
 
 /** The smallest cluster-wide quota. Below this, the files of an empty store could exceed it. */
 export const CLUSTER_QUOTA_BYTES_MIN: number = 16 * 1024 ** 2;
-export type ComparedSetting = ClusterSetting | (typeof FLAG_ONLY_SETTINGS)[number];
 
 /**
  * The flags that should be equal on all members, whether or not they can be set cluster-wide. Each member
