@@ -18,7 +18,7 @@ class FakeMember {
   /** The names of the RPCs received. */
   readonly calls: string[] = [];
   readonly watchStarts: number[] = [];
-  state: "healthy" | "leaderless" | "frozen" | "stalled" | "learner" = "healthy";
+  state: "healthy" | "leaderless" | "frozen" | "stalled" | "lagging" | "learner" = "healthy";
   clusterId = 7n;
   puts = 0;
   /** The status with which it responds after applying a write. */
@@ -75,6 +75,7 @@ class FakeMember {
     this.calls.push(name);
     if (this.state === "frozen" || (this.state === "stalled" && name === "Range")) await never;
     if (this.state === "learner") throw toStatus(EtcdErrors.notSupportedForLearner);
+    if (this.state === "lagging" && !isLocal) throw toStatus(EtcdErrors.timeout);
     if (this.state !== "leaderless") return;
     if (metadata.get("hasleader").length > 0) throw toStatus(EtcdErrors.noLeader);
     if (!isLocal) await never;
@@ -173,6 +174,14 @@ describe("failover", () => {
     t.after(() => client.close());
     await assert.rejects(client.kv.put({}), isOutcomeUnknown);
     assert.deepEqual(puts(), [1, 0, 0]);
+  });
+
+  test("a watch that requires a leader settles for a member that lags", async (t) => {
+    const { client, members } = await setUp(t);
+    for (const member of members) member.state = "leaderless";
+    members[1].state = "lagging";
+    await client.kv.range({ serializable: true });
+    assert.equal((await client.watch({ hasLeader: true }).next()).value?.header?.memberId, 1n);
   });
 
   test("without a quorum, serializable reads and watches work, and a write certainly fails", async (t) => {

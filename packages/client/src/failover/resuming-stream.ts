@@ -103,6 +103,7 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
   #route(scope: CallScope): Promise<Route> {
     return this.#router.route(scope, this.#options, {
       canFallBack: this.#options.hasLeader !== true,
+      acceptsSlow: true,
       waitMs: this.#wasOpen ? ELECTION_WAIT_MS : 0,
       failedAt: this.#failedAt,
       tried: this.#tried,

@@ -17,6 +17,8 @@ import { NO_TOKEN, type Token, TokenCache } from "./token-cache.ts";
 export interface Demand {
   /** If no endpoint is healthy, any that responds will do: the request needs no quorum, or can move on later. */
   readonly canFallBack: boolean;
+  /** Otherwise, whether one will do that is slow, but has not reported a missing leader. */
+  readonly acceptsSlow?: boolean;
   /** Otherwise, how long to wait for a healthy endpoint once all have failed. */
   readonly waitMs: number;
   /** When an earlier attempt failed. The fault may affect other members, so older probes do not count. */
@@ -45,6 +47,10 @@ const PROBE_VALID_INTERVALS = 4;
 const HEAD_START_MS = 200;
 /** How long an endpoint may take to connect before a worse one is used. TLS takes three round trips. */
 const CONNECT_WAIT_MS = 2000;
+
+function isOnlySlow({ rank, fault }: EndpointHealth): boolean {
+  return rank === Rank.noQuorum && fault?.error.is(EtcdErrors.noLeader) === false;
+}
 
 export class Router {
   readonly endpoints: EndpointSet;
@@ -191,6 +197,8 @@ export class Router {
     const faulty = all.filter((health) => health.fault && this.#isEligible(health, demand));
     const [best] = faulty.toSorted((a, b) => a.rank - b.rank);
     if (demand.canFallBack || best?.fault === undefined) return best;
+    const slow = demand.acceptsSlow === true ? faulty.find(isOnlySlow) : undefined;
+    if (slow !== undefined) return slow;
     const { error } = best.fault;
     const isFinal = waitedMs >= demand.waitMs || all.every(({ rank }) => rank === Rank.rejecting);
     if (!isSettled || !isFinal || error.code === GrpcCode.DeadlineExceeded) return undefined;

@@ -1,28 +1,25 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { KV, Lease, RangeResponse, Watch } from "@kvorum/proto";
+import { KV, Lease, RangeResponse } from "@kvorum/proto";
 import { serveApi } from "./testing/api-client.ts";
 import { createScriptedMember } from "./testing/scripted-member.ts";
 
-test("a stuck member rejects calls that require a leader, except lease renewals", async (t) => {
+test("calls that require a leader are admitted during a handover, and end if it fails", async (t) => {
   const member = createScriptedMember({
-    isStuck: true,
+    leaderId: 0n,
+    expectsLeader: true,
     range: () => RangeResponse.create(),
     leaseRenew: () => Promise.resolve(7),
   });
   const api = await serveApi(member);
   t.after(() => api.close());
-  const [key, metadata] = [Buffer.from("k"), { hasleader: "true" }];
-  const noLeader = { code: 14, text: "etcdserver: no leader" };
-  assert.deepEqual(await api.failure(KV.put, { key }, metadata), noLeader);
-  assert.deepEqual(await api.stream(Watch.watch, metadata).ended, noLeader);
-  assert.equal((await api.call(KV.range, { key })).count, 0);
+  const metadata = { hasleader: "true" };
+  assert.equal((await api.call(KV.range, { key: Buffer.from("k") }, metadata)).count, 0);
   const renewals = api.stream(Lease.leaseKeepAlive, metadata);
-  for (let round = 0; round < 2; round++) {
-    renewals.send({ ID: 1n });
-    assert.equal((await renewals.next()).TTL, 7);
-    member.loseLeader();
-  }
+  renewals.send({ ID: 1n });
+  assert.equal((await renewals.next()).TTL, 7);
+  member.loseLeader();
+  assert.deepEqual(await renewals.ended, { code: 14, text: "etcdserver: no leader" });
 });
 
 test("a member that may be slow refuses only the clients that can fail over", async (t) => {

@@ -6,7 +6,6 @@ import {
   FAILOVER_REFUSAL,
   findMethod,
   GrpcCode,
-  Lease,
 } from "@kvorum/proto";
 import type { MemberInterface } from "../member/interfaces.ts";
 import type { Call, Interceptor } from "../rpc/service.ts";
@@ -15,6 +14,10 @@ import { RpcError } from "../rpc/status.ts";
 /** The metadata key that a client sets to `true` to require a leader. */
 const REQUIRE_LEADER = "hasleader";
 const CLIENT_API_VERSION = "client-api-version";
+
+function canFailOver(call: Call): boolean {
+  return call.get(FAILOVER_METADATA) === "true";
+}
 
 /** Rejects most RPCs on a learner, which may lag far behind. The Range handler also rejects linearizable reads. */
 export function learnerGuard(member: MemberInterface): Interceptor {
@@ -38,7 +41,7 @@ export function failoverGuard(member: MemberInterface): Interceptor {
       if (clusterId !== undefined && clusterId !== member.headerFields().clusterId.toString(16)) {
         throw EtcdError.from(EtcdErrors.clusterIdMismatch);
       }
-      const reason = call.get(FAILOVER_METADATA) === "true" ? member.failoverReason : undefined;
+      const reason = canFailOver(call) ? member.failoverReason : undefined;
       if (reason !== undefined) {
         throw new EtcdError(GrpcCode.Unavailable, FAILOVER_REFUSAL + reason);
       }
@@ -63,27 +66,26 @@ export const clientVersionGuard: Interceptor = {
 };
 
 /**
- * Enforces `hasleader: true`. New calls are rejected while there is no leader. Open streams and blocking
- * calls (such as Lock) are aborted only after a longer leaderless period, because a closed stream costs the
- * client far more than a rejected call.
+ * Enforces `hasleader: true` as etcd does. New calls are rejected while there is no leader, and open streams are aborted
+ * after a longer leaderless period. etcd's Go client never resumes a watch after this error, so a member that is merely
+ * slow must not send it.
  *
- * A stuck member counts as having no leader, so that clients move to another one. It still forwards lease renewals, which
- * need no log entry, and whose rejection could cost a client its lease.
+ * A waiting Lock or Campaign would lose its place in the queue, so it is aborted only if its client can fail over.
  */
 export function leaderGuard(member: MemberInterface): Interceptor {
   const openEndedCalls = new Set<Call>();
-  const lacksLeader = ({ path }: Call): boolean =>
-    member.leaderId === 0n || (member.isStuck && path !== Lease.leaseKeepAlive.path);
   member.onLeaderLost(() => {
     const { code, message } = EtcdErrors.noLeader;
     for (const call of [...openEndedCalls]) {
-      if (!member.isStuck || lacksLeader(call)) call.abort(new RpcError(code, message));
+      if (call.isStream || canFailOver(call)) call.abort(new RpcError(code, message));
     }
   });
   return {
     begin(call) {
       if (call.get(REQUIRE_LEADER) !== "true") return;
-      if (lacksLeader(call)) throw EtcdError.from(EtcdErrors.noLeader);
+      if (member.leaderId === 0n && !member.expectsLeader) {
+        throw EtcdError.from(EtcdErrors.noLeader);
+      }
       if (call.isOpenEnded) openEndedCalls.add(call);
     },
     end(call) {

@@ -254,8 +254,8 @@ export interface MemberInterface
   readonly id: bigint;
   /** 0n when no leader is known. */
   readonly leaderId: bigint;
-  /** True if the member is far behind its leader, or its links do not carry entries. */
-  readonly isStuck: boolean;
+  /** See `ReplicationMonitor.expectsLeader`. */
+  readonly expectsLeader: boolean;
   /** Why a client with other endpoints should use one of those, if it should. */
   readonly failoverReason: string | undefined;
   /** True for a learner that is catching up, and serves few RPCs. False for a read replica. */
@@ -265,7 +265,7 @@ export interface MemberInterface
   /** Rejects unless linearizable reads can be served. Unlike such a read, it does not wait for a long apply. */
   checkLinearizable(): Promise<void>;
   /**
-   * Calls `listener` whenever the member has had no leader, or has been stuck, for three election timeouts. The returned
+   * Calls `listener` whenever the member has had no leader for three election timeouts. The returned
    * function removes the listener.
    */
   onLeaderLost(listener: () => void): () => void;

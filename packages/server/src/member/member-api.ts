@@ -188,8 +188,8 @@ export class MemberApi implements MemberInterface {
     return this.#member.health.failoverReason;
   }
 
-  get isStuck(): boolean {
-    return this.#member.core.replication.isStuck;
+  get expectsLeader(): boolean {
+    return !this.#member.leaderLoss.isLost && this.#member.core.replication.expectsLeader;
   }
 
   get isLearner(): boolean {

@@ -119,7 +119,6 @@ export class MemberCore {
       node: this.node,
       transport: this.transport,
       settings,
-      durableIndex: () => stableLog.lastIndex(),
       log,
     });
     this.snapshots = new SnapshotTransfer({

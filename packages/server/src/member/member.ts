@@ -165,9 +165,8 @@ export class Member<F extends Features = Features> {
     this.membership = createMembership(parts, this.releases);
     this.maintenance = createMaintenance(parts);
     this.leaderLoss = new LeaderLossMonitor({
-      electionTimeoutMs: electionTimeoutMs(settings),
+      electionTicks: settings.electionTicks,
       hasLeader: () => this.leaderId !== NONE,
-      isStuck: () => core.replication.isStuck,
     });
     this.leaderTransfer = createLeaderTransfer(parts, this.maintenance);
     this.#publisher = createPublisher(parts);

@@ -58,11 +58,26 @@ test("a stopping server cancels waiting calls immediately and deletes their keys
     2n,
   ));
 
-test("a call that requires a leader stops waiting when the leader is lost", () =>
+test("a candidate that requires a leader keeps its place when the leader is lost", () =>
+  serve(
+    async (api, local) => {
+      const { leader } = await api.call(Election.campaign, { name, lease: 1n });
+      const waiting = api.call(Election.campaign, { name, lease: 2n }, { hasleader: "true" });
+      await waitUntilBlocked(local);
+      local.member.loseLeader();
+      await api.call(Election.resign, { leader });
+      assert.equal((await waiting).leader?.lease, 2n);
+    },
+    1n,
+    2n,
+  ));
+
+test("a call that can also fail over stops waiting when the leader is lost", () =>
   serve(
     async (api, local) => {
       await api.call(Election.campaign, { name, lease: 1n });
-      const waiting = api.failure(Election.campaign, { name, lease: 2n }, { hasleader: "true" });
+      const metadata = { hasleader: "true", "kvorum-failover": "true" };
+      const waiting = api.failure(Election.campaign, { name, lease: 2n }, metadata);
       await waitUntilBlocked(local);
       local.member.loseLeader();
       assert.deepEqual(await waiting, { code: 14, text: "etcdserver: no leader" });

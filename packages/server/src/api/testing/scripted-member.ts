@@ -73,7 +73,7 @@ export function createScriptedMember(script: Partial<ScriptedMember> = {}): Scri
   const member: ScriptedMember = {
     id: MEMBER_ID,
     leaderId: MEMBER_ID,
-    isStuck: false,
+    expectsLeader: false,
     failoverReason: undefined,
     isLearner: false,
     checkHealth: () => Promise.resolve([]),

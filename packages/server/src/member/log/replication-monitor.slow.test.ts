@@ -51,7 +51,7 @@ for (const [name, loss] of Object.entries(LOSSES)) {
 
         network.heal();
         assert.equal(await get(leader.api!, "k"), LARGE);
-        await world.waitFor("health", () => faultsOf(leader).length === 0 && !leader.api!.isStuck);
+        await world.waitFor("health", () => faultsOf(leader).length === 0);
       }));
   }
 }
@@ -93,7 +93,7 @@ test("a leader that nobody can replace serves reads, and reports that it cannot 
     await tryLargePuts(leader);
     for (const machine of [leader, followers[0]]) {
       assert.deepEqual(faultsOf(machine), ["replicationStalled"]);
-      assert.ok(machine.api!.isStuck);
+      assert.match(machine.api!.failoverReason!, /log entries/);
       assert.equal(await get(machine.api!, "large"), undefined);
     }
   }));
@@ -107,7 +107,7 @@ test("a follower that hears its leader but cannot send to it reports a fault", (
   }));
 
 for (const cause of ["links", "disks"]) {
-  test(`a leader stays and nobody is stuck if all followers have slow ${cause}`, () =>
+  test(`a leader stays and no link is faulty if all followers have slow ${cause}`, () =>
     SimWorld.run(async (world) => {
       const { machines, network, leader, followers, tryLargePuts } = await start(world);
       const profile = { roundTripMs: 300, bytesPerMs: 2, jitterMs: 0, loss: 0 };
@@ -115,13 +115,15 @@ for (const cause of ["links", "disks"]) {
       else for (const follower of followers) follower.stallDisk(10_000);
       void tryLargePuts(leader);
       await world.waitFor("the commit", () => {
-        assert.ok(leader.member!.isLeader && machines.every(({ api }) => !api!.isStuck));
+        assert.ok(
+          leader.member!.isLeader && !machines.flatMap(faultsOf).includes("replicationStalled"),
+        );
         return leader.api!.currentRevision > 1;
       });
     }));
 }
 
-test("a follower that is far behind is stuck and ends its streams, but has no fault", () =>
+test("a follower that is far behind sends clients elsewhere, but keeps its streams", () =>
   SimWorld.run(async (world) => {
     const { network, leader, followers } = await start(world);
     const api = followers[0].api!;
@@ -131,13 +133,47 @@ test("a follower that is far behind is stuck and ends its streams, but has no fa
     let losses = 0;
     api.onLeaderLost(() => losses++);
     await put(leader.api!, "k", LARGE);
-    await world.waitFor("the streams to end", () => losses > 0);
-    assert.deepEqual(
-      [api.isStuck, api.leaderId, faultsOf(followers[0])],
-      [true, leader.api!.id, []],
-    );
-    await world.waitFor("it to catch up", () => !api.isStuck);
-    assert.equal(losses, 1);
+    await world.clock.sleep(9_000);
+    assert.notEqual(api.failoverReason, undefined);
+    assert.deepEqual([api.leaderId, faultsOf(followers[0])], [leader.api!.id, []]);
+    await world.waitFor("it to catch up", () => api.failoverReason === undefined);
+    assert.equal(losses, 0);
+  }));
+
+const DISTURBANCES: Readonly<Record<string, (machine: SimMember) => void>> = {
+  "has a stalled disk": (machine) => machine.stallDisk(13_000),
+  "is paused": (machine) => machine.pause(13_000),
+};
+
+for (const [name, disturb] of Object.entries(DISTURBANCES)) {
+  for (const role of ["leader", "follower"]) {
+    test(`no member reports a missing leader to clients if a ${role} ${name}`, () =>
+      SimWorld.run(async (world) => {
+        const { machines, leader, followers, tryLargePuts } = await start(world);
+        const victim = role === "leader" ? leader : followers[0];
+        let reports = 0;
+        for (const { api } of machines) api!.onLeaderLost(() => reports++);
+        victim.member!.core.driver.onLeaderChange(() => {
+          if (victim.api!.leaderId === 0n && !victim.api!.expectsLeader) reports++;
+        });
+        disturb(victim);
+        await tryLargePuts(followers[1]);
+        assert.equal(await get(victim.api!, "large"), LARGE);
+        assert.equal(reports, 0);
+      }));
+  }
+}
+
+test("members that lose their leader to a timeout expect no other", () =>
+  SimWorld.run(async (world) => {
+    const { machines, network } = await start(world);
+    const expectations: boolean[] = [];
+    for (const { api, member } of machines) {
+      member!.core.driver.onLeaderChange(() => expectations.push(api!.expectsLeader));
+      for (const other of machines) network.disconnect(api!.id, other.api!.id);
+    }
+    await world.clock.sleep(SETTLE_MS);
+    assert.deepEqual(expectations, [false, false, false]);
   }));
 
 test("a member sends clients elsewhere before it loses its leader, and not while it is healthy", () =>

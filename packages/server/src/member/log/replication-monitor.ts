@@ -19,14 +19,12 @@ export interface ReplicationMonitorOptions {
   readonly node: RawNode;
   readonly transport: Pick<Transport, "send" | "linkFault" | "roundTripMs">;
   readonly settings: Pick<MemberSettings, "electionTicks" | "tickMs">;
-  /** The last index that this member has synced. */
-  readonly durableIndex: () => number;
   readonly log: Log;
 }
 
 /** The election timeouts for which a leader that cannot commit leaves the others to elect its successor. */
 const WITHDRAWAL_TIMEOUTS = 10;
-/** A follower is far behind, or cut off from its leader, after this many election timeouts and at least `STUCK_MS_MIN`. */
+/** A follower is cut off from its leader after this many election timeouts and at least `STUCK_MS_MIN`. */
 const STUCK_TIMEOUTS = 3;
 const STUCK_MS_MIN = 5_000;
 
@@ -55,10 +53,12 @@ export class ReplicationMonitor {
   /** For how long this member has been unable to send to its leader. */
   #unsentTicks = 0;
   #leaderCommit = 0;
-  /** `#leaderCommit` at each of the last `#stuckTicks` ticks. The oldest is at `#position`. */
+  /** `#leaderCommit` at each tick of the last election timeout. The oldest is at `#position`. */
   readonly #leaderCommits: Float64Array;
   #position = 0;
   #ticks = 0;
+  /** The tick at which `expectsLeader` was last renewed. */
+  #ledAt = -Infinity;
   /** The tick at which each peer was last heard. */
   readonly #heardAt = new Map<NodeId, number>();
 
@@ -66,7 +66,7 @@ export class ReplicationMonitor {
     this.#options = options;
     const { electionTicks, tickMs } = options.settings;
     this.#stuckTicks = Math.ceil(Math.max(STUCK_TIMEOUTS * electionTicks, STUCK_MS_MIN / tickMs));
-    this.#leaderCommits = new Float64Array(this.#stuckTicks);
+    this.#leaderCommits = new Float64Array(electionTicks);
   }
 
   /** Set while this member knows a leader, but writes through it cannot succeed. */
@@ -77,15 +77,16 @@ export class ReplicationMonitor {
     return isCutOff ? CANNOT_FOLLOW : undefined;
   }
 
-  /** True with a fault, or while the log lacks entries that were committed long ago. A slow apply does not count. */
-  get isStuck(): boolean {
-    const { node, durableIndex } = this.#options;
-    const index = Math.min(node.raft.log.committed, durableIndex());
-    return this.fault !== undefined || index < this.#leaderCommits[this.#position]!;
+  /**
+   * True for an election timeout after this member last heard its leader, or was deposed. An etcd member would still
+   * name the old leader for that long, whereas this one elects a successor just as the old one's clients reconnect.
+   */
+  get expectsLeader(): boolean {
+    return this.#ticks - this.#ledAt < this.#options.settings.electionTicks;
   }
 
   /**
-   * Returns why a request would probably be slower here than on another member. This reacts sooner than `isStuck`, and
+   * Returns why a request would probably be slower here than on another member. This reacts sooner than `fault`, and
    * may be wrong, because it only costs a client one round trip.
    */
   findDelay(appliedIndex: number): string | undefined {
@@ -105,7 +106,7 @@ export class ReplicationMonitor {
     if ((transport.roundTripMs?.(lead) ?? 0) > electionTicks * tickMs) {
       return "slow link to the leader";
     }
-    const commit = this.#leaderCommits.at(this.#position - electionTicks)!;
+    const commit = this.#leaderCommits[this.#position]!;
     return appliedIndex < commit ? "lags behind the leader" : undefined;
   }
 
@@ -123,7 +124,7 @@ export class ReplicationMonitor {
   }
 
   /** Call for each message from a peer. Returns false if Raft must not see it. */
-  admit({ type, from, index, commit }: Message): boolean {
+  admit({ type, from, term, index, commit }: Message): boolean {
     if (type === "MsgHeartbeat" || type === "MsgApp") {
       this.#leaderCommit = Math.max(this.#leaderCommit, commit, type === "MsgApp" ? 0 : index);
     }
@@ -131,6 +132,9 @@ export class ReplicationMonitor {
     if (type === "MsgProp") return true;
     if (this.#isIgnored(from)) return false;
     this.#heardAt.set(from, this.#ticks);
+    const { raft } = this.#options.node;
+    const isDeposed = raft.lead === raft.id && term > raft.term && type !== "MsgPreVote";
+    if (from === raft.lead || isDeposed) this.#ledAt = this.#ticks;
     return true;
   }
 
@@ -140,7 +144,7 @@ export class ReplicationMonitor {
     const { lead, id } = node.raft;
     this.#ticks += 1;
     this.#leaderCommits[this.#position] = this.#leaderCommit;
-    this.#position = (this.#position + 1) % this.#stuckTicks;
+    this.#position = (this.#position + 1) % this.#leaderCommits.length;
     const cannotSend = lead !== NONE && lead !== id && transport.linkFault(lead) !== undefined;
     this.#unsentTicks = cannotSend ? this.#unsentTicks + 1 : 0;
     this.#findStalled();

@@ -5,30 +5,19 @@ import { LeaderLossMonitor } from "./leader-loss-monitor.ts";
 test("listeners are called once per loss, after three election timeouts", () => {
   let hasLeader = false;
   let notified = 0;
-  const loss = new LeaderLossMonitor({
-    electionTimeoutMs: 1_000,
-    hasLeader: () => hasLeader,
-    isStuck: () => false,
-  });
+  const loss = new LeaderLossMonitor({ electionTicks: 10, hasLeader: () => hasLeader });
+  const run = (ticks: number, withLeader: boolean) => {
+    hasLeader = withLeader;
+    for (let tick = 0; tick < ticks; tick++) loss.tick();
+    return [notified, loss.isLost];
+  };
   const unsubscribe = loss.onLost(() => notified++);
-  loss.tick(500_000);
-  loss.tick(502_999);
-  assert.ok(!loss.isLost);
-  loss.tick(503_000);
-  loss.tick(509_000);
-  assert.deepEqual([notified, loss.isLost], [1, true]);
-  hasLeader = true;
-  loss.tick(510_000);
-  assert.ok(!loss.isLost);
-  hasLeader = false;
-  loss.tick(512_999);
-  assert.equal(notified, 1);
-  loss.tick(513_000);
-  assert.equal(notified, 2);
+  assert.deepEqual(run(29, false), [0, false]);
+  assert.deepEqual(run(60, false), [1, true]);
+  assert.deepEqual(run(1, true), [1, false]);
+  assert.deepEqual(run(29, false), [1, false]);
+  assert.deepEqual(run(1, false), [2, true]);
   unsubscribe();
-  hasLeader = true;
-  loss.tick(514_000);
-  hasLeader = false;
-  loss.tick(520_000);
-  assert.equal(notified, 2);
+  run(1, true);
+  assert.deepEqual(run(30, false), [2, true]);
 });

@@ -1,21 +1,17 @@
-/** Notifies listeners when this member has been without a leader, or stuck, for three election timeouts. */
+/** Notifies listeners when this member has been without a leader for three election timeouts. */
 export interface LeaderLossMonitorOptions {
-  readonly electionTimeoutMs: number;
+  readonly electionTicks: number;
   readonly hasLeader: () => boolean;
-  /** See `ReplicationMonitor.isStuck`. */
-  readonly isStuck: () => boolean;
 }
 
 const ELECTION_TIMEOUTS = 3;
 
+/** Counts ticks rather than time, because a paused process has had no chance to hear from a leader. */
 export class LeaderLossMonitor {
   readonly #options: LeaderLossMonitorOptions;
   readonly #listeners = new Set<() => void>();
-  /** Undefined before the first tick. */
-  #leaderSeenMs: number | undefined;
+  #leaderlessTicks = 0;
   #isLost = false;
-  /** When to report that the member is stuck. Undefined while it is not, and infinite once reported. */
-  #stuckDeadlineMs: number | undefined;
 
   constructor(options: LeaderLossMonitorOptions) {
     this.#options = options;
@@ -33,38 +29,20 @@ export class LeaderLossMonitor {
   }
 
   /** Call on every tick. */
-  tick(nowMs: number): void {
-    const { electionTimeoutMs, hasLeader } = this.#options;
-    this.#leaderSeenMs ??= nowMs;
+  tick(): void {
+    const { electionTicks, hasLeader } = this.#options;
     if (hasLeader()) {
-      this.#leaderSeenMs = nowMs;
+      this.#leaderlessTicks = 0;
       this.#isLost = false;
-    } else if (nowMs - this.#leaderSeenMs >= ELECTION_TIMEOUTS * electionTimeoutMs) {
+    } else if (++this.#leaderlessTicks >= ELECTION_TIMEOUTS * electionTicks) {
       this.declareLost();
     }
-    this.#checkStuck(nowMs);
-  }
-
-  #checkStuck(nowMs: number): void {
-    const { electionTimeoutMs, isStuck } = this.#options;
-    if (!isStuck()) {
-      this.#stuckDeadlineMs = undefined;
-      return;
-    }
-    this.#stuckDeadlineMs ??= nowMs + ELECTION_TIMEOUTS * electionTimeoutMs;
-    if (nowMs < this.#stuckDeadlineMs) return;
-    this.#stuckDeadlineMs = Infinity;
-    this.#notify();
   }
 
   /** Notifies the listeners without waiting for the timeout. */
   declareLost(): void {
     if (this.#isLost) return;
     this.#isLost = true;
-    this.#notify();
-  }
-
-  #notify(): void {
     for (const listener of [...this.#listeners]) listener();
   }
 }
