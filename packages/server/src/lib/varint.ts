@@ -1,7 +1,14 @@
 /** Varints for the layers that may not import protobuf messages, such as `raft` and `storage`. */
 import { VARINT_BYTES_MAX, writeVarint } from "@kvorum/proto";
 
-export { readVarint, VARINT_BYTES_MAX, varintEnd, VarintReader, writeVarint } from "@kvorum/proto";
+export {
+  readVarint,
+  VARINT_BYTES_MAX,
+  varintEnd,
+  varintLength,
+  VarintReader,
+  writeVarint,
+} from "@kvorum/proto";
 
 export function encodeVarints(...values: readonly number[]): Buffer {
   const bytes = Buffer.allocUnsafe(values.length * VARINT_BYTES_MAX);

@@ -223,5 +223,6 @@ export async function compactIndex(
     for (const key of removedKeys) state.index.delete(key);
     await slicer.pause();
   }
+  await state.index.repack(slicer, ctx.isCanceled);
   return { removed, dropped, maxRemovedKeyRevision };
 }

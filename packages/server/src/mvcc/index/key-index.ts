@@ -11,6 +11,7 @@
  * tombstones, needs no structure of its own, because every entry has its create revision and version.
  */
 import { assert, fail } from "../../lib/assert.ts";
+import { varintLength } from "../../lib/varint.ts";
 import { type KeyVersion, PackedRevisions } from "./packed-revisions.ts";
 
 const MAIN = 0;
@@ -27,7 +28,23 @@ const REVISIONS_PER_WEIGHT = 128;
 
 export type DropRevision = (main: number, sub: number, tombstone: boolean) => void;
 
-export class KeyIndex {
+export const LEASE_BYTES = 8;
+
+export interface HistorySize {
+  /** Number of revisions. */
+  readonly length: number;
+  /** The encoded size of the lease and of all revisions but the first (see `packed-entry.ts`). */
+  readonly historyBytes: number;
+  /** The memory that the history holds outside the heap. */
+  readonly bufferBytes: number;
+}
+
+/** The encoded size of a revision that is `distance` main revisions after the previous one. */
+export function laterRevisionBytes(distance: number, sub: number): number {
+  return varintLength(distance) + varintLength(sub * 2);
+}
+
+export class KeyIndex implements HistorySize {
   /** Main revision of the newest entry. */
   main = 0;
   sub = 0;
@@ -42,10 +59,19 @@ export class KeyIndex {
   /** At most one of these two is set. */
   #history: number[] | undefined = undefined;
   #packed: PackedRevisions | undefined = undefined;
+  #laterBytes = 0;
 
   /** Number of revisions, including the newest; 0 before the first put. */
   get length(): number {
     return this.main === 0 ? 0 : this.#olderCount() + 1;
+  }
+
+  get historyBytes(): number {
+    return this.lease === 0n ? this.#laterBytes : this.#laterBytes + LEASE_BYTES;
+  }
+
+  get bufferBytes(): number {
+    return this.#packed === undefined ? 0 : this.#packed.bufferBytes;
   }
 
   /** The relative cost of visiting the key, including decoding a long history; 1 for most keys. */
@@ -85,11 +111,12 @@ export class KeyIndex {
 
   /**
    * Sets the older revisions of a key whose newest revision has been restored: main, sub, created and version
-   * of each, oldest first. Takes ownership of the array.
+   * of each, oldest first. Takes ownership of the array. `laterBytes` is the encoded size of all revisions but the first.
    */
-  restoreHistory(history: number[]): void {
+  restoreHistory(history: number[], laterBytes: number): void {
     assert(this.length === 1, "a history is restored twice");
     this.#history = history;
+    this.#laterBytes = laterBytes;
   }
 
   /** Moves a long history off the heap. A restored one needs this call if the object is kept. */
@@ -194,7 +221,12 @@ export class KeyIndex {
     if (count >= older) {
       this.#history = undefined;
       this.#packed = undefined;
+      this.#laterBytes = 0;
     } else if (count > 0) {
+      for (let i = 1; i <= count; i++) {
+        const previousMain = this.mainAt(i - 1);
+        this.#laterBytes -= laterRevisionBytes(this.mainAt(i) - previousMain, this.subAt(i));
+      }
       this.#history = this.#history?.slice(count * STRIDE);
       this.#packed?.dropOldest(count);
     }
@@ -208,6 +240,7 @@ export class KeyIndex {
   #reset(): void {
     this.main = 0;
     this.sub = 0;
+    this.#laterBytes = 0;
     this.#history = undefined;
     this.#packed = undefined;
   }
@@ -221,7 +254,10 @@ export class KeyIndex {
   #add(main: number, sub: number, created: number, version: number): void {
     const isNewer = main > this.main || (main === this.main && sub > this.sub);
     if (!isNewer) fail(`revision ${main}.${sub} is not above ${this.main}.${this.sub}`);
-    if (this.main !== 0) this.#pushNewestToHistory();
+    if (this.main !== 0) {
+      this.#laterBytes += laterRevisionBytes(main - this.main, sub);
+      this.#pushNewestToHistory();
+    }
     this.main = main;
     this.sub = sub;
     this.created = created;

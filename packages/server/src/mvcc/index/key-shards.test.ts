@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { KeyIndex } from "./key-index.ts";
-import { KeyShards } from "./key-shards.ts";
+import { shardIndex } from "./key-shards.ts";
 
 const KEYS = 20_000;
 
@@ -13,13 +12,12 @@ const patterns: Record<string, (n: number) => string> = {
 };
 
 for (const [description, createKey] of Object.entries(patterns)) {
-  test(`20,000 keys that differ ${description} stay loaded`, () => {
-    const shards = new KeyShards();
-    let evicted = 0;
+  test(`20,000 keys that differ ${description} spread over the shards`, () => {
+    const sizes = new Map<number, number>();
     for (let n = 0; n < KEYS; n++) {
-      shards.add(createKey(n), new KeyIndex());
-      if (shards.evictOldest(createKey(n)) !== undefined) evicted++;
+      const shard = shardIndex(createKey(n));
+      sizes.set(shard, (sizes.get(shard) ?? 0) + 1);
     }
-    assert.equal(evicted, 0);
+    assert.ok(Math.max(...sizes.values()) <= 128);
   });
 }

@@ -5,17 +5,15 @@
 import type { KeyIndex } from "./key-index.ts";
 
 const SHARDS = 1024;
-/** About 130,000 keys across all shards. */
-const SHARD_KEYS_MAX = 128;
 
 export class KeyShards {
   readonly #shards: Map<string, KeyIndex>[] = Array.from({ length: SHARDS }, () => new Map());
+  #nextShard = 0;
 
   get(key: string): KeyIndex | undefined {
     return this.#shards[shardIndex(key)]!.get(key);
   }
 
-  /** The key must not be present yet. */
   add(key: string, keyIndex: KeyIndex): void {
     this.#shards[shardIndex(key)]!.set(key, keyIndex);
   }
@@ -24,20 +22,25 @@ export class KeyShards {
     this.#shards[shardIndex(key)]!.delete(key);
   }
 
-  /** If the shard of `key` is over capacity, evicts and returns its oldest entry. */
-  evictOldest(key: string): readonly [string, KeyIndex] | undefined {
-    const shard = this.#shards[shardIndex(key)]!;
-    if (shard.size <= SHARD_KEYS_MAX) return undefined;
-    for (const entry of shard) {
-      shard.delete(entry[0]);
-      return entry;
+  /** Evicts and returns the oldest entry of each shard in turn. */
+  evictNext(): readonly [string, KeyIndex] | undefined {
+    for (let remaining = SHARDS; remaining > 0; remaining--) {
+      this.#nextShard = (this.#nextShard + 1) % SHARDS;
+      const shard = this.#shards[this.#nextShard]!;
+      if (shard.size > 0) return takeOldest(shard);
     }
     return undefined;
   }
 }
 
+function takeOldest(shard: Map<string, KeyIndex>): readonly [string, KeyIndex] {
+  const entry = shard.entries().next().value!;
+  shard.delete(entry[0]);
+  return entry;
+}
+
 /** Hashes the whole key, because keys may differ at the start, at the end or only in the middle. */
-function shardIndex(key: string): number {
+export function shardIndex(key: string): number {
   let hash = key.length;
   for (let i = 0; i < key.length; i++) {
     hash = (Math.imul(hash, 31) + key.charCodeAt(i)) | 0;

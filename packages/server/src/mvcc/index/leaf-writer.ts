@@ -86,7 +86,7 @@ export class LeafWriter {
     }
   }
 
-  finish(): readonly IndexLeaf[] {
+  finish(): IndexLeaf[] {
     this.#flush();
     return this.#leaves;
   }

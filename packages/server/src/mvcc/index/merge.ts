@@ -11,7 +11,7 @@ const STEP_VERSIONS = 64;
 
 export interface LoadedIndex {
   /** Sorted by key, without duplicates. */
-  readonly leaves: readonly IndexLeaf[];
+  readonly leaves: IndexLeaf[];
   readonly live: number;
   readonly size: number;
 }

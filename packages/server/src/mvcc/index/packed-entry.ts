@@ -11,7 +11,7 @@
 import { assert } from "../../lib/assert.ts";
 import { copyRange, getBigUint64, putBigUint64 } from "../../lib/bytes.ts";
 import { VARINT_BYTES_MAX, writeVarint } from "../../lib/varint.ts";
-import { KeyIndex } from "./key-index.ts";
+import { KeyIndex, LEASE_BYTES } from "./key-index.ts";
 import type { KeyRevisions } from "./key-revisions.ts";
 import type { KeyVersion } from "./packed-revisions.ts";
 
@@ -19,7 +19,6 @@ import type { KeyVersion } from "./packed-revisions.ts";
 const REVISION_NUMBERS = 4;
 /** A key with a longer history stays loaded, because unpacking it is too slow. */
 export const PACKED_REVISIONS_MAX = 64;
-const LEASE_BYTES = 8;
 const FIRST_BYTES_MAX = 6 * VARINT_BYTES_MAX + LEASE_BYTES;
 const LATER_BYTES_MAX = 2 * VARINT_BYTES_MAX;
 
@@ -100,8 +99,9 @@ export class EntryReader {
   bytes: Buffer = NO_BYTES;
   /** Offset of the next byte. */
   offset = 0;
-  /** These two fields describe the history that `skipHistory` skipped last. */
+  /** These three fields describe the history that `skipHistory` skipped last. */
   revisions = 0;
+  historyBytes = 0;
   isLive = false;
 
   open(bytes: Buffer, offset: number): void {
@@ -116,9 +116,11 @@ export class EntryReader {
     return this.bytes.toString("latin1", this.offset - length, this.offset);
   }
 
-  skipKey(): void {
+  /** Returns the key's length. */
+  skipKey(): number {
     const length = this.varint();
     this.offset += length;
+    return length;
   }
 
   /** Reads the history that follows the key. */
@@ -157,18 +159,21 @@ export class EntryReader {
     return nextMain === main && nextSub === sub;
   }
 
-  /** Skips the history that follows the key, and sets `revisions` and `isLive`. */
+  /** Skips the history that follows the key, and sets `revisions`, `historyBytes` and `isLive`. */
   skipHistory(): void {
+    const leaseBytes = (this.bytes[this.offset]! & 1) * LEASE_BYTES;
     const laterCount = this.#readHeader(undefined);
     this.revisions = laterCount + 1;
     this.varint();
     this.varint();
     this.varint();
     this.isLive = this.varint() > 0;
+    const laterStart = this.offset;
     for (let remaining = laterCount; remaining > 0; remaining--) {
       this.varint();
       this.isLive = this.varint() % 2 === 0;
     }
+    this.historyBytes = leaseBytes + this.offset - laterStart;
   }
 
   /** Appends the history that follows the key to `keys`. */
@@ -206,6 +211,7 @@ export class EntryReader {
     let sub = this.varint();
     let created = main - this.varint();
     let version = this.varint();
+    const laterStart = this.offset;
     for (let offset = 0; offset < older.length; offset += REVISION_NUMBERS) {
       older[offset] = main;
       older[offset + 1] = sub;
@@ -219,7 +225,7 @@ export class EntryReader {
       version = isTombstone ? 0 : version + 1;
     }
     keyIndex.restore(main, sub, created, version);
-    keyIndex.restoreHistory(older);
+    keyIndex.restoreHistory(older, this.offset - laterStart);
   }
 
   /** Reads a varint without validation. Entries are either written by this process or checksummed. */

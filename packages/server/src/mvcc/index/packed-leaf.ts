@@ -5,8 +5,7 @@
  *     entries   concatenated (see `packed-entry.ts`)
  *
  * The history of a key that is in use is loaded into a `KeyIndex`, and its entry is then only a placeholder. The leaf
- * also references these objects, so that scanning it needs no key lookups. A leaf that comes from an image stays
- * frozen, without a table, until one of its keys is looked up.
+ * also references these objects, so that scanning it needs no key lookups.
  */
 import { copyRange } from "../../lib/bytes.ts";
 import {
@@ -17,14 +16,17 @@ import {
   REVISIONS_MAX,
 } from "./frozen-block.ts";
 import { ImageError } from "./image-header.ts";
+import type { IndexUsage } from "./index-usage.ts";
 import { KeyIndex } from "./key-index.ts";
 import { KeyRevisions } from "./key-revisions.ts";
-import type { Region, LeafAllocator } from "./leaf-allocator.ts";
+import { type LeafAllocator, type Region, REGION_UNIT_BYTES } from "./leaf-allocator.ts";
 import { EntryReader, entryBytesMax, PACKED_REVISIONS_MAX, writeEntry } from "./packed-entry.ts";
 
 const TABLE_BYTES = 2 * 4 * BLOCK_KEYS_MAX;
 /** A larger leaf is split, because inserting a key moves half of its bytes on average. */
 const LEAF_BYTES_MAX = 16 * 1024;
+/** Repacking fills leaves to this fraction, so that the next insertions do not split them all. */
+const REPACKED_FRACTION = 7 / 8;
 
 /** A group of keys that can be counted without visiting them. */
 export interface KeyGroup {
@@ -49,7 +51,6 @@ export class PackedLeaf implements BlockStats {
   /** An upper bound on the revisions in the leaf, excluding those of loaded keys. */
   maxRevision = 0;
   readonly #allocator: LeafAllocator;
-  #frozen: FrozenBlock | undefined;
   #region: Region;
   /** Total size of the entries. */
   #used = 0;
@@ -62,23 +63,26 @@ export class PackedLeaf implements BlockStats {
     this.#region = region;
   }
 
-  static fromBlock(
-    lowerBound: string,
-    allocator: LeafAllocator,
-    block: FrozenBlock,
-    maxRevision: number,
-  ): PackedLeaf {
-    const leaf = new PackedLeaf(lowerBound, allocator);
-    leaf.#frozen = block;
-    leaf.size = block.size;
-    leaf.live = block.live;
-    leaf.hasLeases = block.hasLeases;
-    leaf.maxRevision = maxRevision;
-    return leaf;
-  }
-
-  get frozen(): FrozenBlock | undefined {
-    return this.#frozen;
+  /** Copies a block into an empty leaf, and adds its keys to `usage`. */
+  fill(block: FrozenBlock, maxRevision: number, usage: IndexUsage): void {
+    this.#reserve(block.bytes.length);
+    this.#used = block.bytes.length;
+    this.size = block.size;
+    this.live = block.live;
+    this.hasLeases = block.hasLeases;
+    this.maxRevision = maxRevision;
+    const { bytes, words, start } = this.#region;
+    const table = start >>> 2;
+    const entries = start + TABLE_BYTES;
+    bytes.set(block.bytes, entries);
+    reader.open(bytes, entries);
+    for (let slot = 0; slot < block.size; slot++) {
+      words[table + slot] = reader.offset - entries;
+      words[table + BLOCK_KEYS_MAX + slot] = 0;
+      const keyLength = reader.skipKey();
+      reader.skipHistory();
+      usage.count(1, keyLength, reader.revisions, reader.historyBytes);
+    }
   }
 
   /** True if the leaf must be split before another key is added. */
@@ -88,7 +92,6 @@ export class PackedLeaf implements BlockStats {
 
   /** Returns the key's slot, or −1 − its insertion point if it is absent. */
   find(key: string): number {
-    this.#unfreeze();
     const { bytes, words, start } = this.#region;
     const table = start >>> 2;
     const entries = start + TABLE_BYTES;
@@ -189,6 +192,7 @@ export class PackedLeaf implements BlockStats {
     if (keyIndex.length > PACKED_REVISIONS_MAX) {
       const key = this.keyAt(slot);
       this.#replace(slot, this.#lengthAt(slot), pack(key, PLACEHOLDER));
+      this.shrink();
     }
     return keyIndex;
   }
@@ -245,29 +249,40 @@ export class PackedLeaf implements BlockStats {
     }
   }
 
-  /** Moves the upper half of the keys to a new leaf. */
-  split(): PackedLeaf {
-    const half = this.size >>> 1;
-    const right = new PackedLeaf(this.keyAt(half), this.#allocator);
-    right.appendFrom(this, half);
-    for (let slot = half; slot < this.size; slot++) {
+  /** Returns how many of the first keys of the next leaf repacking moves into this one. */
+  countFitting(next: PackedLeaf): number {
+    const countMax = Math.min(next.size, BLOCK_KEYS_MAX * REPACKED_FRACTION - this.size);
+    let count = 0;
+    while (
+      count < countMax &&
+      this.#used + next.#offsetAt(count) < LEAF_BYTES_MAX * REPACKED_FRACTION
+    ) {
+      count++;
+    }
+    return count;
+  }
+
+  /** Moves the keys from slot `first` onward to a new leaf. */
+  split(first: number = this.size >>> 1): PackedLeaf {
+    const right = new PackedLeaf(this.keyAt(first), this.#allocator);
+    right.appendFrom(this, first);
+    for (let slot = first; slot < this.size; slot++) {
       if (this.isLoadedAt(slot)) this.#markUnloaded(slot);
     }
-    this.size = half;
-    this.#used = this.#region.words[(this.#region.start >>> 2) + half]!;
+    this.#used = this.#offsetAt(first);
+    this.size = first;
     this.live -= right.live;
-    this.#shrink();
+    this.shrink();
     return right;
   }
 
   /** Appends copies of another leaf's keys, starting at slot `first`. They must sort after all keys of this leaf. */
   appendFrom(other: PackedLeaf, first: number): void {
-    other.#unfreeze();
-    this.#unfreeze();
+    const from = other.#offsetAt(first);
+    // This comes first, because it can move the other leaf's region.
+    this.#reserve(other.#used - from);
     const { bytes, words, start } = other.#region;
     const table = start >>> 2;
-    const from = first === other.size ? other.#used : words[table + first]!;
-    this.#reserve(other.#used - from);
     const target = this.#region;
     const entries = target.start + TABLE_BYTES;
     const origin = start + TABLE_BYTES;
@@ -285,6 +300,12 @@ export class PackedLeaf implements BlockStats {
     this.maxRevision = Math.max(this.maxRevision, other.maxRevision);
   }
 
+  /** Moves the leaf to the smallest region that fits it. */
+  shrink(): void {
+    const needed = TABLE_BYTES + this.#used;
+    if (needed + REGION_UNIT_BYTES <= this.#region.length) this.#reallocate(needed);
+  }
+
   /** Releases the leaf's memory. The leaf must not be used afterward. */
   release(): void {
     this.#allocator.release(this.#region);
@@ -293,10 +314,6 @@ export class PackedLeaf implements BlockStats {
 
   /** Writes all keys starting at slot `first`. */
   writeTo(writer: BlockWriter, first: number): void {
-    if (this.#frozen !== undefined) {
-      writer.addPacked(this.#frozen.packed);
-      return;
-    }
     const { bytes, start } = this.#region;
     if (this.loaded === 0 && first === 0 && this.size > 0) {
       const { size, live, hasLeases } = this;
@@ -310,26 +327,6 @@ export class PackedLeaf implements BlockStats {
         throw new ImageError(`a key has ${keyIndex.length} revisions`);
       }
       writer.add(this.keyAt(slot), keyIndex);
-    }
-  }
-
-  /** Builds the table of a frozen leaf. */
-  #unfreeze(): void {
-    const frozen = this.#frozen;
-    if (frozen === undefined) return;
-    this.#frozen = undefined;
-    this.#used = 0;
-    this.#reserve(frozen.bytes.length);
-    const { bytes, words, start } = this.#region;
-    const entries = start + TABLE_BYTES;
-    frozen.bytes.copy(bytes, entries);
-    this.#used = frozen.bytes.length;
-    reader.open(bytes, entries);
-    for (let slot = 0; slot < this.size; slot++) {
-      words[(start >>> 2) + slot] = reader.offset - entries;
-      words[this.#handleIndex(slot)] = 0;
-      reader.skipKey();
-      reader.skipHistory();
     }
   }
 
@@ -349,10 +346,13 @@ export class PackedLeaf implements BlockStats {
     return reader.isLive;
   }
 
-  #lengthAt(slot: number): number {
+  #offsetAt(slot: number): number {
     const { words, start } = this.#region;
-    const pos = (start >>> 2) + slot;
-    return (slot + 1 === this.size ? this.#used : words[pos + 1]!) - words[pos]!;
+    return slot === this.size ? this.#used : words[(start >>> 2) + slot]!;
+  }
+
+  #lengthAt(slot: number): number {
+    return this.#offsetAt(slot + 1) - this.#offsetAt(slot);
   }
 
   #markLoaded(slot: number, keyIndex: KeyIndex): void {
@@ -394,17 +394,13 @@ export class PackedLeaf implements BlockStats {
       this.#used += length - old;
     }
     copyRange(scratch, 0, length, bytes, pos);
-    if (length < old && 2 * (TABLE_BYTES + this.#used) < this.#region.length) this.#shrink();
+    if (length < old && 2 * (TABLE_BYTES + this.#used) < this.#region.length) this.shrink();
   }
 
   /** Ensures capacity for `count` more bytes of entries. */
   #reserve(count: number): void {
     const needed = TABLE_BYTES + this.#used + count;
     if (needed > this.#region.length) this.#reallocate(needed);
-  }
-
-  #shrink(): void {
-    this.#reallocate(TABLE_BYTES + this.#used);
   }
 
   #reallocate(needed: number): void {
@@ -420,7 +416,13 @@ export class PackedLeaf implements BlockStats {
 
 /** Shared by all leaves without loaded keys. */
 const NO_HISTORIES: (KeyIndex | undefined)[] = [];
-const NO_REGION: Region = { bytes: Buffer.alloc(0), words: new Int32Array(0), start: 0, length: 0 };
+const NO_REGION: Region = {
+  bytes: Buffer.alloc(0),
+  words: new Int32Array(0),
+  start: 0,
+  position: 0,
+  length: 0,
+};
 
 /** The dummy history stored in the entries of loaded keys. */
 const PLACEHOLDER = new KeyIndex();

@@ -79,6 +79,8 @@ export class PackedRevisions {
   #first = 0;
   #end = 0;
   #lastMain = 0;
+  /** The size of the chunks. */
+  bufferBytes: number = BLOCK_BYTES;
 
   get length(): number {
     return this.#end - this.#first;
@@ -127,10 +129,12 @@ export class PackedRevisions {
     this.#seekBlock("first", this.#first);
     cursorChunks = undefined;
     const chunks = this.#chunks;
-    chunks.splice(0, Math.floor(cursor.block / CHUNK_BLOCKS));
+    const dropped = chunks.splice(0, Math.floor(cursor.block / CHUNK_BLOCKS));
+    this.bufferBytes -= dropped.length * CHUNK_BYTES;
     const start = (cursor.block % CHUNK_BLOCKS) * BLOCK_BYTES;
     if (chunks.length > 1 || start === 0) return;
-    chunks[0] = chunks[0]!.slice(start, roundUpToBlock(this.#used));
+    chunks[0] = trackIndexBuffer(chunks[0]!.slice(start, roundUpToBlock(this.#used)));
+    this.bufferBytes = chunks[0].length;
     this.#used -= start;
   }
 
@@ -153,11 +157,13 @@ export class PackedRevisions {
     let start = roundUpToBlock(this.#used);
     if (start === CHUNK_BYTES) {
       chunks.push(createChunk(CHUNK_BYTES));
+      this.bufferBytes += CHUNK_BYTES;
       start = 0;
     } else if (start === chunks.at(-1)!.length) {
       const grown = createChunk(Math.min(CHUNK_BYTES, roundUpToBlock(start * 1.5)));
       grown.set(chunks[0]!);
       chunks[0] = grown;
+      this.bufferBytes = grown.length;
     }
     const bytes = chunks.at(-1)!;
     bytes[start] = 1;

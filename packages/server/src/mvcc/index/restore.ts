@@ -182,13 +182,13 @@ async function installIndex(
   const { leaves, live } = await loader.mergePending(pause);
   state.currentRevision = Math.max(state.currentRevision, maxRevision, loader.lastMainRevision);
   state.keysTotal = live;
-  await state.index.load(leaves, state.currentRevision, pause);
   for (const leaf of leaves) {
     if (mayHaveLeases(leaf)) {
       visitLeases(leaf, (lease, key) => leases.attach(lease, key));
       await pause();
     }
   }
+  await state.index.load(leaves, state.currentRevision, pause);
 }
 
 /**

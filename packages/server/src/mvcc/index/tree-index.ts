@@ -12,30 +12,47 @@
 import { assert } from "../../lib/assert.ts";
 import { BPlusTree } from "../../lib/b-plus-tree.ts";
 import type { MaybeYield } from "../../lib/key-order.ts";
-import { type BlockWriter, FrozenBlock } from "./frozen-block.ts";
+import type { Slicer } from "../../lib/steps.ts";
+import { BLOCK_KEYS_MAX, type BlockWriter, FrozenBlock } from "./frozen-block.ts";
+import { HistoryChange, type IndexMemory, IndexUsage } from "./index-usage.ts";
 import { KeyIndex } from "./key-index.ts";
 import type { PickKeys } from "./key-revisions.ts";
 import { KeyShards } from "./key-shards.ts";
 import { LeafAllocator } from "./leaf-allocator.ts";
 import { getFirstKey, type IndexLeaf } from "./leaf-writer.ts";
-import { EntryReader, PACKED_REVISIONS_MAX } from "./packed-entry.ts";
+import { PACKED_REVISIONS_MAX } from "./packed-entry.ts";
 import { type KeyGroup, PackedLeaf } from "./packed-leaf.ts";
 
 /** Leaves added to the tree between yields. */
-const LEAVES_PER_YIELD = 256;
+const LEAVES_PER_YIELD = 64;
 /** A leaf with at most this many keys may be merged with the next one. */
 const SMALL_LEAF_KEYS = 16;
 const MERGED_KEYS_MAX = 32;
 const KEY_BYTES_PER_WEIGHT = 1024;
+const EVICTIONS_PER_LOAD = 4;
+const EVICTIONS_PER_STEP = 16;
+const CACHED_KEYS_MAX = 128 * 1024;
+/** A loaded key is in memory twice, so fewer long keys stay loaded. */
+const CACHED_KEY_BYTES_MAX = 16 * 1024 * 1024;
+/** Repacking visits every leaf, so it must be able to free this much. */
+const REPACK_GAIN_FRACTION = 1 / 16;
+const REPACK_GAIN_BYTES_MIN = 4 * 1024;
 
 type Visit = (key: string, keyIndex: KeyIndex) => boolean;
 type UpdateHistory = (key: string, keyIndex: KeyIndex) => void;
 
 export class TreeIndex {
+  /** Limits `memory.cacheBytes`. Lookups approach a lowered limit gradually, and `repack` reaches it. */
+  cacheBytesMax: number = Infinity;
   readonly #allocator = new LeafAllocator();
   /** Keyed by lower bound. The first leaf has the bound "" and always exists. */
   readonly #leaves = new BPlusTree<PackedLeaf>();
   readonly #loaded = new KeyShards();
+  readonly #usage = new IndexUsage();
+  readonly #change = new HistoryChange(this.#usage);
+  #repacking: Promise<void> | undefined = undefined;
+  /** The excess that the last repacking could not free, and that therefore does not justify another. */
+  #remainingExcessBytes = 0;
   #size = 0;
   /** A key created by the last call that has not been inserted into its leaf yet. */
   #pendingKey: PendingKey | undefined = undefined;
@@ -48,17 +65,24 @@ export class TreeIndex {
 
   /** Number of keys, including deleted keys that still have history. */
   get size(): number {
-    this.#insertPendingKey();
+    this.#finishLastCall();
     return this.#size;
   }
 
+  get memory(): IndexMemory {
+    this.#finishLastCall();
+    const { dataBytes, heapBytes, cacheBytes, historyBufferBytes } = this.#usage;
+    const allocatedBytes = this.#allocator.allocatedBytes + historyBufferBytes;
+    return { dataBytes, heapBytes, allocatedBytes, cacheBytes };
+  }
+
   get(key: string): KeyIndex | undefined {
-    this.#insertPendingKey();
+    this.#finishLastCall();
     const loaded = this.#loaded.get(key);
-    if (loaded !== undefined) return loaded;
+    if (loaded !== undefined) return this.#track(key, loaded);
     const leaf = this.#findLeaf(key);
     const slot = leaf.find(key);
-    return slot < 0 ? undefined : this.#load(leaf, slot, key);
+    return slot < 0 ? undefined : this.#track(key, this.#load(leaf, slot, key));
   }
 
   /**
@@ -66,59 +90,81 @@ export class TreeIndex {
    * for one-off scans of many keys, which would otherwise evict the histories in use.
    */
   peek(key: string): KeyIndex | undefined {
-    this.#insertPendingKey();
+    this.#finishLastCall();
     const leaf = this.#findLeaf(key);
     const slot = leaf.find(key);
-    if (slot < 0) return undefined;
-    const keyIndex = leaf.historyAt(slot);
-    const isSlowToDecode = keyIndex.length > PACKED_REVISIONS_MAX && !leaf.isLoadedAt(slot);
-    return isSlowToDecode ? this.#load(leaf, slot, key) : keyIndex;
+    return slot < 0 ? undefined : this.#peekAt(leaf, slot, key);
   }
 
   /** The caller must add a revision to a new key before the next call. */
   getOrCreate(key: string): KeyIndex {
-    this.#insertPendingKey();
+    this.#finishLastCall();
     const loaded = this.#loaded.get(key);
-    if (loaded !== undefined) return loaded;
+    if (loaded !== undefined) return this.#track(key, loaded);
     const leaf = this.#findLeaf(key);
     const slot = leaf.find(key);
-    if (slot >= 0) return this.#load(leaf, slot, key);
+    if (slot >= 0) return this.#track(key, this.#load(leaf, slot, key));
     const keyIndex = new KeyIndex();
     this.#pendingKey = { key, keyIndex, leaf, slot: -1 - slot };
     return keyIndex;
   }
 
   /**
-   * Fills an empty index with leaves that are in key order and have no revision above `maxRevision`. Takes
-   * ownership of the leaves.
+   * Fills an empty index with leaves that are in key order and have no revision above `maxRevision`. Empties the
+   * array and reuses the buffers of its blocks, so that the index is never in memory twice.
    */
-  async load(leaves: readonly IndexLeaf[], maxRevision: number, pause: MaybeYield): Promise<void> {
+  async load(leaves: IndexLeaf[], maxRevision: number, pause: MaybeYield): Promise<void> {
     assert(this.#size === 0, "the index is already loaded");
-    for (const [i, content] of leaves.entries()) {
-      const lowerBound = i === 0 ? "" : getFirstKey(content);
-      if (content instanceof FrozenBlock) {
-        this.#leaves.set(
-          lowerBound,
-          PackedLeaf.fromBlock(lowerBound, this.#allocator, content, maxRevision),
-        );
-        this.#size += content.size;
-      } else {
-        const leaf = new PackedLeaf(lowerBound, this.#allocator);
-        leaf.insertLoaded(0, content.keys[0]!, content.values[0]!);
-        this.#loaded.add(content.keys[0]!, content.values[0]!);
-        this.#leaves.set(lowerBound, leaf);
-        this.#size++;
-      }
+    const lastBlocks = new WeakMap<ArrayBufferLike, number>();
+    for (let i = 0; i < leaves.length; i++) {
+      const content = leaves[i];
+      if (content instanceof FrozenBlock) lastBlocks.set(content.bytes.buffer, i);
       if (i % LEAVES_PER_YIELD === 0) await pause();
     }
+    leaves.reverse();
+    for (let i = 0; leaves.length > 0; i++) {
+      const content = leaves.pop()!;
+      const leaf = new PackedLeaf(i === 0 ? "" : getFirstKey(content), this.#allocator);
+      if (content instanceof FrozenBlock) {
+        leaf.fill(content, maxRevision, this.#usage);
+        const { buffer } = content.bytes;
+        if (lastBlocks.get(buffer) === i) this.#allocator.recycle(buffer);
+      } else {
+        const [key, keyIndex] = [content.keys[0]!, content.values[0]!];
+        leaf.insertLoaded(0, key, keyIndex);
+        this.#loaded.add(key, keyIndex);
+        this.#count(1, key, keyIndex);
+        this.#usage.countLoaded(1, key.length, keyIndex);
+      }
+      this.#leaves.set(leaf.lowerBound, leaf);
+      this.#size += leaf.size;
+      if (i % LEAVES_PER_YIELD === 0) await pause();
+    }
+    this.#allocator.trim();
+  }
+
+  /**
+   * Frees memory by evicting the histories that exceed the cache's limits, and by merging sparse leaves. It does nothing
+   * if there is little to gain, and joins a run that is in progress. The index may be used and changed meanwhile.
+   */
+  repack(slicer: Slicer, isCanceled: () => boolean = () => false): Promise<void> {
+    this.#repacking ??= this.#repack(slicer, isCanceled).finally(() => {
+      this.#repacking = undefined;
+    });
+    return this.#repacking;
   }
 
   delete(key: string): void {
-    this.#insertPendingKey();
+    this.#finishLastCall();
     const leaf = this.#findLeaf(key);
     const slot = leaf.find(key);
     if (slot < 0) return;
-    this.#loaded.delete(key);
+    const keyIndex = leaf.historyAt(slot);
+    this.#count(-1, key, keyIndex);
+    if (leaf.isLoadedAt(slot)) {
+      this.#usage.countLoaded(-1, key.length, keyIndex);
+      this.#loaded.delete(key);
+    }
     leaf.remove(slot);
     this.#size--;
     const { size } = leaf;
@@ -142,7 +188,7 @@ export class TreeIndex {
     trySkip?: (keys: KeyGroup) => boolean,
     pick?: PickKeys,
   ): void {
-    this.#insertPendingKey();
+    this.#finishLastCall();
     this.#activeVisits++;
     try {
       let leaf: PackedLeaf | undefined = this.#findLeaf(key);
@@ -192,7 +238,7 @@ export class TreeIndex {
 
   /** Does not load the history. */
   hasRevision(key: string, main: number, sub: number): boolean {
-    this.#insertPendingKey();
+    this.#finishLastCall();
     const leaf = this.#findLeaf(key);
     const slot = leaf.find(key);
     return slot >= 0 && leaf.hasRevision(slot, main, sub);
@@ -200,7 +246,7 @@ export class TreeIndex {
 
   /** Calls `update` to modify a key's history, which it must not retain. See `peek` for when to use this. */
   update(key: string, update: UpdateHistory): void {
-    this.#insertPendingKey();
+    this.#finishLastCall();
     const leaf = this.#findLeaf(key);
     const slot = leaf.find(key);
     if (slot >= 0) this.#updateAt(leaf, slot, key, leaf.historyAt(slot), update);
@@ -216,7 +262,7 @@ export class TreeIndex {
     limit: number,
     update: UpdateHistory,
   ): string | undefined {
-    this.#insertPendingKey();
+    this.#finishLastCall();
     let remaining = limit;
     let start = key;
     let leaf: PackedLeaf | undefined = this.#findLeaf(key);
@@ -245,7 +291,7 @@ export class TreeIndex {
    * end. The index may change between calls.
    */
   writeLeaf(start: string, writer: BlockWriter): string | undefined {
-    this.#insertPendingKey();
+    this.#finishLastCall();
     const leaf = this.#findLeaf(start);
     const slot = start <= leaf.lowerBound ? 0 : leaf.find(start);
     leaf.writeTo(writer, slot < 0 ? -1 - slot : slot);
@@ -256,37 +302,113 @@ export class TreeIndex {
     return this.#leaves.floor(key)!;
   }
 
-  #load(leaf: PackedLeaf, slot: number, key: string): KeyIndex {
-    const keyIndex = leaf.load(slot);
-    this.#loaded.add(key, keyIndex);
-    if (this.#activeVisits === 0) this.#evictFromShard(key);
+  #peekAt(leaf: PackedLeaf, slot: number, key: string): KeyIndex {
+    const keyIndex = leaf.historyAt(slot);
+    const isSlowToDecode = keyIndex.length > PACKED_REVISIONS_MAX && !leaf.isLoadedAt(slot);
+    return isSlowToDecode ? this.#load(leaf, slot, key) : keyIndex;
+  }
+
+  #count(sign: 1 | -1, key: string, keyIndex: KeyIndex): void {
+    this.#usage.count(sign, key.length, keyIndex.length, keyIndex.historyBytes);
+  }
+
+  /** Returns a loaded history for the caller to modify. */
+  #track(key: string, keyIndex: KeyIndex): KeyIndex {
+    this.#change.begin(key.length, keyIndex);
     return keyIndex;
   }
 
-  /** Evicts and packs up to two histories from the shard of `key`. */
-  #evictFromShard(key: string): void {
-    for (let remaining = 2; remaining > 0; remaining--) {
-      const evicted = this.#loaded.evictOldest(key);
+  get #isCacheOverLimit(): boolean {
+    const { cacheBytes, cachedKeys, cachedKeyBytes } = this.#usage;
+    return (
+      cacheBytes > this.cacheBytesMax ||
+      cachedKeys > CACHED_KEYS_MAX ||
+      cachedKeyBytes > CACHED_KEY_BYTES_MAX
+    );
+  }
+
+  #load(leaf: PackedLeaf, slot: number, key: string): KeyIndex {
+    if (this.#activeVisits === 0) this.#evict(EVICTIONS_PER_LOAD);
+    const wasLoaded = leaf.isLoadedAt(slot);
+    const keyIndex = wasLoaded ? leaf.historyAt(slot) : leaf.load(slot);
+    if (!wasLoaded) this.#usage.countLoaded(1, key.length, keyIndex);
+    this.#loaded.add(key, keyIndex);
+    return keyIndex;
+  }
+
+  /** Packs up to `count` histories while the cache exceeds a limit. No key changes its leaf or slot. */
+  #evict(count: number): void {
+    for (let remaining = count; remaining > 0 && this.#isCacheOverLimit; remaining--) {
+      const evicted = this.#loaded.evictNext();
       if (evicted === undefined) return;
-      const [evictedKey, keyIndex] = evicted;
-      if (keyIndex.length > PACKED_REVISIONS_MAX) {
-        this.#loaded.add(evictedKey, keyIndex);
-      } else {
-        const leaf = this.#findLeaf(evictedKey);
-        leaf.store(leaf.find(evictedKey), evictedKey, keyIndex);
-      }
+      const [key, keyIndex] = evicted;
+      // A long history stays loaded in its leaf.
+      if (keyIndex.length > PACKED_REVISIONS_MAX) continue;
+      const leaf = this.#findLeaf(key);
+      leaf.store(leaf.find(key), key, keyIndex);
+      this.#usage.countLoaded(-1, key.length, keyIndex);
     }
   }
 
-  #insertPendingKey(): void {
-    const pendingKey = this.#pendingKey;
-    if (pendingKey === undefined) return;
+  get #excessBytes(): number {
+    return Math.max(0, this.#allocator.usedBytes - this.#usage.leafBytes);
+  }
+
+  async #repack(slicer: Slicer, isCanceled: () => boolean): Promise<void> {
+    const pause = async (): Promise<void> => {
+      slicer.count(BLOCK_KEYS_MAX);
+      await slicer.pause();
+      this.#finishLastCall();
+    };
+    this.#finishLastCall();
+    // The count ends the loop even if lookups keep the cache at its limit.
+    for (let left = this.#size; left > 0 && this.#isCacheOverLimit; left -= EVICTIONS_PER_STEP) {
+      if (isCanceled()) return;
+      this.#evict(EVICTIONS_PER_STEP);
+      await pause();
+    }
+    this.#remainingExcessBytes = Math.min(this.#remainingExcessBytes, this.#excessBytes);
+    const gainMin = Math.max(REPACK_GAIN_BYTES_MIN, this.#usage.dataBytes * REPACK_GAIN_FRACTION);
+    if (this.#excessBytes - this.#remainingExcessBytes < gainMin) return;
+    for (let next: string | undefined = ""; next !== undefined; await pause()) {
+      if (isCanceled()) return;
+      next = this.#repackLeaf(this.#findLeaf(next));
+    }
+    this.#allocator.trim();
+    this.#remainingExcessBytes = this.#excessBytes;
+  }
+
+  /** Fills a leaf with keys of the next one. Returns the key to resume from, or undefined at the end. */
+  #repackLeaf(leaf: PackedLeaf): string | undefined {
+    const next = this.#leaves.higher(leaf.lowerBound);
+    const count = next === undefined ? 0 : leaf.countFitting(next);
+    if (next === undefined || count === 0) {
+      leaf.shrink();
+      return next?.lowerBound;
+    }
+    if (count < next.size) {
+      const rest = next.split(count);
+      this.#leaves.set(rest.lowerBound, rest);
+    }
+    this.#merge(leaf, next);
+    return leaf.lowerBound;
+  }
+
+  /** Takes over the changes to the history that the last call returned. */
+  #finishLastCall(): void {
+    this.#change.end();
+    if (this.#pendingKey !== undefined) this.#insert(this.#pendingKey);
+  }
+
+  #insert(pendingKey: PendingKey): void {
     this.#pendingKey = undefined;
     const { key, keyIndex } = pendingKey;
     if (keyIndex.length === 0) return;
     let { leaf, slot } = pendingKey;
     this.#size++;
-    if (leaf.isFull && slot === leaf.size) {
+    this.#count(1, key, keyIndex);
+    // Ascending keys leave full leaves behind. Descending ones must not each start a leaf.
+    if (leaf.isFull && slot === leaf.size && this.#leaves.higher(key)?.size !== 1) {
       leaf = new PackedLeaf(key, this.#allocator);
       this.#leaves.set(key, leaf);
       slot = 0;
@@ -304,6 +426,10 @@ export class TreeIndex {
   #mergeWithNext(leaf: PackedLeaf): void {
     const next = this.#leaves.higher(leaf.lowerBound);
     if (next === undefined || leaf.size + next.size > MERGED_KEYS_MAX) return;
+    if (leaf.countFitting(next) === next.size) this.#merge(leaf, next);
+  }
+
+  #merge(leaf: PackedLeaf, next: PackedLeaf): void {
     leaf.appendFrom(next, 0);
     this.#leaves.delete(next.lowerBound);
     next.release();
@@ -318,18 +444,22 @@ export class TreeIndex {
     update: UpdateHistory,
   ): void {
     if (leaf.isLoadedAt(slot)) {
-      update(key, keyIndex);
+      // Eviction must find a long history that becomes short.
+      if (keyIndex.length > PACKED_REVISIONS_MAX) this.#loaded.add(key, keyIndex);
+      update(key, this.#track(key, keyIndex));
     } else if (keyIndex.length >= PACKED_REVISIONS_MAX) {
-      update(key, this.#load(leaf, slot, key));
+      update(key, this.#track(key, this.#load(leaf, slot, key)));
     } else {
       const wasLive = !keyIndex.isDeleted;
+      this.#count(-1, key, keyIndex);
       update(key, keyIndex);
+      this.#count(1, key, keyIndex);
       leaf.rewrite(slot, key, keyIndex, wasLive);
     }
+    this.#change.end();
   }
 
   #visitLeaf(leaf: PackedLeaf, { start, end }: Bounds, visit: Visit, pick?: PickKeys): boolean {
-    if (leaf.frozen !== undefined) return this.#visitFrozen(leaf.frozen, start, end, visit);
     const first = start <= leaf.lowerBound ? 0 : lowerBoundSlot(leaf, start);
     const picked = pick?.(
       leaf.revisionsAt(first, end === undefined ? leaf.size : lowerBoundSlot(leaf, end)),
@@ -339,32 +469,7 @@ export class TreeIndex {
       const slot = first + (picked === undefined ? i : picked[i]!);
       const key = leaf.keyAt(slot);
       if (end !== undefined && key >= end) return false;
-      let keyIndex = leaf.historyAt(slot);
-      if (keyIndex.length > PACKED_REVISIONS_MAX) keyIndex = this.get(key)!;
-      if (!visit(key, keyIndex)) return false;
-    }
-    return true;
-  }
-
-  /** The leaf stays frozen, unless a key has a long history. */
-  #visitFrozen(
-    { bytes, size }: FrozenBlock,
-    start: string,
-    end: string | undefined,
-    visit: Visit,
-  ): boolean {
-    const reader = new EntryReader();
-    reader.open(bytes, 0);
-    for (let remaining = size; remaining > 0; remaining--) {
-      const key = reader.key();
-      if (end !== undefined && key >= end) return false;
-      if (key < start) {
-        reader.skipHistory();
-        continue;
-      }
-      let keyIndex = reader.keyIndex();
-      if (keyIndex.length > PACKED_REVISIONS_MAX) keyIndex = this.get(key)!;
-      if (!visit(key, keyIndex)) return false;
+      if (!visit(key, this.#peekAt(leaf, slot, key))) return false;
     }
     return true;
   }
