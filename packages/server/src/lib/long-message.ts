@@ -12,6 +12,12 @@ export interface LongMessage {
   /** Writes the next `end - start` bytes to `target[start, end)`. Each byte can be consumed only once. */
   take(target: Buffer, start: number, end: number): void;
   /**
+   * Present if the bytes are read from the store as they are sent, which only a stream's messages may be. Call it before
+   * `take`, once the stream's earlier messages are consumed. Returns a promise unless the next `count` bytes, or all that
+   * remain, can be taken now. If that rejects, the message cannot be completed and its stream must be reset.
+   */
+  readonly load?: (count: number) => Promise<void> | undefined;
+  /**
    * Consumes up to `count` of the next bytes and returns them without copying. Returns undefined if they must
    * be copied with `take`.
    */
@@ -21,6 +27,16 @@ export interface LongMessage {
    * have been sent. Undefined if the bytes are immutable.
    */
   readonly borrowedMemory?: BorrowedMemory | undefined;
+}
+
+export type LazyMessage = LongMessage & Required<Pick<LongMessage, "load">>;
+
+export function isLazy(message: Uint8Array | LongMessage | undefined): message is LazyMessage {
+  return !(message instanceof Uint8Array) && message?.load !== undefined;
+}
+
+export function getRetainedBytes(message: Uint8Array | LongMessage): number {
+  return message instanceof Uint8Array ? message.length : message.retainedBytes;
 }
 
 /** Returns the whole message as one buffer. None of it may have been consumed yet. */
@@ -78,7 +94,7 @@ export class ConcatenatedMessage implements LongMessage {
     this.#parts = parts;
     for (const part of parts) {
       this.length += part.length;
-      this.retainedBytes += part instanceof Uint8Array ? part.length : part.retainedBytes;
+      this.retainedBytes += getRetainedBytes(part);
     }
   }
 

@@ -64,6 +64,15 @@ export class EventsResponse implements WatchResponse {
   get events(): Event[] {
     return this.changes.map((change) => change.toEvent(this.withPrevious));
   }
+
+  /** Returns the size of the events whose keys start with `prefix`. */
+  bytesUnder(prefix: string): number {
+    let bytes = 0;
+    for (const change of this.changes) {
+      if (change.key.startsWith(prefix)) bytes += change.eventBytes(this.withPrevious);
+    }
+    return bytes;
+  }
 }
 
 /**
