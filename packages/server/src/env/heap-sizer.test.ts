@@ -14,6 +14,7 @@ class FakeHeap implements Heap {
   readonly collections: ("ordinary" | "reducing")[] = [];
   young = YOUNG_BYTES_MIN;
   resident = 100 * MIB;
+  freed = 0;
   headroomPercent = 0;
   /** The number of ordinary collections of an idle process that leave the young generation as it is. */
   failingShrinks = 0;
@@ -31,6 +32,7 @@ class FakeHeap implements Heap {
   }
 
   youngBytes = (): number => this.young;
+  freedBytes = (): number => this.freed;
   residentBytes = (): number => this.resident;
   usedBytes(): number {
     return 20 * MIB;
@@ -136,5 +138,15 @@ test("growth of the RSS without frequent collections causes one collection", () 
   const heap = new FakeHeap();
   heap.resident *= 2;
   heap.run(0, 60_000);
+  assert.deepEqual(heap.collections, ["ordinary"]);
+});
+
+test("an idle process collects once after its index has shrunk by much", () => {
+  const heap = new FakeHeap();
+  heap.freed += MIB;
+  heap.run(0, 3 * QUIET_MS);
+  assert.equal(heap.collections.length, 0);
+  heap.freed += 20 * MIB;
+  heap.run(0, 3 * QUIET_MS);
   assert.deepEqual(heap.collections, ["ordinary"]);
 });

@@ -29,10 +29,14 @@ const IDLE_ATTEMPTS_MAX = 2;
 /** Between recurring bursts, the young generation stays large, because shrinking it makes the next burst much slower. */
 const SHRINK_INTERVAL_MS = 600_000;
 const RSS_GROWTH_MAX = 1.25;
+/** Known garbage is worth a full collection at this fraction of the RSS. */
+const GARBAGE_FRACTION = 1 / 32;
 
 export interface Heap {
   youngBytes(): number;
   usedBytes(): number;
+  /** The total size of the long-lived data that is known to have become garbage. */
+  freedBytes(): number;
   /** Returns undefined if the size cannot be read. */
   residentBytes(): number | undefined;
   allowYoungGrowth(isAllowed: boolean): void;
@@ -65,6 +69,8 @@ export class HeapSizer {
   #lastShrinkMs = -Infinity;
   /** The lowest RSS since the last requested collection. It starts at 0, because startup leaves garbage. */
   #settledBytes = 0;
+  /** The value of `Heap.freedBytes` at the last requested collection. */
+  #collectedBytes = 0;
 
   constructor(heap: Heap, memoryBytes: number) {
     this.#heap = heap;
@@ -105,8 +111,10 @@ export class HeapSizer {
     const bytes = this.#heap.residentBytes() ?? this.#settledBytes;
     const isYoungLarge = this.#heap.youngBytes() > YOUNG_BYTES_SMALL;
     const isHeapLarge = this.#headroom === BUSY_HEADROOM || isYoungLarge;
+    const hasGarbage = this.#heap.freedBytes() - this.#collectedBytes > bytes * GARBAGE_FRACTION;
     // Large buffers, such as those of a snapshot, can leave garbage without having caused frequent collections.
-    const isDue = (this.#hadBurst && isHeapLarge) || bytes > this.#settledBytes * RSS_GROWTH_MAX;
+    const isDue =
+      hasGarbage || (this.#hadBurst && isHeapLarge) || bytes > this.#settledBytes * RSS_GROWTH_MAX;
     // Bursts tend to recur, so the collection that follows one leaves its headroom. Unused headroom takes no memory.
     if (!this.#hadBurst) this.#headroom = LIGHT_HEADROOM;
     this.#hadBurst = false;
@@ -157,6 +165,7 @@ export class HeapSizer {
   #collect(): void {
     this.#setHeadroom();
     this.#isCollecting = true;
+    this.#collectedBytes = this.#heap.freedBytes();
     this.#heap.collect();
   }
 }

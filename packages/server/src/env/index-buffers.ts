@@ -12,3 +12,15 @@ export function trackIndexBuffer<Bytes extends Uint8Array>(bytes: Bytes): Bytes 
 export function indexBufferBytes(): number {
   return allocatedBytes;
 }
+
+let freedBytes = 0;
+
+/** Reports that an index has shrunk. An idle process would otherwise never collect that garbage. */
+export function reportFreedIndexBytes(bytes: number): void {
+  freedBytes += Math.max(0, bytes);
+}
+
+/** The total since the process started. */
+export function freedIndexBytes(): number {
+  return freedBytes;
+}

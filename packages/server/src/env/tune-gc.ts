@@ -6,6 +6,7 @@ import {
 } from "node:perf_hooks";
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { type Heap, HeapSizer, QUIET_MS } from "./heap-sizer.ts";
+import { freedIndexBytes } from "./index-buffers.ts";
 import { startCollection } from "./start-collection.ts";
 import { trimMalloc } from "./trim-malloc.ts";
 
@@ -31,6 +32,7 @@ const v8Heap: Omit<Heap, "restartQuietTimer"> = {
   youngBytes: () =>
     getHeapSpaceStatistics().find((space) => space.space_name === "new_space")!.space_size,
   usedBytes: () => getHeapStatistics().used_heap_size,
+  freedBytes: freedIndexBytes,
   residentBytes() {
     try {
       return process.memoryUsage.rss();

@@ -71,7 +71,7 @@ export async function hashKeyValues(
   let crc = KEY_BUCKET_CRC;
   for await (const records of keyedRecords(view, range)) {
     for (const record of records) {
-      // Yield before skipped records too, because looking up their keys may decode frozen index blocks.
+      // Yield before skipped records too, because looking up their keys may decode long histories.
       if (slicer.shouldYield) await slicer.pause();
       const { entry, main, sub, key, isTombstone } = record;
       if (main === skippedTo && !includesSkipped) continue;

@@ -10,6 +10,7 @@ import { buckets } from "../storage/buckets.ts";
 import { entryBatches } from "../storage/entry-batches.ts";
 import { toKeyInterval } from "./key-interval.ts";
 import { MvccModel, type ModelVersion, type ModelWrite } from "./testing/mvcc-model.ts";
+import { reloadIndex, steppingSlicer } from "./testing/test-index.ts";
 import { formatKvs, alwaysYieldClock, rangeRequest, TestStore } from "./testing/test-store.ts";
 
 const keyArb = fc.constantFrom("a", "aa", "b", "c", "\u00ff", "k\0");
@@ -28,6 +29,7 @@ type Step =
   | { op: "write"; writes: Write[] }
   | { op: "compact"; percent: number; wait: boolean }
   | { op: "checkpoint" }
+  | { op: "repack"; cacheBytesMax: number }
   | { op: "restore" }
   | { op: "restart"; checkpointFirst: boolean; readAll: boolean }
   | { op: "read"; range: [string, string]; percent: number; keysOnly: boolean; limit: number }
@@ -51,6 +53,10 @@ const stepArb: fc.Arbitrary<Step> = fc.oneof(
     }),
   },
   { weight: 1, arbitrary: fc.record({ op: fc.constant("checkpoint" as const) }) },
+  {
+    weight: 1,
+    arbitrary: fc.record({ op: fc.constant("repack" as const), cacheBytesMax: fc.nat(600) }),
+  },
   { weight: 1, arbitrary: fc.record({ op: fc.constant("restore" as const) }) },
   {
     weight: 1,
@@ -122,6 +128,12 @@ class Harness {
       case "checkpoint":
         await this.#checkpoint();
         return;
+      case "repack":
+        for (const { store } of this.stores) {
+          store.state.index.cacheBytesMax = step.cacheBytesMax;
+          this.#checks.push(store.state.index.repack(steppingSlicer()));
+        }
+        return;
       case "restore":
         await this.#restore();
         return;
@@ -187,7 +199,9 @@ class Harness {
     this.#write([{ put: "a", value: "last", lease: 0n }]);
     await this.#compact(100, true);
     await this.#checkpoint();
-    for (const { backend } of this.stores) {
+    for (const { backend, store } of this.stores) {
+      const reloaded = await reloadIndex(store.state.index, store.currentRevision);
+      assert.equal(store.state.index.memory.dataBytes, reloaded.memory.dataBytes);
       let records = 0;
       for await (const batch of entryBatches(backend.iterate(buckets.keyValue))) {
         records += batch.length;
@@ -196,7 +210,7 @@ class Harness {
     }
   }
 
-  /** With `readAll`, all keys are read after the restart, so that no index leaf stays frozen. */
+  /** With `readAll`, all keys are read after the restart. */
   async #restart({ checkpointFirst, readAll }: Step & { op: "restart" }): Promise<void> {
     await this.settle();
     await Promise.all(this.#compactions.splice(0));

@@ -5,7 +5,7 @@
  * 1. Wait until no running read is pinned below N.
  * 2. Hash the versions up to N. Members compare these hashes.
  * 3. Record the revisions that are invisible to readers at ≥ N (`VersionRecorder`).
- * 4. Scan the index and drop them.
+ * 4. Scan the index and drop them. Repack the index if that leaves it sparse.
  * 5. Scan the stored revisions up to N and drop those missing from the index (`compact-pages.ts`).
  * 6. Mark N as finished.
  *
@@ -15,6 +15,7 @@
  * The marks in the meta bucket let a restart resume the compaction. Stored revisions are removed in ascending
  * order, so after a crash each key still has its newer revisions and a second scan gives the same result.
  */
+import { reportFreedIndexBytes } from "../../env/index-buffers.ts";
 import type { JobContext } from "../job-context.ts";
 import { compactPages } from "./compact-pages.ts";
 import { finishedCompactKey, writeCompactRevision } from "./compact-marks.ts";
@@ -195,6 +196,7 @@ export async function compactIndex(
   ctx: Pick<CompactionContext, "clock" | "scheduler" | "isCanceled">,
 ): Promise<IndexCompaction> {
   const slicer = new TimeSlicer(ctx.clock, ctx.scheduler);
+  const heldBefore = heldBytes(state);
   let removed = 0;
   let maxRemovedKeyRevision = 0;
   const dropped = new RevisionFilter(revision);
@@ -224,5 +226,11 @@ export async function compactIndex(
     await slicer.pause();
   }
   await state.index.repack(slicer, ctx.isCanceled);
+  reportFreedIndexBytes(heldBefore - heldBytes(state));
   return { removed, dropped, maxRemovedKeyRevision };
+}
+
+function heldBytes({ index }: StoreState): number {
+  const { allocatedBytes, heapBytes, cacheBytes } = index.memory;
+  return allocatedBytes + heapBytes + cacheBytes;
 }

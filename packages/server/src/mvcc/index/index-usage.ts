@@ -4,7 +4,7 @@
  *
  * The heap sizes were measured on 64-bit Node.js.
  */
-import type { HistorySize } from "./key-index.ts";
+import { type HistorySize, type KeyIndex, laterRevisionBytes } from "./key-index.ts";
 import { PACKED_REVISIONS_MAX } from "./packed-entry.ts";
 
 /** The two lengths and the first revision of a typical entry. */
@@ -21,6 +21,7 @@ const LOADED_HEAP_BYTES = 180;
 const HEAP_REVISION_BYTES = 40;
 /** The objects of a `PackedRevisions`. */
 const PACKED_HEAP_BYTES = 380;
+const LONG_HISTORY_HEAP_BYTES = LOADED_HEAP_BYTES + PACKED_HEAP_BYTES;
 /** The block headers and the spare capacity of a `PackedRevisions` make it this much larger than an entry. */
 const PACKED_FACTOR = 1.5;
 
@@ -68,7 +69,7 @@ export class IndexUsage {
     let entryBytes = ENTRY_BYTES + keyLength;
     if (revisions > PACKED_REVISIONS_MAX) {
       this.#longHistoryBytes += sign * historyBytes;
-      this.#longHistoryHeapBytes += sign * (LOADED_HEAP_BYTES + PACKED_HEAP_BYTES + keyLength);
+      this.#longHistoryHeapBytes += sign * (LONG_HISTORY_HEAP_BYTES + keyLength);
     } else {
       entryBytes += historyBytes;
     }
@@ -76,6 +77,22 @@ export class IndexUsage {
     this.#entryBytes += sign * entryBytes;
     this.#leaves += share;
     this.#lowerBoundBytes += share * keyLength;
+  }
+
+  /** Counts the change of a loaded history. */
+  countChange(keyLength: number, before: HistorySize, after: HistorySize): void {
+    const { length, historyBytes, bufferBytes } = after;
+    if (length > PACKED_REVISIONS_MAX && before.length > PACKED_REVISIONS_MAX) {
+      this.#longHistoryBytes += historyBytes - before.historyBytes;
+      this.historyBufferBytes += bufferBytes - before.bufferBytes;
+      return;
+    }
+    const isSameSize = historyBytes === before.historyBytes && bufferBytes === before.bufferBytes;
+    if (isSameSize && length === before.length) return;
+    this.count(-1, keyLength, before.length, before.historyBytes);
+    this.count(1, keyLength, length, historyBytes);
+    this.countLoaded(-1, keyLength, before);
+    this.countLoaded(1, keyLength, after);
   }
 
   /** Adds or subtracts what a key takes in addition while it is loaded. */
@@ -90,6 +107,25 @@ export class IndexUsage {
     this.cachedKeyBytes += sign * keyLength;
     this.cacheBytes += sign * (LOADED_HEAP_BYTES + keyLength + historyBytes);
   }
+}
+
+/** Returns by about how much `dataBytes` and `heapBytes` together fall when a revision is dropped after all older ones. */
+export function bytesFreedAt(keyLength: number, keyIndex: KeyIndex, position: number): number {
+  const later = keyIndex.length - 1 - position;
+  if (later === 0) {
+    const usage = new IndexUsage();
+    usage.count(1, keyLength, 1, 0);
+    return usage.dataBytes + usage.heapBytes;
+  }
+  const main = keyIndex.mainAt(position);
+  const bytes = laterRevisionBytes(
+    keyIndex.mainAt(position + 1) - main,
+    keyIndex.subAt(position + 1),
+  );
+  if (later < PACKED_REVISIONS_MAX) return bytes;
+  if (later > PACKED_REVISIONS_MAX) return bytes * PACKED_FACTOR;
+  // The rest of the history returns to its leaf.
+  return bytes * (PACKED_FACTOR - 1) * later + LONG_HISTORY_HEAP_BYTES + keyLength;
 }
 
 /** Counts the changes that a caller makes to a loaded history between `begin` and `end`. */
@@ -115,13 +151,6 @@ export class HistoryChange {
     const after = this.#history;
     if (after === undefined) return;
     this.#history = undefined;
-    const before = this.#before;
-    const { length, historyBytes, bufferBytes } = after;
-    const isSameSize = historyBytes === before.historyBytes && bufferBytes === before.bufferBytes;
-    if (isSameSize && length === before.length) return;
-    this.#usage.count(-1, this.#keyLength, before.length, before.historyBytes);
-    this.#usage.count(1, this.#keyLength, length, historyBytes);
-    this.#usage.countLoaded(-1, this.#keyLength, before);
-    this.#usage.countLoaded(1, this.#keyLength, after);
+    this.#usage.countChange(this.#keyLength, this.#before, after);
   }
 }

@@ -42,9 +42,14 @@ function takeOldest(shard: Map<string, KeyIndex>): readonly [string, KeyIndex] {
 /** Hashes the whole key, because keys may differ at the start, at the end or only in the middle. */
 export function shardIndex(key: string): number {
   let hash = key.length;
-  for (let i = 0; i < key.length; i++) {
-    hash = (Math.imul(hash, 31) + key.charCodeAt(i)) | 0;
+  let i = 0;
+  // Four characters at a time shorten the chain of dependent multiplications.
+  for (; i + 4 <= key.length; i += 4) {
+    const high = key.charCodeAt(i) * 31 + key.charCodeAt(i + 1);
+    const low = key.charCodeAt(i + 2) * 31 + key.charCodeAt(i + 3);
+    hash = (Math.imul(hash, 31 ** 4) + Math.imul(high, 31 ** 2) + low) | 0;
   }
+  for (; i < key.length; i++) hash = (Math.imul(hash, 31) + key.charCodeAt(i)) | 0;
   // Mix in the high bits, because the first characters of a long key barely affect the low ones.
   return (hash ^ (hash >>> 15)) & (SHARDS - 1);
 }

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../lib/testing/prng.ts";
+import { reloadIndex, steppingSlicer } from "../testing/test-index.ts";
 import { BlockWriter, FrozenBlock } from "./frozen-block.ts";
+import { IndexUsage } from "./index-usage.ts";
 import { KeyIndex } from "./key-index.ts";
 import { TreeIndex } from "./tree-index.ts";
-
-const pause = (): Promise<void> => Promise.resolve();
 
 function formatEntry(key: string, keyIndex: KeyIndex): string {
   const revisions = Array.from({ length: keyIndex.length }, (_none, i) =>
@@ -31,7 +31,6 @@ class IndexWithModel {
     this.#prng = new Prng(seed);
   }
 
-  /** All keys share a suffix so that they land in one shard, which causes many evictions. */
   key(): string {
     const number = this.#prng.nextInt(1000);
     return `${"long".repeat(number % 90 === 0 ? 70 : 1)}${number}/name`;
@@ -96,6 +95,21 @@ class IndexWithModel {
     }
   }
 
+  /** Leaves the leaves sparse, and draws a limit for the loaded histories. */
+  removeMany(): void {
+    for (const key of [...this.model.keys()]) if (this.#prng.chance(0.5)) this.remove(key);
+    this.index.cacheBytesMax = this.#prng.nextInt(3) * 20_000;
+  }
+
+  checkMemory(): void {
+    const usage = new IndexUsage();
+    for (const [key, { length, historyBytes }] of this.model) {
+      usage.count(1, key.length, length, historyBytes);
+    }
+    const { dataBytes, heapBytes } = this.index.memory;
+    assert.deepEqual([dataBytes, heapBytes], [usage.dataBytes, usage.heapBytes]);
+  }
+
   remove(key: string): void {
     this.index.delete(key);
     this.model.delete(key);
@@ -129,21 +143,6 @@ function assertSame(actual: readonly string[], expected: readonly string[]): voi
   assert.equal(actual.length, expected.length);
 }
 
-/** Writes the index leaf by leaf and loads the result. */
-async function reload(index: TreeIndex, maxRevision: number): Promise<TreeIndex> {
-  const writer = new BlockWriter(1000);
-  let next: string | undefined = "";
-  while (next !== undefined) next = index.writeLeaf(next, writer);
-  const { bytes, blocks } = writer.take();
-  const copy = Buffer.from(bytes);
-  const loaded = new TreeIndex();
-  const leaves = blocks.map(
-    (block) => new FrozenBlock(copy.subarray(block.start, block.end), block),
-  );
-  await loaded.load(leaves, maxRevision, pause);
-  return loaded;
-}
-
 test("the index matches a map of histories, whether they are packed or loaded", async () => {
   for (const seed of [1, 2]) {
     const harness = new IndexWithModel(seed);
@@ -158,9 +157,12 @@ test("the index matches a map of histories, whether they are packed or loaded", 
       assert.equal(harness.countLive(start, end), live.length);
       harness.deleteRange(start, end);
       if (round % 2 === 0) harness.compact();
+      harness.removeMany();
+      await harness.index.repack(steppingSlicer(() => harness.change()));
       assertSame(dumpIndex(harness.index), harness.expected());
+      harness.checkMemory();
       if (round % 3 === 2) {
-        harness.index = await reload(harness.index, harness.main);
+        harness.index = await reloadIndex(harness.index, harness.main);
         // Cache handles do not survive a restart.
         for (const keyIndex of harness.model.values()) keyIndex.cacheHandle = 0;
         assert.equal(harness.countLive("", "\u00ff"), harness.countLive("", "\u00fe"));
@@ -169,7 +171,35 @@ test("the index matches a map of histories, whether they are packed or loaded", 
     for (const key of [...harness.model.keys()]) harness.remove(key);
     assertSame(dumpIndex(harness.index), []);
     assert.equal(harness.index.size, 0);
+    const { dataBytes, heapBytes, cacheBytes } = harness.index.memory;
+    assert.deepEqual([dataBytes, heapBytes, cacheBytes], [0, 0, 0]);
   }
+});
+
+test("a scan and an image that overlap a repacking see every key once", async () => {
+  const harness = new IndexWithModel(3);
+  const { index } = harness;
+  for (let step = 0; step < 2000; step++) harness.change();
+  index.cacheBytesMax = 0;
+  await index.repack(steppingSlicer());
+  harness.removeMany();
+  const scanned: string[] = [];
+  let next: string | undefined = "";
+  const scanSlice = (limit: number): void => {
+    if (next === undefined) return;
+    next = index.visitSlice(next, undefined, limit, (key, keyIndex) => {
+      scanned.push(formatEntry(key, keyIndex));
+    });
+  };
+  const [copy] = await Promise.all([
+    reloadIndex(index, harness.main),
+    index.repack(steppingSlicer(() => scanSlice(15))),
+  ]);
+  assert.ok(scanned.length > 0, "the index was not repacked");
+  scanSlice(Infinity);
+  assertSame(scanned, harness.expected());
+  for (const keyIndex of harness.model.values()) keyIndex.cacheHandle = 0;
+  assertSame(dumpIndex(copy), harness.expected());
 });
 
 test("an index written during concurrent changes contains at least its initial contents", () => {

@@ -53,6 +53,7 @@ export class TreeIndex {
   #repacking: Promise<void> | undefined = undefined;
   /** The excess that the last repacking could not free, and that therefore does not justify another. */
   #remainingExcessBytes = 0;
+  #hasDeletedSinceRepack = false;
   #size = 0;
   /** A key created by the last call that has not been inserted into its leaf yet. */
   #pendingKey: PendingKey | undefined = undefined;
@@ -167,6 +168,7 @@ export class TreeIndex {
     }
     leaf.remove(slot);
     this.#size--;
+    this.#hasDeletedSinceRepack = true;
     const { size } = leaf;
     if (size === 0 && leaf.lowerBound !== "") {
       this.#leaves.delete(leaf.lowerBound);
@@ -367,6 +369,9 @@ export class TreeIndex {
       this.#evict(EVICTIONS_PER_STEP);
       await pause();
     }
+    // An index that only grows would at once allocate its free regions again.
+    if (this.#hasDeletedSinceRepack) this.#allocator.trim();
+    this.#hasDeletedSinceRepack = false;
     this.#remainingExcessBytes = Math.min(this.#remainingExcessBytes, this.#excessBytes);
     const gainMin = Math.max(REPACK_GAIN_BYTES_MIN, this.#usage.dataBytes * REPACK_GAIN_FRACTION);
     if (this.#excessBytes - this.#remainingExcessBytes < gainMin) return;
