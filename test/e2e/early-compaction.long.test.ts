@@ -37,5 +37,10 @@ for (const [valueBytes, writers, role] of [
     await client.kv.range({ key: "a", revision: header!.revision - 8 });
     assert.match(cluster.logs(10_000), /compacted early, because the quota/);
     assert.doesNotMatch(cluster.logs(10_000), /NOSPACE|failed to compact/);
+    await ctl.out("config", "set", "quota-backend-bytes", "1GiB");
+    const note = /Note: an early compaction .* shortened the retention .* the quota/;
+    assert.match(await kvorumctl([clientUrl]).out("status"), note);
+    await client.kv.compact({ revision: header!.revision, physical: true });
+    assert.doesNotMatch(await ctl.out("status"), note);
   });
 }

@@ -74,6 +74,18 @@ export interface MemberDetails {
   readonly unlistedPeers?: readonly UnlistedPeer[];
   /** The connected members that lag behind this leader. Absent if there are none, and before 0.5.0. */
   readonly catchUps?: readonly CatchUp[];
+  /** Present while an early compaction has shortened the retention. Absent before 0.7.0. */
+  readonly earlyCompaction?: EarlyCompactionDetails;
+}
+
+export interface EarlyCompactionDetails {
+  /** What was nearly exhausted: "quota" or "memory". */
+  readonly cause: string;
+  readonly revision: number;
+  /** The number of later revisions at that time. */
+  readonly keptRevisions: number;
+  /** In milliseconds since the Unix epoch. */
+  readonly timeMs: number;
 }
 
 /** A leader's transfer to a lagging member: a Raft snapshot if it needs one, and then the log. */

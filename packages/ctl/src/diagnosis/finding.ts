@@ -19,7 +19,7 @@ export interface Finding {
 
 /** A state that an operator has chosen, and that others may need to know. It does not affect the exit status. */
 export interface Note extends Pick<Finding, "next"> {
-  readonly kind: "block" | "limit" | "backup";
+  readonly kind: "block" | "limit" | "backup" | "compaction";
   readonly text: string;
 }
 

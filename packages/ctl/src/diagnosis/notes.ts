@@ -22,7 +22,12 @@ export function withNotes(diagnosis: Diagnosis, state: ClusterState): Diagnosis 
     if ("value" in restraints) all.push({ name, ...restraints.value });
     else gaps.push({ where: name, check: "limits", reason: restraints.missing });
   }
-  const notes = [...truncate(blockNotes(all)), ...truncate(limitNotes(all)), ...backupNotes(state)];
+  const notes = [
+    ...truncate(blockNotes(all)),
+    ...truncate(limitNotes(all)),
+    ...backupNotes(state),
+    ...compactionNotes(state),
+  ];
   return { ...diagnosis, gaps, notes };
 }
 
@@ -87,4 +92,22 @@ function backupNotes(state: ClusterState): Note[] {
     "to do without: kvorumctl config set backup-to none",
   ];
   return [{ kind: "backup", text, next }];
+}
+
+/** An operator has turned early compaction on, and it has kept the cluster writable, so this is not a finding. */
+function compactionNotes(state: ClusterState): Note[] {
+  const [latest] = responsiveMembers(state)
+    .flatMap(([{ about }]) => about?.earlyCompaction ?? [])
+    .toSorted((a, b) => b.revision - a.revision);
+  if (latest === undefined) return [];
+  const { cause, revision, keptRevisions, timeMs } = latest;
+  const age = formatAge(0, Math.max(1000, state.now - timeMs));
+  const text = `an early compaction to revision ${revision} shortened the retention to ${keptRevisions.toLocaleString("en")} revisions ${age} ago, because the ${cause} was nearly exhausted`;
+  const next = [
+    "to see which keys have old versions: kvorumctl du --old-versions --top 10",
+    cause === "quota"
+      ? "to keep more: kvorumctl config set quota-backend-bytes SIZE"
+      : "to keep more, restart the members with more memory",
+  ];
+  return [{ kind: "compaction", text, next }];
 }

@@ -16,6 +16,8 @@ import { DiagnosisHandler } from "../http/diagnosis.ts";
 import { isSecureUrl, type MemberUrl } from "../lib/member-url.ts";
 import { MemberApi } from "../member/member-api.ts";
 import type { Member } from "../member/member.ts";
+import { findEarlyCompaction } from "../state/early-compaction.ts";
+import { autoCompaction } from "./member-settings.ts";
 import type { ResourceLimits } from "./resource-limits.ts";
 
 export function getHealthDetails(
@@ -25,7 +27,13 @@ export function getHealthDetails(
   limits: Pick<ResourceLimits, "connections">,
 ): Pick<
   MemberDetails,
-  "peers" | "listeners" | "connections" | "unavailable" | "hasEndedBackup" | "service"
+  | "peers"
+  | "listeners"
+  | "connections"
+  | "unavailable"
+  | "hasEndedBackup"
+  | "earlyCompaction"
+  | "service"
 > {
   const { clientTls, peerTls } = config;
   const listeners = [
@@ -38,12 +46,15 @@ export function getHealthDetails(
   const { lineage, timeline, location } = core.state.backup;
   const hasEndedBackup =
     lineage !== "" && (timeline ?? location ?? config.backup.url) === undefined;
+  const policy = core.state.settings.values.autoCompaction ?? autoCompaction(config);
+  const earlyCompaction = findEarlyCompaction(core.state, policy, core.state.clock.wallMs());
   return {
     peers,
     listeners,
     connections,
     ...(unavailable !== undefined && { unavailable }),
     ...(hasEndedBackup && { hasEndedBackup }),
+    ...(earlyCompaction && { earlyCompaction }),
     ...(SERVICE_NAME !== undefined && { service: SERVICE_NAME }),
   };
 }

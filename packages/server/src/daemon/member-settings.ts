@@ -50,7 +50,7 @@ export function memberSettings(config: Config, walDirectory: string): MemberSett
   };
 }
 
-function autoCompaction({ flags }: Config): AutoCompaction {
+export function autoCompaction({ flags }: Config): AutoCompaction {
   const { "auto-compaction-mode": mode, "auto-compaction-retention": retention } = flags;
   const compaction = parseCompaction({ mode, retention });
   assert(compaction !== undefined, `--auto-compaction-retention=${retention} was not validated`);

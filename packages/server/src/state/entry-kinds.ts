@@ -17,7 +17,6 @@ import {
   type BackupChange,
   type ClusterMemberAttrSetRequest,
   type ClusterVersionSetRequest,
-  type CompactionRequest,
   type DeleteRangeRequest,
   type DeleteRangeResponse,
   type InternalAuthenticateRequest,
@@ -61,6 +60,7 @@ import {
   type PurgeResult,
   setAttributes,
 } from "./apply.ts";
+import { type CompactionEntry, recordIfEarly } from "./early-compaction.ts";
 import type { AcceptedCommit } from "./restore-store.ts";
 import type { StateMachine } from "./state-machine.ts";
 import {
@@ -96,7 +96,7 @@ export interface RaftRequestKinds extends AuthChanges {
   put: { message: PutRequest; response: PutResponse };
   deleteRange: { message: DeleteRangeRequest; response: DeleteRangeResponse | TxnResult };
   txn: { message: TxnRequest; response: TxnResult };
-  compaction: { message: CompactionRequest; response: CompactionResult };
+  compaction: { message: CompactionEntry; response: CompactionResult };
   leaseGrant: { message: LeaseGrantRequest; response: LeaseGrantResponse };
   leaseRevoke: { message: LeaseRevokeRequest; response: LeaseRevokeResponse };
   leaseCheckpoint: { message: LeaseCheckpointRequest; response: undefined };
@@ -234,7 +234,11 @@ export const ENTRY_KINDS: { readonly [K in RaftRequestKind]: EntryKind<K> } = {
     capability: undefined,
     authorize: requireRoot,
     isArchived: true,
-    apply: (state, { message }) => handleCompaction(state, message),
+    apply: (state, { message, timeMs = 0 }) => {
+      const result = handleCompaction(state, message);
+      recordIfEarly(state, message, timeMs);
+      return result;
+    },
   },
   leaseCheckpoint: {
     capability: undefined,

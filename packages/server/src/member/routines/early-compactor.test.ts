@@ -5,6 +5,7 @@ import { runEventLoop } from "../../env/testing/manual-clock.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import { TestStore } from "../../mvcc/testing/test-store.ts";
 import type { Proposals } from "../log/proposals.ts";
+import { measureOldVersions } from "../space/measure-old-versions.ts";
 import { createGuardedStore } from "../testing/guarded-store.ts";
 import { EarlyCompactor, type EarlyCompactorOptions } from "./early-compactor.ts";
 
@@ -31,7 +32,7 @@ async function setUp(
     proposals: { submit },
     reads: { wait: () => Promise.resolve() },
     isLeader: () => true,
-    isMemoryLow: () => false,
+    memory: { shortage: undefined },
     log: silentLog,
     ...overrides,
   });
@@ -88,17 +89,60 @@ test("early compaction is off beside etcd members", async () => {
   assert.throws(() => space.check(1), /database space exceeded/);
 });
 
-test("early compaction frees memory only if there are many old versions", async () => {
-  for (const [versions, compactions] of [
-    [100, 0],
-    [51_000, 1],
-  ] as const) {
-    const { store, state, run } = await setUp([], 8, { isMemoryLow: () => true });
-    Object.assign(state.settings.values, { quotaBytes: 0 });
-    for (let i = 0; i < versions; i++) store.put("hot", "");
-    assert.equal((await run()).length, compactions);
+async function setUpShortage(budgetBytes: number, isLeader = true) {
+  const shortage = { budgetBytes, isExhausted: false };
+  const fixture = await setUp([], 1, { memory: { shortage }, isLeader: () => isLeader });
+  Object.assign(fixture.state.settings.values, { quotaBytes: 0 });
+  const addDeletedKeys = (count: number): void => {
+    for (let i = 0; i < count; i++) {
+      const key = `${fixture.store.store.currentRevision}`.padEnd(1000, "x");
+      fixture.store.put(key, "");
+      fixture.store.delete(key);
+    }
+  };
+  return { ...fixture, shortage, addDeletedKeys };
+}
+
+test("early compaction for memory goes by the bytes that it frees, not by the versions", async () => {
+  const { store, addDeletedKeys, run } = await setUpShortage(1_000_000);
+  for (let i = 0; i < 5000; i++) store.put("hot", "");
+  assert.deepEqual(await run(), []);
+  addDeletedKeys(50);
+  assert.equal((await run()).length, 1);
+});
+
+test("the leader compacts for a smaller gain as soon as the memory is exhausted", async () => {
+  for (const isLeader of [true, false]) {
+    const { shortage, addDeletedKeys, run } = await setUpShortage(1_000_000, isLeader);
+    addDeletedKeys(20);
+    assert.deepEqual(await run(), []);
+    shortage.isExhausted = true;
+    assert.equal((await run()).length, Number(isLeader));
   }
 });
+
+for (const [keys, keyBytes, versions, isDeleted] of [
+  [300, 20, 1, true],
+  [30, 5000, 2, true],
+  [50, 20, 10, false],
+  [10, 20, 70, false],
+  [1, 20, 1000, false],
+] as const) {
+  test(`compacting ${versions} versions of ${keys} keys frees the predicted memory`, async () => {
+    const { store, state } = await setUp([], 1);
+    for (let i = 0; i < keys * versions; i++) store.put(`${i % keys}`.padEnd(keyBytes), "");
+    if (isDeleted) store.delete("0", "a");
+    store.put("last", "");
+    const { revision, memoryBytes } = (
+      await measureOldVersions(state, state.store.currentRevision)
+    ).at(-1)!;
+    const before = state.store.state.index.memory;
+    await state.store.compact(revision);
+    const after = state.store.state.index.memory;
+    const freed = before.dataBytes + before.heapBytes - after.dataBytes - after.heapBytes;
+    assert.ok(Math.abs(freed / memoryBytes - 1) < 0.05, `${freed} instead of ${memoryBytes}`);
+  });
+}
 
 test("early compaction ends its backoff once the store has grown", async () => {
   const { store, run } = await setUp(hot(80), 76);

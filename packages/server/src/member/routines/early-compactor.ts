@@ -9,6 +9,7 @@ import type { Log } from "../../env/env.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
 import { type CompactionGain, measureOldVersions } from "../space/measure-old-versions.ts";
+import type { MemoryPressure } from "../space/memory-pressure.ts";
 import type { SpaceGuard } from "../space/space-guard.ts";
 
 export interface EarlyCompactorOptions {
@@ -17,23 +18,23 @@ export interface EarlyCompactorOptions {
   readonly proposals: Pick<Proposals, "submit">;
   readonly reads: { wait(): PromiseLike<unknown> };
   readonly isLeader: () => boolean;
-  readonly isMemoryLow: () => boolean;
+  readonly memory: Pick<MemoryPressure, "shortage">;
   readonly log: Log;
 }
 
 /** The leader compacts where the first quota warning would appear. */
 const QUOTA_FRACTION = 0.75;
-/** A compaction must be able to free this fraction of the quota. Once writes depend on it, less is enough. */
+/** A compaction must be able to free this fraction of the quota or the memory budget. Once writes depend on it, less is enough. */
 const GAIN_FRACTION = 0.05;
 const GAIN_FRACTION_WHEN_FULL = 0.01;
-/** Fewer versions take too little memory to matter. */
-const GAIN_VERSIONS = 50_000;
 /** The newest old versions remain, because watchers and paginated reads are most likely to need them. */
 const REMOVED_FRACTION = 0.75;
 /** After a scan without a result, the next one waits this many times its duration. */
 const BACKOFF_FACTOR = 50;
+/** While the memory is exhausted, writes resume only after the next scan. */
+const BACKOFF_FACTOR_WHEN_EXHAUSTED = 5;
 const BACKOFF_MS_MIN = 1_000;
-/** The measured memory follows a compaction only after a garbage collection. */
+/** The other members must finish a compaction and report their memory before it is known to have been too little. */
 const MEMORY_DELAY_MS = 5_000;
 
 export class EarlyCompactor {
@@ -42,6 +43,9 @@ export class EarlyCompactor {
   #nextMs = 0;
   /** The backoff also ends at this size, because the writes since the last scan may have replaced enough. */
   #nextBytes = Infinity;
+  #nextMemoryBytes = Infinity;
+  /** The backoff also ends when the memory becomes exhausted, because a smaller gain is then enough. */
+  #wasExhausted = false;
   /** The inputs of the last scan that found too little. An idle member does not repeat it. */
   #rejectedInputs = "";
 
@@ -55,18 +59,35 @@ export class EarlyCompactor {
 
   /** Call on every tick. */
   tick(nowMs: number): void {
-    const { space, isMemoryLow } = this.#options;
+    const { space } = this.#options;
     if (this.#isRunning || space.minRevisions === 0 || !space.live.isSettled) return;
-    if (!this.#isQuotaLow && !isMemoryLow()) return;
-    const isBackingOff = nowMs < this.#nextMs && space.usedBytes < this.#nextBytes;
+    if (!this.#isQuotaLow && this.#shortage === undefined) return;
+    const isExhausted = this.#shortage?.isExhausted === true;
+    const isBackingOff =
+      nowMs < this.#nextMs &&
+      space.usedBytes < this.#nextBytes &&
+      this.#memoryBytes < this.#nextMemoryBytes &&
+      (this.#wasExhausted || !isExhausted);
     if (space.held.isEmpty && (isBackingOff || this.#inputs === this.#rejectedInputs)) return;
     this.#isRunning = true;
     this.#nextBytes = Infinity;
+    this.#nextMemoryBytes = Infinity;
+    this.#wasExhausted = isExhausted;
     void this.#run()
       .catch((error: unknown) => this.#onFailure(error, nowMs))
       .finally(() => {
         this.#isRunning = false;
       });
+  }
+
+  get #shortage(): MemoryPressure["shortage"] {
+    const { memory, isLeader } = this.#options;
+    return isLeader() ? memory.shortage : undefined;
+  }
+
+  get #memoryBytes(): number {
+    const { dataBytes, heapBytes } = this.#options.state.store.state.index.memory;
+    return dataBytes + heapBytes;
   }
 
   get #isFull(): boolean {
@@ -84,8 +105,9 @@ export class EarlyCompactor {
   }
 
   get #inputs(): string {
-    const { state, space, isMemoryLow } = this.#options;
-    const pressure = [this.#isFull, this.#isQuotaLow, isMemoryLow()];
+    const { state, space } = this.#options;
+    const shortage = this.#shortage;
+    const pressure = [this.#isFull, this.#isQuotaLow, shortage?.isExhausted, shortage?.budgetBytes];
     return [state.store.currentRevision, space.minRevisions, space.quotaBytes, ...pressure].join();
   }
 
@@ -110,6 +132,8 @@ export class EarlyCompactor {
     this.#rejectedInputs = inputs;
     this.#backOff(startMs);
     this.#nextBytes = startBytes + (space.quotaBytes * GAIN_FRACTION || Infinity);
+    const budgetBytes = this.#shortage?.budgetBytes ?? Infinity;
+    this.#nextMemoryBytes = this.#memoryBytes + budgetBytes * GAIN_FRACTION;
     // The writes that were in flight during the scan may have replaced enough for another scan to succeed.
     if (hadHeldWrites && !this.#hasGrownSince(startBytes)) space.stopHolding();
   }
@@ -120,42 +144,47 @@ export class EarlyCompactor {
   }
 
   #choose(gains: readonly CompactionGain[]): Choice | undefined {
-    const { space, isMemoryLow } = this.#options;
+    const { space } = this.#options;
     const pick = (
       cause: Choice["cause"],
-      unit: "bytes" | "versions",
-      min: number,
+      unit: "bytes" | "memoryBytes",
+      limitBytes: number,
+      isFull: boolean,
     ): Choice | undefined => {
       const total = gains.at(-1)?.[unit] ?? 0;
-      if (total < min) return undefined;
+      const fraction = isFull ? GAIN_FRACTION_WHEN_FULL : GAIN_FRACTION;
+      if (total < Math.max(1, limitBytes * fraction)) return undefined;
       return { cause, ...gains.find((gain) => gain[unit] >= total * REMOVED_FRACTION)! };
     };
-    const bytesMin = Math.max(
-      1,
-      space.quotaBytes * (this.#isFull ? GAIN_FRACTION_WHEN_FULL : GAIN_FRACTION),
+    const shortage = this.#shortage;
+    return (
+      (this.#isQuotaLow ? pick("quota", "bytes", space.quotaBytes, this.#isFull) : undefined) ??
+      (shortage && pick("memory", "memoryBytes", shortage.budgetBytes, shortage.isExhausted))
     );
-    const forQuota = this.#isQuotaLow ? pick("quota", "bytes", bytesMin) : undefined;
-    return forQuota ?? (isMemoryLow() ? pick("memory", "versions", GAIN_VERSIONS) : undefined);
   }
 
-  async #compact({ cause, revision, versions, bytes }: Choice): Promise<void> {
+  async #compact({ cause, revision, versions, bytes, memoryBytes }: Choice): Promise<void> {
     const { state, space, proposals, log } = this.#options;
     const fields = {
       revision,
       "kept-revisions": state.store.currentRevision - revision,
       "removed-versions": versions,
       "removed-bytes": bytes,
+      "freed-memory-bytes": Math.round(memoryBytes),
       size: space.usedBytes,
       quota: space.quotaBytes,
     };
-    await proposals.submit("compaction", { revision, physical: false }, MEMBER);
-    if (cause === "memory") this.#nextMs = state.clock.monotonicMs() + MEMORY_DELAY_MS;
+    await proposals.submit("compaction", { revision, physical: false, earlyCause: cause }, MEMBER);
     log.warn(`compacted early, because the ${cause} is nearly exhausted`, fields);
+    if (cause !== "memory") return;
+    await state.store.compacted;
+    this.#nextMs = state.clock.monotonicMs() + MEMORY_DELAY_MS;
   }
 
   #backOff(startMs: number): void {
     const nowMs = this.#options.state.clock.monotonicMs();
-    this.#nextMs = nowMs + Math.max(BACKOFF_MS_MIN, (nowMs - startMs) * BACKOFF_FACTOR);
+    const factor = this.#wasExhausted ? BACKOFF_FACTOR_WHEN_EXHAUSTED : BACKOFF_FACTOR;
+    this.#nextMs = nowMs + Math.max(BACKOFF_MS_MIN, (nowMs - startMs) * factor);
   }
 
   #onFailure(error: unknown, startMs: number): void {

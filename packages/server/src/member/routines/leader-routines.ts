@@ -70,11 +70,7 @@ export function createLeaderRoutines(
   const common = { isLeader: () => core.driver.isLeader, clock, log };
   return [
     createAutoCompactor(parts),
-    new EarlyCompactor({
-      ...parts,
-      ...common,
-      isMemoryLow: () => core.driver.isLeader && parts.memory.isNearlyExhausted,
-    }),
+    new EarlyCompactor({ ...parts, ...common }),
     new LeaderRoutine({
       name: "check for corruption",
       intervalMs: settings.corruptionCheckMs ?? 0,

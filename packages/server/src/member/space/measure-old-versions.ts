@@ -1,4 +1,5 @@
 /** Measures how much a compaction would free, depending on its revision. */
+import { bytesFreedAt } from "../../mvcc/index/index-usage.ts";
 import { scanVersions, type VisitVersion } from "../../mvcc/records/scan-versions.ts";
 import { REVISION_BYTES } from "../../mvcc/revision.ts";
 import { TimeSlicer } from "../../mvcc/time-slicer.ts";
@@ -12,6 +13,8 @@ export interface CompactionGain {
   readonly revision: number;
   versions: number;
   bytes: number;
+  /** The memory that the index no longer needs, including that of deleted keys. */
+  memoryBytes: number;
 }
 
 /** Returns the gains at evenly spaced revisions up to `revision`, in order; none if the store is compacted that far. */
@@ -28,14 +31,19 @@ export async function measureOldVersions(
     revision: Math.min(revision, first + (i + 1) * step - 1),
     versions: 0,
     bytes: 0,
+    memoryBytes: 0,
   }));
-  const visit: VisitVersion = (_key, meta, replacedAt) => {
+  const visit: VisitVersion = (key, meta, replacedAt, keyIndex) => {
     const removedAt = meta.isTombstone ? meta.main + 1 : replacedAt;
     if (removedAt > revision) return;
     const gain = gains[stepOf(removedAt)]!;
     gain.versions++;
     gain.bytes += meta.end - meta.start;
     if (!meta.isTombstone) gain.bytes += RECORD_OVERHEAD_BYTES + REVISION_BYTES + meta.recordBytes;
+    // If a transaction has changed the key twice, only its last change can free the key.
+    const last = keyIndex.positionAt(meta.main);
+    const position = replacedAt === meta.main ? last - 1 : last;
+    if (position >= 0) gain.memoryBytes += bytesFreedAt(key.length, keyIndex, position);
   };
   const scan = {
     index: store.state.index,
@@ -49,6 +57,7 @@ export async function measureOldVersions(
   for (const [i, gain] of gains.entries()) {
     gain.versions += gains[i - 1]?.versions ?? 0;
     gain.bytes += gains[i - 1]?.bytes ?? 0;
+    gain.memoryBytes += gains[i - 1]?.memoryBytes ?? 0;
   }
   return gains;
 }

@@ -66,6 +66,12 @@ export class MemoryGuard implements MemoryPressure {
     return this.#own.level !== "ok" || [...this.#peers.reports].length > 0;
   }
 
+  get shortage(): MemoryPressure["shortage"] {
+    const { meter } = this.#options;
+    if (meter === undefined || !this.isNearlyExhausted) return undefined;
+    return { budgetBytes: meter.tightest.budgetBytes, isExhausted: this.#writeError !== undefined };
+  }
+
   /** Present only while this member is short of memory. */
   get details(): MemoryDetails | undefined {
     const { meter, watches } = this.#options;

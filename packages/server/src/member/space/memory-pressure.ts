@@ -5,4 +5,6 @@ export interface MemoryPressure {
    * follows a compaction with a delay of some seconds, because garbage must be collected first.
    */
   readonly isNearlyExhausted: boolean;
+  /** The budget of the voter that is shortest of memory, while `isNearlyExhausted`. */
+  readonly shortage: { readonly budgetBytes: number; readonly isExhausted: boolean } | undefined;
 }
