@@ -101,6 +101,13 @@ class IndexWithModel {
     this.index.cacheBytesMax = this.#prng.nextInt(3) * 20_000;
   }
 
+  /** Changes the index in every microtask, because other code can run at any `await`. */
+  async repack(): Promise<void> {
+    const run = { isDone: false };
+    void this.index.repack(steppingSlicer()).then(() => (run.isDone = true));
+    for (; !run.isDone; await Promise.resolve()) this.change();
+  }
+
   checkMemory(): void {
     const usage = new IndexUsage();
     for (const [key, { length, historyBytes }] of this.model) {
@@ -158,7 +165,7 @@ test("the index matches a map of histories, whether they are packed or loaded", 
       harness.deleteRange(start, end);
       if (round % 2 === 0) harness.compact();
       harness.removeMany();
-      await harness.index.repack(steppingSlicer(() => harness.change()));
+      await harness.repack();
       assertSame(dumpIndex(harness.index), harness.expected());
       harness.checkMemory();
       if (round % 3 === 2) {

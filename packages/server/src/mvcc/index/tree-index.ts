@@ -12,31 +12,26 @@
 import { assert } from "../../lib/assert.ts";
 import { BPlusTree } from "../../lib/b-plus-tree.ts";
 import type { MaybeYield } from "../../lib/key-order.ts";
-import type { Slicer } from "../../lib/steps.ts";
+import type { Slicer, Steps } from "../../lib/steps.ts";
 import { BLOCK_KEYS_MAX, type BlockWriter, FrozenBlock } from "./frozen-block.ts";
 import { HistoryChange, type IndexMemory, IndexUsage } from "./index-usage.ts";
 import { KeyIndex } from "./key-index.ts";
 import type { PickKeys } from "./key-revisions.ts";
 import { KeyShards } from "./key-shards.ts";
 import { LeafAllocator } from "./leaf-allocator.ts";
+import { LeafMerger } from "./leaf-merger.ts";
 import { getFirstKey, type IndexLeaf } from "./leaf-writer.ts";
 import { PACKED_REVISIONS_MAX } from "./packed-entry.ts";
 import { type KeyGroup, PackedLeaf } from "./packed-leaf.ts";
 
 /** Leaves added to the tree between yields. */
 const LEAVES_PER_YIELD = 64;
-/** A leaf with at most this many keys may be merged with the next one. */
-const SMALL_LEAF_KEYS = 16;
-const MERGED_KEYS_MAX = 32;
 const KEY_BYTES_PER_WEIGHT = 1024;
 const EVICTIONS_PER_LOAD = 4;
 const EVICTIONS_PER_STEP = 16;
 const CACHED_KEYS_MAX = 128 * 1024;
 /** A loaded key is in memory twice, so fewer long keys stay loaded. */
 const CACHED_KEY_BYTES_MAX = 16 * 1024 * 1024;
-/** Repacking visits every leaf, so it must be able to free this much. */
-const REPACK_GAIN_FRACTION = 1 / 16;
-const REPACK_GAIN_BYTES_MIN = 4 * 1024;
 
 type Visit = (key: string, keyIndex: KeyIndex) => boolean;
 type UpdateHistory = (key: string, keyIndex: KeyIndex) => void;
@@ -50,10 +45,8 @@ export class TreeIndex {
   readonly #loaded = new KeyShards();
   readonly #usage = new IndexUsage();
   readonly #change = new HistoryChange(this.#usage);
+  readonly #merger = new LeafMerger(this.#leaves, this.#allocator, this.#usage);
   #repacking: Promise<void> | undefined = undefined;
-  /** The excess that the last repacking could not free, and that therefore does not justify another. */
-  #remainingExcessBytes = 0;
-  #hasDeletedSinceRepack = false;
   #size = 0;
   /** A key created by the last call that has not been inserted into its leaf yet. */
   #pendingKey: PendingKey | undefined = undefined;
@@ -168,14 +161,7 @@ export class TreeIndex {
     }
     leaf.remove(slot);
     this.#size--;
-    this.#hasDeletedSinceRepack = true;
-    const { size } = leaf;
-    if (size === 0 && leaf.lowerBound !== "") {
-      this.#leaves.delete(leaf.lowerBound);
-      leaf.release();
-    } else if (size <= SMALL_LEAF_KEYS && (size & (size - 1)) === 0) {
-      this.#mergeWithNext(leaf);
-    }
+    this.#merger.onDelete(leaf);
   }
 
   /**
@@ -352,51 +338,23 @@ export class TreeIndex {
     }
   }
 
-  get #excessBytes(): number {
-    return Math.max(0, this.#allocator.usedBytes - this.#usage.leafBytes);
+  async #repack(slicer: Slicer, isCanceled: () => boolean): Promise<void> {
+    for (const steps of [this.#shrinkCache(), this.#merger.repack()]) {
+      while (!isCanceled()) {
+        this.#finishLastCall();
+        if (steps.next().done === true) break;
+        slicer.count(BLOCK_KEYS_MAX);
+        await slicer.pause();
+      }
+    }
   }
 
-  async #repack(slicer: Slicer, isCanceled: () => boolean): Promise<void> {
-    const pause = async (): Promise<void> => {
-      slicer.count(BLOCK_KEYS_MAX);
-      await slicer.pause();
-      this.#finishLastCall();
-    };
-    this.#finishLastCall();
+  *#shrinkCache(): Steps<void> {
     // The count ends the loop even if lookups keep the cache at its limit.
     for (let left = this.#size; left > 0 && this.#isCacheOverLimit; left -= EVICTIONS_PER_STEP) {
-      if (isCanceled()) return;
       this.#evict(EVICTIONS_PER_STEP);
-      await pause();
+      yield;
     }
-    // An index that only grows would at once allocate its free regions again.
-    if (this.#hasDeletedSinceRepack) this.#allocator.trim();
-    this.#hasDeletedSinceRepack = false;
-    this.#remainingExcessBytes = Math.min(this.#remainingExcessBytes, this.#excessBytes);
-    const gainMin = Math.max(REPACK_GAIN_BYTES_MIN, this.#usage.dataBytes * REPACK_GAIN_FRACTION);
-    if (this.#excessBytes - this.#remainingExcessBytes < gainMin) return;
-    for (let next: string | undefined = ""; next !== undefined; await pause()) {
-      if (isCanceled()) return;
-      next = this.#repackLeaf(this.#findLeaf(next));
-    }
-    this.#allocator.trim();
-    this.#remainingExcessBytes = this.#excessBytes;
-  }
-
-  /** Fills a leaf with keys of the next one. Returns the key to resume from, or undefined at the end. */
-  #repackLeaf(leaf: PackedLeaf): string | undefined {
-    const next = this.#leaves.higher(leaf.lowerBound);
-    const count = next === undefined ? 0 : leaf.countFitting(next);
-    if (next === undefined || count === 0) {
-      leaf.shrink();
-      return next?.lowerBound;
-    }
-    if (count < next.size) {
-      const rest = next.split(count);
-      this.#leaves.set(rest.lowerBound, rest);
-    }
-    this.#merge(leaf, next);
-    return leaf.lowerBound;
   }
 
   /** Takes over the changes to the history that the last call returned. */
@@ -426,18 +384,6 @@ export class TreeIndex {
       }
     }
     leaf.insert(slot, key, keyIndex);
-  }
-
-  #mergeWithNext(leaf: PackedLeaf): void {
-    const next = this.#leaves.higher(leaf.lowerBound);
-    if (next === undefined || leaf.size + next.size > MERGED_KEYS_MAX) return;
-    if (leaf.countFitting(next) === next.size) this.#merge(leaf, next);
-  }
-
-  #merge(leaf: PackedLeaf, next: PackedLeaf): void {
-    leaf.appendFrom(next, 0);
-    this.#leaves.delete(next.lowerBound);
-    next.release();
   }
 
   /** `update` may add one revision. */
