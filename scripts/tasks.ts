@@ -171,6 +171,13 @@ const test: Tasks = {
     needs: "bundle",
     programs: [["test/growth/main.ts"]],
   },
+  safeguards: {
+    usage: "[--seed N] [--filled] [--limit-mib N] [--release VERSION] [DISTURBANCE ...]",
+    summary:
+      "applications on etcd and Kvorum, through leaks, stalls and restarts; needs root, Go, strace, kube-apiserver",
+    needs: "bundle",
+    programs: [["test/safeguards/main.ts"]],
+  },
   "small-member": {
     usage: "[--minutes N] [--limit-mib N] [--data-mb N]",
     summary: "kube-apiserver on a member with a memory limit; needs micromamba or KUBE_APISERVER",

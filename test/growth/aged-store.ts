@@ -9,7 +9,7 @@ import { withRetry } from "../soak/churn.ts";
 export const KINDS = ["hot", "tombstones", "small", "leases", "long"] as const;
 export type Kind = (typeof KINDS)[number];
 
-const BATCH_KEYS = 120;
+export const BATCH_KEYS = 120;
 const LEASE_TTL_SECONDS = 86_400;
 
 export interface AgedStoreOptions {

@@ -4,13 +4,18 @@
  */
 import assert from "node:assert/strict";
 import type { Member } from "../harness/member.ts";
-import { measureResources } from "../soak/resources.ts";
+import { measureMemory } from "../soak/resources.ts";
 import type { MemoryLimit } from "./fill-and-recover.ts";
 
 const MIB = 1024 * 1024;
 const SAMPLE_INTERVAL_MS = 50;
 
-export function emulateLimit(members: readonly Member[], limitMib: number): MemoryLimit {
+export interface EmulatedLimit extends MemoryLimit {
+  /** Returns the most that a member has used since the last call or check. */
+  takePeakBytes(): number;
+}
+
+export function emulateLimit(members: readonly Member[], limitMib: number): EmulatedLimit {
   for (const { env } of members) {
     env["NODE_OPTIONS"] = [
       `--max-old-space-size=${limitMib / 2}`,
@@ -22,18 +27,24 @@ export function emulateLimit(members: readonly Member[], limitMib: number): Memo
   setInterval(() => {
     for (const member of members) {
       try {
-        peakBytes = Math.max(peakBytes, measureResources(member).memoryBytes);
+        peakBytes = Math.max(peakBytes, measureMemory(member));
       } catch {
         // The member is being restarted.
       }
     }
   }, SAMPLE_INTERVAL_MS).unref();
+  const takePeakBytes = (): number => {
+    const bytes = peakBytes;
+    peakBytes = 0;
+    return bytes;
+  };
   return {
+    takePeakBytes,
     kill: (member) => member.kill(),
     check: async () => {
-      const peak = `a peak of ${Math.round(peakBytes / MIB)} MiB`;
-      assert.ok(peakBytes < limitMib * MIB, `${peak} exceeds the limit`);
-      peakBytes = 0;
+      const bytes = takePeakBytes();
+      const peak = `a peak of ${Math.round(bytes / MIB)} MiB`;
+      assert.ok(bytes < limitMib * MIB, `${peak} exceeds the limit`);
       return peak;
     },
   };

@@ -31,6 +31,8 @@ const PACKAGES = {
   noisy: "./cmd/noisy",
   metricshape: "./cmd/metricshape",
   application: "./cmd/application",
+  workload: "./cmd/workload",
+  leak: "./cmd/leak",
   informer: "./cmd/informer",
   linearizability: "./cmd/linearizability",
   "etcd-3.5": "go.etcd.io/etcd/server/v3",

@@ -70,16 +70,19 @@ function toPayloads(items: readonly ConfigMap[]): Payloads {
   return Object.fromEntries(items.map(({ metadata, data }) => [metadata.name, data.payload]));
 }
 
+type Storage = Pick<Deployment, "endpoints" | "caFile" | "rootFiles">;
+
 export class KubeApiserver {
   updates = 0;
-  readonly #deployment: Deployment;
+  onLogLine: ((line: string) => void) | undefined;
+  readonly #deployment: Storage;
   readonly #acknowledged = new Map<string, ConfigMap>();
   readonly #agent: Agent;
   readonly #extraFlags: Readonly<Record<string, string>>;
   #port = 0;
   #child: ChildProcess | undefined;
 
-  constructor(deployment: Deployment, extraFlags: Readonly<Record<string, string>> = {}) {
+  constructor(deployment: Storage, extraFlags: Readonly<Record<string, string>> = {}) {
     this.#extraFlags = extraFlags;
     this.#deployment = deployment;
     const { caFile, rootFiles } = deployment;
@@ -128,6 +131,7 @@ export class KubeApiserver {
     this.#child = child;
     let logTail = "";
     child.stderr.on("data", (chunk) => (logTail = `${logTail}${chunk}`.slice(-4000)));
+    createInterface({ input: child.stderr }).on("line", (line) => this.onLogLine?.(line));
     const isReady = async (): Promise<boolean> => {
       if (child.exitCode !== null) {
         throw new PermanentError(`kube-apiserver has exited:\n${logTail}`);

@@ -22,11 +22,16 @@ export function storeBytes({ dataDir }: Member): number {
   }
 }
 
-export function measureResources({ pid }: Member): Resources {
+/** Returns the anonymous resident memory, which the kernel cannot reclaim. */
+export function measureMemory({ pid }: Member): number {
   const [, kibibytes] = /^RssAnon:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))!;
+  return Number(kibibytes) * 1024;
+}
+
+export function measureResources(member: Member): Resources {
   return {
-    memoryBytes: Number(kibibytes) * 1024,
-    descriptors: readdirSync(`/proc/${pid}/fd`).length,
+    memoryBytes: measureMemory(member),
+    descriptors: readdirSync(`/proc/${member.pid}/fd`).length,
   };
 }
 

@@ -1,0 +1,183 @@
+// Command leak opens connections or watchers on one member, and closes none until its stdin closes.
+//
+// It prints one line of JSON once it holds the requested number, or the member has refused or closed many. In the latter
+// case it keeps trying, as a leaking application would, so that it competes with other clients for what becomes free.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"log"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/client/pkg/v3/transport"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/connectivity"
+	"google.golang.org/grpc/credentials"
+)
+
+const (
+	workers = 16
+	// This many losses show that the member is at its limit.
+	enoughLosses = 4 * workers
+	// This many requests on a shared stream may await their response.
+	pipelineDepth = 256
+	retryDelay    = 250 * time.Millisecond
+	keyBytes      = 512
+)
+
+type leaker struct {
+	endpoint    string
+	credentials credentials.TransportCredentials
+	count       int64
+	// lost counts what the member has refused, canceled or closed.
+	opened, lost, keys atomic.Int64
+	reported           sync.Once
+}
+
+func main() {
+	var l leaker
+	var files transport.TLSInfo
+	flag.StringVar(&l.endpoint, "endpoint", "", "host and port of the member")
+	flag.StringVar(&files.TrustedCAFile, "cacert", "", "CA file")
+	flag.Int64Var(&l.count, "count", 0, "of connections or watchers")
+	flag.StringVar(&files.CertFile, "cert", "", "client certificate")
+	flag.StringVar(&files.KeyFile, "key", "", "key of the client certificate")
+	flag.Parse()
+	tls, err := files.ClientConfig()
+	if err != nil {
+		log.Fatal(err)
+	}
+	l.credentials = credentials.NewTLS(tls)
+	shared := l.dial()
+	switch flag.Arg(0) {
+	case "connections":
+		l.start(workers, func() error { return l.leakConnection(l.readOnce) })
+	case "watch-connections":
+		l.start(workers, func() error { return l.leakConnection(l.leakStream) })
+	case "watch-streams":
+		l.start(workers, func() error { return l.leakStream(shared) })
+	case "watchers":
+		l.start(1, func() error { return l.leakWatchers(shared) })
+	default:
+		log.Fatalf("cannot leak %q", flag.Arg(0))
+	}
+	_, _ = io.Copy(io.Discard, os.Stdin)
+}
+
+func (l *leaker) start(concurrency int, leak func() error) {
+	for range concurrency {
+		go func() {
+			for l.opened.Load() < l.count {
+				err := leak()
+				if err != nil {
+					l.add(&l.lost, 1)
+				}
+				if err != nil || l.lost.Load() >= enoughLosses {
+					time.Sleep(retryDelay)
+				}
+			}
+		}()
+	}
+}
+
+func (l *leaker) add(counter *atomic.Int64, amount int64) {
+	counter.Add(amount)
+	if opened, lost := l.opened.Load(), l.lost.Load(); opened >= l.count || lost >= enoughLosses {
+		l.reported.Do(func() { fmt.Printf("{\"opened\":%d,\"lost\":%d}\n", opened, lost) })
+	}
+}
+
+func (l *leaker) dial() *grpc.ClientConn {
+	conn, err := grpc.NewClient(l.endpoint, grpc.WithTransportCredentials(l.credentials))
+	if err != nil {
+		log.Fatal(err)
+	}
+	return conn
+}
+
+func (l *leaker) leakConnection(use func(*grpc.ClientConn) error) error {
+	conn := l.dial()
+	err := use(conn)
+	if err != nil {
+		conn.Close()
+	}
+	return err
+}
+
+func (l *leaker) readOnce(conn *grpc.ClientConn) error {
+	if _, err := pb.NewKVClient(conn).Range(context.Background(), &pb.RangeRequest{Key: []byte("/leak/"), Serializable: true}); err != nil {
+		return err
+	}
+	l.add(&l.opened, 1)
+	go func() {
+		conn.WaitForStateChange(context.Background(), connectivity.Ready)
+		l.add(&l.lost, 1)
+	}()
+	return nil
+}
+
+func (l *leaker) createRequest() *pb.WatchRequest {
+	key := fmt.Appendf(nil, "/leak/%-*d", keyBytes, l.keys.Add(1))
+	return &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{Key: key}}}
+}
+
+func (l *leaker) leakStream(conn *grpc.ClientConn) error {
+	stream, err := pb.NewWatchClient(conn).Watch(context.Background())
+	if err != nil {
+		return err
+	}
+	if err := stream.Send(l.createRequest()); err != nil {
+		return err
+	}
+	response, err := stream.Recv()
+	if err != nil {
+		return err
+	}
+	if response.Canceled {
+		return errors.New(response.CancelReason)
+	}
+	l.add(&l.opened, 1)
+	go func() {
+		// Nobody writes the key, so only the end of the watcher can follow.
+		_, _ = stream.Recv()
+		l.add(&l.lost, 1)
+	}()
+	return nil
+}
+
+// leakWatchers returns when the stream ends.
+func (l *leaker) leakWatchers(conn *grpc.ClientConn) error {
+	stream, err := pb.NewWatchClient(conn).Watch(context.Background())
+	if err != nil {
+		return err
+	}
+	for held, pending := int64(0), int64(0); ; {
+		for ; pending < pipelineDepth && l.opened.Load()+pending < l.count; pending++ {
+			// Recv reports the error.
+			_ = stream.Send(l.createRequest())
+		}
+		response, err := stream.Recv()
+		if err != nil {
+			l.add(&l.lost, held)
+			return err
+		}
+		if response.Created {
+			pending--
+		}
+		if response.Canceled {
+			l.add(&l.lost, 1)
+			time.Sleep(retryDelay / pipelineDepth)
+		} else {
+			held++
+			l.add(&l.opened, 1)
+		}
+	}
+}

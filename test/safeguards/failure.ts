@@ -1,0 +1,26 @@
+/** Something that an application or a member has suffered. `../clients/go/cmd/workload` prints the same kinds. */
+export interface Failure {
+  readonly kind:
+    | "ended watch"
+    | "wrong event"
+    | "lost lease"
+    | "rejected request"
+    /** A request has timed out or failed with the code Unavailable. */
+    | "unavailable"
+    | "retry loop"
+    | "exceeded memory"
+    | "member exited"
+    /** The disturbance has not taken effect, or the applications have stopped making progress. */
+    | "incomplete";
+  readonly detail: string;
+}
+
+/** Returns a line for each distinct failure. */
+export function formatFailures(failures: readonly Failure[]): string[] {
+  const counts = new Map<string, number>();
+  for (const { kind, detail } of failures) {
+    const line = `${kind}: ${detail}`;
+    counts.set(line, (counts.get(line) ?? 0) + 1);
+  }
+  return [...counts].map(([line, count]) => `    ${count} x ${line}`);
+}

@@ -1,0 +1,28 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Failure } from "./failure.ts";
+import { findViolations } from "./verdict.ts";
+
+const ended: Failure = { kind: "ended watch", detail: "existing watch: etcdserver: no leader" };
+const refused: Failure = { kind: "ended watch", detail: "new connection: etcdserver: no leader" };
+const exceeded: Failure = { kind: "exceeded memory", detail: "300 MiB" };
+
+test("only a failure of the same kind on etcd excuses one on Kvorum", () => {
+  assert.deepEqual(findViolations("stalled-disk", [ended], [ended]), []);
+  assert.deepEqual(findViolations("stalled-disk", [ended], [exceeded]), [ended]);
+});
+
+test("an exception covers only its disturbances and errors, and excuses nothing else", () => {
+  assert.deepEqual(findViolations("stalled-disk", [refused, ended], [refused]), [ended]);
+  assert.deepEqual(findViolations("leaked-leases", [refused], []), [refused]);
+});
+
+test("Kvorum must stay within its memory even if etcd does not", () => {
+  assert.deepEqual(findViolations("large-deletion", [exceeded], [exceeded]), [exceeded]);
+});
+
+test("an incomplete run of etcd is no reference", () => {
+  assert.deepEqual(findViolations("stalled-disk", [], [{ kind: "incomplete", detail: "x" }]), [
+    { kind: "incomplete", detail: "on etcd: x" },
+  ]);
+});
