@@ -63,7 +63,7 @@ test("a follower with a small heap drops leaked watchers before it stops writes"
   };
   const before = rejections;
   await waitFor(grow, "a rejected write", LONG_WAIT);
-  assert.ok(small.hasLogged("canceling watchers") && rejections > before);
+  assert.ok(small.hasLogged("canceled the newest watchers") && rejections > before);
   const rejected = /^429 .*not enough memory.*m1.*heap limit of 96 MiB/;
   for (const [path, request] of [
     ["/v3/kv/put", { key: "YQ==" }],
@@ -75,12 +75,11 @@ test("a follower with a small heap drops leaked watchers before it stops writes"
     assert.match(await post(large, path, request), /not enough memory/, path);
   }
   assert.match(await post(small, "/v3/kv/put", { key: "YQ==" }), rejected);
-  assert.match(await post(small, "/v3/watch", { create_request: {} }), /not enough memory/);
   const v2 = await fetch(`${large.clientUrl}/v2/keys/a?value=1`, { method: "PUT" });
   assert.match(await v2.text(), /not enough memory/);
   assert.match(await post(small, "/v3/kv/deleterange", { key: "YQ==" }), /^200/);
   await client.lease.keepAliveOnce(leases[0]!);
-  assert.match(await status(), /so it rejects new watchers/);
+  assert.match(await status(), /so the cluster rejects puts/);
 
   for (const lease of leases) await client.lease.revoke(lease);
   await client.kv.compact({ revision: (await cluster.statusOf(large)).revision });

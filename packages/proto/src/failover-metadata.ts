@@ -6,6 +6,9 @@ export const FAILOVER_METADATA = "kvorum-failover";
 /** The start of the message of that refusal. The reason follows. */
 export const FAILOVER_REFUSAL = "kvorum: use another member: ";
 
+/** The start of the message of a refusal for lack of memory. Another member may accept a stream that was refused so. */
+export const MEMORY_REFUSAL = "kvorum: not enough memory: ";
+
 /** The ID of the client's cluster, in hex. A member of another cluster refuses the call with `clusterIdMismatch`. */
 export const CLUSTER_ID_METADATA = "kvorum-cluster-id";
 

@@ -182,6 +182,20 @@ export interface MemoryDetails extends MemoryUsage {
   /** True if the whole cluster rejects puts and lease grants because of this member. */
   readonly rejectsWrites: boolean;
   readonly rejectsWatchers: boolean;
+  /** True if the replicated data has nearly used the budget. Absent before 0.7.0, where clients counted toward it. */
+  readonly isDataLarge?: boolean;
+  readonly clients?: ClientPressure;
+}
+
+/** Describes the clients of a member while they have nearly used the memory that its data leaves. */
+export interface ClientPressure {
+  /** What takes the most: many small connections, or the streams and watchers of large ones. */
+  readonly cause: "connections" | "streams";
+  /** The host of those connections, or the address of the largest one. */
+  readonly source: string;
+  /** This count and the size cover all clients. */
+  readonly connections: number;
+  readonly usedBytes: number;
 }
 
 export interface MemberFault {
@@ -195,6 +209,7 @@ export interface MemberFault {
     | "diskStalled"
     | "diskError"
     | "applyStalled"
+    | "outOfMemory"
     | "fileLost"
     | "corrupt";
   /** Contains no paths, because health checks show it without authentication. */

@@ -158,7 +158,7 @@ async function serve(config: Config, input: ConfigInput, env: Env): Promise<void
   notifier?.starting();
   try {
     await runner.start();
-    notifyLauncher(true);
+    notifyLauncher(true, runner.config.memoryLimit);
     notifier?.ready();
   } catch (error) {
     env.log.fatal(failureMessage(error), { error, ...moveRemedy(error, runner.config) });

@@ -4,6 +4,7 @@ import {
   EtcdError,
   EtcdErrors,
   GrpcCode,
+  MEMORY_REFUSAL,
   type MethodDefinition,
   type ResponseHeader,
 } from "@kvorum/proto";
@@ -167,6 +168,13 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
     if (isStaleToken(error)) {
       const canRenew = this.#router.tokens.discard(route.token, endpoint);
       return canRenew && ++this.#tokenRetries <= TOKEN_RETRIES_MAX;
+    }
+    if (error.code === GrpcCode.ResourceExhausted && error.message.startsWith(MEMORY_REFUSAL)) {
+      // The member still serves this client's other calls, so it stays in use.
+      if (this.#tried.has(route.connection)) return false;
+      this.#tried.add(route.connection);
+      this.#failedAt = performance.now();
+      return this.#router.hasChoice(this.#options);
     }
     if (!isBrokenStream(error) && !isEndpointFailure(error)) return false;
     this.#tried.add(route.connection);

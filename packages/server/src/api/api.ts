@@ -6,6 +6,7 @@ import type { ApiExtension, MemberInterface } from "../member/interfaces.ts";
 import type { Interceptor, MethodRegistration } from "../rpc/service.ts";
 import { RpcError } from "../rpc/status.ts";
 import { authMethods } from "./auth.ts";
+import { callMemory } from "./call-memory.ts";
 import { clusterMethods } from "./cluster.ts";
 import { electionMethods } from "./concurrency/election.ts";
 import { lockMethods } from "./concurrency/lock.ts";
@@ -68,6 +69,7 @@ export function createApi(options: ApiOptions): Api {
       clientVersionGuard,
       leaderGuard(member),
       failoverGuard(member),
+      callMemory(),
     ],
     errorToStatus: (error) => errorToStatus(error, options),
     stopStatus: new RpcError(EtcdErrors.stopped.code, EtcdErrors.stopped.message),

@@ -4,15 +4,19 @@
  */
 import {
   EtcdError,
+  GrpcCode,
+  MEMORY_REFUSAL,
   Watch,
   type WatchCancelRequest,
   type WatchCreateRequest,
   type WatchRequest,
   WatchResponse,
 } from "@kvorum/proto";
-import type { Clock } from "../env/env.ts";
+import type { Clock, Timer } from "../env/env.ts";
 import { createDeferred, type Deferred } from "../lib/deferred.ts";
+import { WATCH_STREAM_BYTES } from "../lib/memory-sizes.ts";
 import type { MemberInterface, WatchStreamInterface } from "../member/interfaces.ts";
+import type { Charge } from "../rpc/client-account.ts";
 import {
   bidi,
   type Call,
@@ -20,11 +24,27 @@ import {
   type RequestReceiver,
   type ResponseSink,
 } from "../rpc/service.ts";
+import { RpcError } from "../rpc/status.ts";
+import { STREAM_EVICTED } from "./call-memory.ts";
 import { ResponseHeaders } from "./response-headers.ts";
 import { getCredentials } from "./caller-scope.ts";
 
 /** The watch ID of responses that are not tied to a particular watcher. */
 const NO_WATCH_ID = -1;
+/** kube-apiserver and Patroni retry a refused watch without a pause. */
+const REFUSAL_DELAY_MS = 1_000;
+/** A stream reads no further requests while this many refusals are delayed. */
+const REFUSALS_MAX = 1024;
+const TOO_MANY_WATCHERS = new EtcdError(
+  GrpcCode.ResourceExhausted,
+  `${MEMORY_REFUSAL}this connection holds too many watchers; close unused watchers, or use another member`,
+);
+
+interface DelayedRefusals {
+  count: number;
+  readonly timer: Timer;
+  readonly sent: Deferred<void>;
+}
 
 export function watchMethods(member: MemberInterface, clock: Clock): MethodRegistration[] {
   const shared = {
@@ -62,6 +82,9 @@ class WatchSession implements RequestReceiver<WatchRequest> {
   readonly #call: Call;
   readonly #sink: ResponseSink<WatchResponse>;
   readonly #watchers: WatchStreamInterface;
+  readonly #clock: Clock;
+  readonly #charge: Charge | undefined;
+  #refusals: DelayedRefusals | undefined;
   #drained: Deferred<void> | undefined;
   #watcherCount = 0;
   #isHalfClosed = false;
@@ -69,6 +92,7 @@ class WatchSession implements RequestReceiver<WatchRequest> {
   constructor({ member, clock, headers, budget }: SharedState, { call, sink }: Stream) {
     this.#member = member.withCredentials(getCredentials(call), call.client);
     this.#headers = headers;
+    this.#clock = clock;
     this.#budget = budget;
     this.#call = call;
     this.#sink = sink;
@@ -77,11 +101,12 @@ class WatchSession implements RequestReceiver<WatchRequest> {
         if (response.canceled) {
           this.#watcherCount -= 1;
           // The store is still removing the watcher.
-          if (this.#watcherCount === 0) clock.defer(() => this.#endIfExhausted());
+          clock.defer(() => this.#onWatcherCanceled());
         }
         return encoded === undefined ? sink.write(response) : sink.writeEncoded(encoded, response);
       },
     });
+    this.#charge = call.client.account?.charge(WATCH_STREAM_BYTES, (bytes) => this.#shed(bytes));
     sink.onDrain(() => this.#resume());
     call.onCancel(() => this.#close());
     // Clients wait for the headers before they send their first request.
@@ -100,6 +125,8 @@ class WatchSession implements RequestReceiver<WatchRequest> {
 
   #process(request: WatchRequest): void | Promise<void> {
     this.#handle(request);
+    this.#updateCharge();
+    if (this.#refusals?.count === REFUSALS_MAX) return this.#refusals.sent.promise;
     if (this.#sink.isWritable || this.#call.isCanceled) return this.#budget.spend();
     this.#drained ??= createDeferred<void>();
     return this.#drained.promise;
@@ -111,9 +138,14 @@ class WatchSession implements RequestReceiver<WatchRequest> {
     this.#endIfExhausted();
   }
 
+  #onWatcherCanceled(): void {
+    this.#updateCharge();
+    this.#endIfExhausted();
+  }
+
   /** jetcd opens a stream for each watcher and never resets it, so such streams would fill its connection. */
   #endIfExhausted(): void {
-    if (!this.#isHalfClosed || this.#watcherCount > 0) return;
+    if (!this.#isHalfClosed || this.#watcherCount > 0 || this.#refusals !== undefined) return;
     this.#close();
     this.#sink.end();
   }
@@ -126,6 +158,11 @@ class WatchSession implements RequestReceiver<WatchRequest> {
   }
 
   #create(request: WatchCreateRequest): void {
+    const isRefused =
+      this.#charge !== undefined &&
+      this.#call.client.account!.refusesWatcher(this.#charge, this.#watcherCount === 0);
+    // Clients match the responses to their requests by order, so none may overtake a delayed one.
+    if (isRefused || this.#refusals !== undefined) return this.#refuseLater();
     try {
       this.#watchers.create(request, (watchId) => {
         this.#watcherCount += 1;
@@ -135,6 +172,44 @@ class WatchSession implements RequestReceiver<WatchRequest> {
       const cancelReason = toCancelReason(error);
       this.#respond({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
     }
+  }
+
+  #refuseLater(): void {
+    this.#refusals ??= {
+      count: 0,
+      timer: this.#clock.setTimer(REFUSAL_DELAY_MS, () => this.#sendRefusals()),
+      sent: createDeferred<void>(),
+    };
+    this.#refusals.count++;
+  }
+
+  #sendRefusals(): void {
+    const { count, timer, sent } = this.#refusals!;
+    this.#refusals = undefined;
+    timer.cancel();
+    sent.resolve();
+    const cancelReason = TOO_MANY_WATCHERS.toRpcString();
+    for (let index = 0; index < count; index++) {
+      this.#respond({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
+    }
+    // The client would leak the empty stream too.
+    if (this.#watcherCount > 0) return;
+    this.#close();
+    this.#sink.end(new RpcError(TOO_MANY_WATCHERS.code, TOO_MANY_WATCHERS.message));
+  }
+
+  #updateCharge(): void {
+    const bytes = WATCH_STREAM_BYTES + this.#watchers.watcherBytes;
+    if (this.#charge !== undefined) this.#call.client.account!.resize(this.#charge, bytes);
+  }
+
+  #shed(bytes: number): void {
+    if (bytes < this.#watchers.watcherBytes && this.#watcherCount > 1) {
+      this.#watchers.evict(bytes, TOO_MANY_WATCHERS.toRpcString());
+      return this.#updateCharge();
+    }
+    if (this.#refusals !== undefined) this.#sendRefusals();
+    this.#call.abort(STREAM_EVICTED);
   }
 
   /** Unknown IDs are ignored, because the member may have just canceled the watcher. */
@@ -157,6 +232,9 @@ class WatchSession implements RequestReceiver<WatchRequest> {
 
   #close(): void {
     this.#watchers.close();
+    if (this.#charge !== undefined) this.#call.client.account!.release(this.#charge);
+    this.#refusals?.timer.cancel();
+    this.#refusals?.sent.resolve();
     this.#drained?.resolve();
   }
 }

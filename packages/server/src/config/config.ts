@@ -14,6 +14,7 @@ import type { JoinState } from "./join-step.ts";
 import { type LogRotation, parseLogRotation } from "./log-rotation.ts";
 import { clientTlsSettings, peerTlsSettings, type TlsSettings } from "./tls-settings.ts";
 import { type TracingSettings, tracingSettings } from "./tracing-settings.ts";
+import { type MemoryLimit, parseMemoryLimit } from "./memory-limit.ts";
 
 const DEFAULT_NAME = "default";
 const RAFT_TIMEOUT_MS_MIN = 5_000;
@@ -33,6 +34,7 @@ export interface Config extends JoinState {
   readonly dataDir: string;
   /** Undefined selects the engine that the data directory records, or the default for a new one. */
   readonly storageEngine: StorageEngine | undefined;
+  readonly memoryLimit: MemoryLimit;
   /** Discovers the initial members, in place of `--initial-cluster`. Ignored if a WAL exists. */
   readonly discovery: DiscoverySettings | undefined;
   readonly clientTls: TlsSettings;
@@ -59,6 +61,7 @@ export function buildConfig(given: FlagSet, fromFile: boolean, joining: JoinStat
     name: flags.name,
     dataDir: flags["data-dir"],
     storageEngine: getStorageEngine(given),
+    memoryLimit: parseMemoryLimit(flags["memory-limit"]),
     discovery: discoverySettings(flags),
     clientTls: clientTlsSettings(flags),
     peerTls: peerTlsSettings(flags),

@@ -127,6 +127,7 @@ export class ClientServers {
   /** Stops accepting connections and aborts long-running HTTP requests. */
   async close(): Promise<void> {
     for (const handler of this.#pathHandlers) handler.stop();
+    this.#limits.clients?.stop();
     await Promise.all(this.#portGroups.map(({ ports }) => ports.close()));
   }
 

@@ -86,7 +86,7 @@ export async function createClientService(
         ...options.limits.metrics(),
         ...health.metrics(),
         ...(audit?.metrics() ?? []),
-        ...processMetrics(readProcessUsage()),
+        ...processMetrics(readProcessUsage(config.memoryLimit)),
         featureMetrics(config.flags["feature-gates"]),
         ...memberDetailsMetrics(getDetails(), pki),
       ]),

@@ -24,7 +24,7 @@ import {
 import { type KvorumDeps, type KvorumMember, startMember } from "../features.ts";
 import { createJoinConfig } from "../lifecycle/join/join-config.ts";
 import type { PeerHandler, Transport } from "../member/interfaces.ts";
-import { fitsSecondStore } from "../member/space/memory-meter.ts";
+import { fitsSecondStore } from "../member/space/memory-reclaimer.ts";
 import { formatId } from "../membership/member.ts";
 import { Mover } from "../lifecycle/move/mover.ts";
 import { Dialer } from "../peer/dialer.ts";
@@ -113,7 +113,7 @@ export class Daemon {
 
   constructor(options: DaemonOptions) {
     this.#options = options;
-    this.#limits = new ResourceLimits(options.env);
+    this.#limits = new ResourceLimits(options.env, options.config.memoryLimit);
     this.#peers = new PeerServer({ clock: options.env.clock });
     const isDiskFull = (): boolean =>
       [this.#disks?.data, this.#disks?.log].some((disk) => disk?.isFull);
@@ -177,9 +177,12 @@ export class Daemon {
       reportWaiting(this.#getWaitReason, createMonitoringHttp(service.http)),
     );
     this.#clients.prepare(service);
-    void member.divergence.halted.then(() => this.#clients.suspend());
+    void Promise.race([member.divergence.halted, member.memory.outgrown]).then(() =>
+      this.#clients.suspend(),
+    );
     await (this.#autoJoin?.finish(member) ?? member.ready);
-    if (this.#stopping !== undefined || member.divergence.isHalted) return;
+    const isHalted = member.divergence.isHalted || member.memory.fault !== undefined;
+    if (this.#stopping !== undefined || isHalted) return;
     const { log } = env;
     log.info("published local member to cluster through raft", {
       "local-member-id": formatId(member.identity.memberId),
@@ -308,13 +311,14 @@ export class Daemon {
     const rescueDialer = new Dialer(anyMember, this.#localAddress);
     const tokenSigner = await openTokenSigner(config.authToken, env);
     this.#tokenKey = tokenSigner?.publicKey;
+    const { memory } = this.#limits;
     const deps: KvorumDeps = {
       env,
       openStore: () =>
         diskSpace.retryWhileFull(() => openStoreDir({ env, dataDir, engines, diskSpace })),
       disks,
-      memory: this.#limits.memory,
-      fitsSecondStore: () => fitsSecondStore(this.#limits.memory.process),
+      memory,
+      fitsSecondStore: () => memory === undefined || fitsSecondStore(memory.process, memory.limits),
       joinConfig: createJoinConfig({ config, env, pki: this.#tls?.pki }),
       auditMembership: this.#audit?.beginMembershipChange.bind(this.#audit),
       readBusyMs: readEventLoopBusyMs,

@@ -18,7 +18,7 @@ export function getWalDirectory({ flags, dataDir }: Config): string {
 
 export function memberSettings(config: Config, walDirectory: string): MemberSettings {
   const { flags } = config;
-  const budgets = memoryBudgets(memoryBytesMax());
+  const budgets = memoryBudgets(memoryBytesMax(config.memoryLimit));
   const isGateEnabled = (gate: string): boolean => flags["feature-gates"].get(gate) === true;
   return {
     flags,

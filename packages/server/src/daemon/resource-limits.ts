@@ -1,9 +1,10 @@
 /** Budgets the process's file descriptors and memory among its clients, and reports their usage. */
 import type { ConnectionCount } from "@kvorum/proto";
+import type { MemoryLimit } from "../config/memory-limit.ts";
 import type { Env } from "../env/env.ts";
 import { processMemory } from "../env/process-memory.ts";
-import { memoryBytesMax, openFilesMax } from "../env/process-usage.ts";
-import type { MemoryMeterOptions } from "../member/space/memory-meter.ts";
+import { hardMemoryBytesMax, memoryBytesMax, openFilesMax } from "../env/process-usage.ts";
+import type { LocalMemory } from "../member/space/memory-guard.ts";
 import { LOG_BYTES_MAX } from "../member/snapshots/checkpointer.ts";
 import { CACHE_BYTES_MAX } from "../mvcc/store-state.ts";
 import { counter, type MetricFamily, gauge, labels } from "../metrics/metric-family.ts";
@@ -11,6 +12,7 @@ import {
   CONNECTIONS_MAX as PEER_CONNECTIONS_MAX,
   POOLED_CONNECTIONS_MAX,
 } from "../peer/protocol.ts";
+import { ClientMemory } from "../rpc/client-memory.ts";
 import { ConnectionLimit } from "../rpc/connection-limit.ts";
 import { SERVER_BYTES_MAX } from "../rpc/http2/limits.ts";
 import type { ListenAddress } from "../rpc/listener.ts";
@@ -23,8 +25,6 @@ const MIB = 1024 * 1024;
 const UNREPORTED_OPEN_FILES = 10_240;
 /** Used if the descriptor limit is unlimited. */
 const OPEN_FILES_MAX = 2 ** 30;
-/** A large store and one read together may take this fraction of the memory. */
-const READ_CEILING_FRACTION = 0.8;
 
 const LISTENER_KINDS = ["client", "peer", "metrics"] as const;
 type ListenerKind = (typeof LISTENER_KINDS)[number];
@@ -68,17 +68,24 @@ export function memoryBudgets(
 }
 
 export class ResourceLimits {
-  readonly budgets: ReturnType<typeof memoryBudgets> = memoryBudgets(memoryBytesMax());
+  readonly budgets: ReturnType<typeof memoryBudgets>;
+  /** Undefined if the memory guard is off. */
+  readonly clients: ClientMemory | undefined;
   readonly reads: ReadAdmission;
   readonly onRejection: OnRejection;
   readonly #rejections: Rejections;
   readonly #limits: Record<ListenerKind, ConnectionLimit>;
-  #readBytesMax = this.budgets.singleRead;
+  readonly #hardBytesMax: number;
+  #readBytesMax: number;
 
-  constructor({ clock, log }: Env) {
+  constructor({ clock, log }: Env, memoryLimit: MemoryLimit) {
+    this.budgets = memoryBudgets(memoryBytesMax(memoryLimit));
+    this.#hardBytesMax = hardMemoryBytesMax(memoryLimit);
+    this.#readBytesMax = this.budgets.singleRead;
     this.#rejections = new Rejections(clock, log);
     const onRejection = this.#rejections.add;
     this.onRejection = onRejection;
+    this.clients = memoryLimit === "off" ? undefined : new ClientMemory(clock, onRejection);
     const getReadBytesMax = (): number => this.#readBytesMax;
     this.reads = new ReadAdmission({
       bytesMax: this.budgets.reads,
@@ -96,21 +103,21 @@ export class ResourceLimits {
 
   /** Returns the address with the connection limit that all ports of its kind share. */
   withConnectionLimit(port: ListenerKind, address: ListenAddress): ListenAddress {
-    const memoryBytesMax = port === "client" ? this.budgets.connections : undefined;
-    return { ...address, limit: this.#limits[port], onRejection: this.onRejection, memoryBytesMax };
+    const limited = { ...address, limit: this.#limits[port], onRejection: this.onRejection };
+    if (port !== "client") return limited;
+    return { ...limited, memoryBytesMax: this.budgets.connections, clients: this.clients };
   }
 
-  get memory(): MemoryMeterOptions {
-    const { reads, budgets } = this;
+  /** Undefined if the memory guard is off. */
+  get memory(): LocalMemory | undefined {
+    const { clients, budgets } = this;
+    if (clients === undefined) return undefined;
     const process = processMemory();
     return {
       process,
-      readBytes: () => reads.reservedBytes,
-      cachedBytesMax: budgets.raftLog + budgets.cache,
-      onHighUsage: (neededBytes) => {
-        const freeBytes = process.bytesMax * READ_CEILING_FRACTION - neededBytes;
-        this.#readBytesMax = clamp(freeBytes, budgets.reads, budgets.singleRead);
-      },
+      limits: { heap: process.heapBytesMax, process: this.#hardBytesMax },
+      clients,
+      onSpare: (bytes) => (this.#readBytesMax = clamp(bytes, budgets.reads, budgets.singleRead)),
     };
   }
 

@@ -18,6 +18,8 @@ interface Host {
   /** A relative path is below /sys/fs/cgroup. */
   readonly files: Readonly<Record<string, string>>;
   readonly memory?: number;
+  readonly high?: number;
+  readonly soft?: number;
   readonly cores?: number;
 }
 
@@ -46,7 +48,16 @@ const HOSTS: Readonly<Record<string, Host>> = {
     cgroup: "0::/a/b",
     mounts: [v2()],
     files: { "a/memory.high": "500", "a/b/memory.max": "1000" },
-    memory: 500,
+    memory: 1000,
+    high: 500,
+    soft: 500,
+  },
+  "v1, with a reservation": {
+    cgroup: "4:memory:/",
+    mounts: [v1("memory")],
+    files: { "memory/memory.limit_in_bytes": "1000", "memory/memory.soft_limit_in_bytes": "500" },
+    memory: 1000,
+    soft: 500,
   },
   "v2, below the root of a cgroup namespace": {
     cgroup: "0::/init.scope",
@@ -115,5 +126,7 @@ for (const [name, host] of Object.entries(HOSTS)) {
       [cgroup.memoryBytesMax(), cgroup.coresMax()],
       [host.memory ?? Infinity, host.cores ?? Infinity],
     );
+    assert.equal(cgroup.memoryHighBytes(), host.high ?? Infinity);
+    assert.equal(cgroup.isSoftLimit(500), host.soft === 500);
   });
 }

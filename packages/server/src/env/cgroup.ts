@@ -92,11 +92,25 @@ export class Cgroup {
     this.#cpuDirectories = find("cpu");
   }
 
-  /** Infinity if there is no limit. Above `memory.high`, the kernel throttles a process until it is useless. */
+  /** Above `memory.high`, the kernel throttles a process, but does not kill it. Infinity if it is not set. */
+  memoryHighBytes(): number {
+    return Math.min(...this.#readMemory("memory.high"));
+  }
+
+  /** Reports whether a size is `memory.high` or a reservation of cgroup v1. Node.js reports both as limits. */
+  isSoftLimit(bytes: number): boolean {
+    const names = ["memory.high", "memory.soft_limit_in_bytes"];
+    return names.some((name) => this.#readMemory(name).includes(bytes));
+  }
+
+  #readMemory(name: string): number[] {
+    return this.#memoryDirectories.map((directory) => parseLimit(read(`${directory}/${name}`)));
+  }
+
+  /** The hard limit. Infinity if there is none. */
   memoryBytesMax(): number {
     const limits = this.#memoryDirectories.flatMap((directory) => [
       read(`${directory}/memory.max`),
-      read(`${directory}/memory.high`),
       read(`${directory}/memory.limit_in_bytes`),
       // This includes the ancestors that a container cannot see. cgroup v2 has no equivalent.
       /^hierarchical_memory_limit (\d+)/m.exec(read(`${directory}/memory.stat`))?.[1],

@@ -1,10 +1,10 @@
-/** Measures the process against its two memory limits: that of V8's heap, and that of the host or cgroup. */
+/** Measures the process and V8's heap, and frees their garbage. */
 import { createRequire } from "node:module";
 import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import type * as V8 from "node:v8";
 import { indexBufferBytes } from "./index-buffers.ts";
-import { memoryBytesMax, readAnonymousBytes } from "./process-usage.ts";
+import { readAnonymousBytes } from "./process-usage.ts";
 import { startCollection } from "./start-collection.ts";
 import { trimMallocNow } from "./trim-malloc.ts";
 
@@ -24,7 +24,6 @@ export interface MemorySample {
 export interface ProcessMemory {
   /** V8 aborts the process before its old generation exceeds this size. */
   readonly heapBytesMax: number;
-  readonly bytesMax: number;
   /** Increases with each full collection that ends after the first call of `collect`. */
   readonly collections: number;
   sample(): MemorySample;
@@ -51,7 +50,6 @@ class NodeMemory implements ProcessMemory {
     this.#v8.getHeapStatistics().heap_size_limit,
     [process.env["NODE_OPTIONS"], ...process.execArgv].join(" "),
   );
-  readonly bytesMax = memoryBytesMax();
   collections = 0;
   readonly trim = trimMallocNow;
   #observer: PerformanceObserver | undefined;

@@ -40,7 +40,7 @@ const MICROSECONDS = 1e6;
 /** For systems that hide both /proc/meminfo and sysinfo, where Node.js reports no memory at all. */
 const ASSUMED_MEMORY_BYTES = 2 * 1024 ** 3;
 
-export function readProcessUsage(): ProcessUsage {
+export function readProcessUsage(memoryLimit?: number | string): ProcessUsage {
   const { user, system } = readCpuUsage();
   const { rss, heapUsed, heapTotal, external } = readMemoryUsage();
   const { active, idle } = performance.eventLoopUtilization();
@@ -55,7 +55,7 @@ export function readProcessUsage(): ProcessUsage {
     externalBytes: external,
     loopActiveSeconds: active / 1000,
     loopIdleSeconds: idle / 1000,
-    system: readSystemUsage(),
+    system: readSystemUsage(memoryLimit),
   };
 }
 
@@ -97,13 +97,13 @@ export function readAnonymousBytes(): number | undefined {
   }
 }
 
-function readSystemUsage(): SystemUsage | undefined {
+function readSystemUsage(memoryLimit?: number | string): SystemUsage | undefined {
   try {
     const status = readFileSync("/proc/self/status", "latin1");
     return {
       virtualBytes: readBytesField(status, "VmSize"),
       anonymousBytes: readBytesField(status, "RssAnon"),
-      memoryBytesMax: memoryBytesMax(),
+      memoryBytesMax: memoryBytesMax(memoryLimit),
       openFiles: readdirSync("/proc/self/fd").length,
       openFilesMax: openFilesMax(),
     };
@@ -126,12 +126,21 @@ export function threadPoolSize(): number {
   return Number(process.env["UV_THREADPOOL_SIZE"]) || 4;
 }
 
-/** Bytes of memory that the process may use. */
-export function memoryBytesMax(): number {
+/** Bytes of memory beyond which the process is killed. A size from `--memory-limit` replaces the detected one. */
+export function hardMemoryBytesMax(configured?: number | string): number {
+  if (typeof configured === "number") return configured;
   // If there is no limit, Node.js returns 0 or a number larger than the total memory.
-  const allowed = process.constrainedMemory() || Infinity;
+  const reported = process.constrainedMemory() || Infinity;
   cgroup ??= new Cgroup();
+  const allowed = cgroup.isSoftLimit(reported) ? Infinity : reported;
   return Math.min(allowed, cgroup.memoryBytesMax(), totalmem() || ASSUMED_MEMORY_BYTES);
+}
+
+/** Bytes of memory that the process may use without being throttled. Caches and buffers are sized by it. */
+export function memoryBytesMax(configured?: number | string): number {
+  if (typeof configured === "number") return configured;
+  cgroup ??= new Cgroup();
+  return Math.min(hardMemoryBytesMax(), cgroup.memoryHighBytes());
 }
 
 /** The typical limit, assumed on systems that do not report one. */

@@ -46,8 +46,8 @@ async function checkLinearizableRead(member: MemberInterface, faults: Faults): P
 }
 
 /**
- * `/health`: healthy if no alarm is active (other than excluded ones), there is a leader, the member has no fault, and a
- * read succeeds. The serializable form is a liveness probe, and a restart cures no fault.
+ * `/health`: healthy if no alarm is active (other than excluded ones), there is a leader, the member has no fault, puts
+ * have memory, and a read succeeds. The serializable form is a liveness probe, and a restart cures no fault.
  */
 export async function checkHealth(
   member: MemberInterface,
@@ -62,6 +62,10 @@ export async function checkHealth(
     (fault.kind === "diskFull" && excludedAlarms.includes("NOSPACE"));
   const fault = (serializable ? [] : await member.checkHealth()).find((item) => !isExcluded(item));
   if (fault !== undefined) return unhealthy(`FAULT:${fault.message}`);
+  const isWriteChecked = !serializable && !excludedAlarms.includes("NOSPACE");
+  if (isWriteChecked && member.memoryError !== undefined) {
+    return unhealthy(`FAULT:${member.memoryError}`);
+  }
   try {
     await probeRead(member, serializable);
   } catch (error) {

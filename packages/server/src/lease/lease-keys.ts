@@ -1,6 +1,9 @@
 import { partitionPoint } from "../lib/partition-point.ts";
 
 const CHUNK_KEYS_MAX = 512;
+/** The measured heap of a key without its bytes, and of the arrays that the first key brings. */
+const KEY_BYTES = 36;
+const FIRST_KEY_BYTES = 160;
 
 /**
  * The keys attached to a lease, as latin1 strings in byte order. They are kept in sorted chunks that are copied on
@@ -12,15 +15,26 @@ export class LeaseKeys implements Iterable<string> {
   /** The chunks that no snapshot shares. Undefined if there has been no snapshot. */
   #private: WeakSet<string[]> | undefined = undefined;
   #size = 0;
+  #keyBytes = 0;
 
   get size(): number {
     return this.#size;
+  }
+
+  /** The total length of the keys. */
+  get keyBytes(): number {
+    return this.#keyBytes;
+  }
+
+  get heapBytes(): number {
+    return this.#size === 0 ? 0 : FIRST_KEY_BYTES + this.#size * KEY_BYTES + this.#keyBytes;
   }
 
   add(key: string): void {
     if (this.#size === 0) {
       this.#chunks = [[key]];
       this.#size = 1;
+      this.#keyBytes = key.length;
       return;
     }
     const index = Math.min(this.#findChunk(key), this.#chunks.length - 1);
@@ -29,6 +43,7 @@ export class LeaseKeys implements Iterable<string> {
     if (chunk[position] === key) return;
     chunk.splice(position, 0, key);
     this.#size++;
+    this.#keyBytes += key.length;
     if (chunk.length <= CHUNK_KEYS_MAX) return;
     const half = CHUNK_KEYS_MAX / 2;
     this.#chunks.splice(index, 1, chunk.slice(0, half), chunk.slice(half));
@@ -42,6 +57,7 @@ export class LeaseKeys implements Iterable<string> {
     if (chunk[position] !== key) return;
     chunk.splice(position, 1);
     this.#size--;
+    this.#keyBytes -= key.length;
     if (chunk.length === 0) this.#chunks.splice(index, 1);
   }
 

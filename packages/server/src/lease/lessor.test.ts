@@ -428,13 +428,20 @@ test("expired leases match a reference model under random revocations and renewa
   );
 });
 
-test("the lessor knows its largest lease until that is revoked", async () => {
+test("the lessor knows its memory, and its largest lease until that is revoked", async () => {
   const { lessor } = await TestLessor.open();
   for (const id of [5000, 6000]) {
     lessor.grant(BigInt(id), 60);
     for (let i = 0; i < id; i++) lessor.attach(BigInt(id), `${id}/${i}`);
   }
-  assert.equal(lessor.largestLeaseKeys, 6000);
+  assert.equal(lessor.largestKeys.size, 6000);
   lessor.revoke(6000n);
-  assert.equal(lessor.largestLeaseKeys, 5000);
+  assert.equal(lessor.largestKeys.size, 5000);
+  const before = lessor.heapBytes;
+  lessor.attach(5000n, "x".repeat(1000));
+  assert.ok(lessor.heapBytes > before + 1000);
+  lessor.detach(5000n, "x".repeat(1000));
+  assert.equal(lessor.heapBytes, before);
+  lessor.revoke(5000n);
+  assert.equal(lessor.heapBytes, 0);
 });

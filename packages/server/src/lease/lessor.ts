@@ -14,6 +14,7 @@ import { FairQueue } from "../lib/fair-queue.ts";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { entryBatches } from "../storage/entry-batches.ts";
+import { Attachments } from "./attachments.ts";
 import type { Instant } from "./countdown.ts";
 import { decodeLease, encodeLease, leaseKey } from "./lease-record.ts";
 import { type AttachedKeys, Lease, NO_KEYS } from "./lease.ts";
@@ -29,7 +30,8 @@ const RENEWING_RECHECK_MS = 100;
 const CHECKPOINT_INTERVAL_MS = 5 * 60 * 1000;
 /** The number of leases that are refreshed or checked per event-loop iteration, which takes about a millisecond. */
 const BATCH_SIZE = 2048;
-const LARGE_LEASE_KEYS = 4096;
+/** The measured heap of a lease on the primary, without keys. */
+const LEASE_BYTES = 350;
 
 export interface LessorOptions {
   readonly backend: Backend;
@@ -88,8 +90,7 @@ export class Lessor {
   #expired = new FairQueue<Lease>(0);
   #backend: Backend;
   #leases = new Map<bigint, Lease>();
-  /** The leases that have had `LARGE_LEASE_KEYS` keys. */
-  #large = new Set<Lease>();
+  #attachments = new Attachments();
   #isPrimary = false;
   /** Incremented on each promotion. */
   #epoch = 0;
@@ -113,7 +114,7 @@ export class Lessor {
   /** Reads the leases in `backend`, for example a received snapshot. The current leases stay in use until `adopt`. */
   async load(backend: Backend): Promise<LoadedLeases> {
     const leases = new Map<bigint, Lease>();
-    const large = new Set<Lease>();
+    const attachments = new Attachments();
     for await (const entries of entryBatches(backend.iterate(buckets.lease))) {
       for (const [, value] of entries) {
         const lease = decodeLease(value, this.#options.minTtlSeconds);
@@ -121,12 +122,12 @@ export class Lessor {
       }
     }
     return {
-      attach: (id, key) => attachKey(leases.get(id), key, large),
-      detach: (id, key) => leases.get(id)?.detach(key),
+      attach: (id, key) => attachments.attach(leases.get(id), key),
+      detach: (id, key) => attachments.detach(leases.get(id), key),
       adopt: () => {
         this.#backend = backend;
         this.#leases = leases;
-        this.#large = large;
+        this.#attachments = attachments;
         this.#clearQueues();
         if (this.#isPrimary) this.promote(0);
       },
@@ -141,11 +142,14 @@ export class Lessor {
     return this.#leases.size;
   }
 
-  /** The most keys that one lease has, or 0 if no lease has had thousands. */
-  get largestLeaseKeys(): number {
-    let largest = 0;
-    for (const { keys } of this.#large) largest = Math.max(largest, keys.size);
-    return largest;
+  /** An estimate, which is the same on every member because any of them may become the primary. */
+  get heapBytes(): number {
+    return this.#leases.size * LEASE_BYTES + this.#attachments.heapBytes;
+  }
+
+  /** The keys of the lease that has the most, unless all leases are small. */
+  get largestKeys(): AttachedKeys {
+    return this.#attachments.largest;
   }
 
   /** Total number of entries in the two queues. */
@@ -191,7 +195,7 @@ export class Lessor {
     const lease = this.#leases.get(id);
     if (lease === undefined) throw EtcdError.from(EtcdErrors.leaseNotFound);
     this.#leases.delete(id);
-    this.#large.delete(lease);
+    this.#attachments.remove(lease);
     this.counts.revoked += 1;
     this.#dequeue(lease);
     this.#backend.delete(buckets.lease, leaseKey(id));
@@ -212,11 +216,11 @@ export class Lessor {
 
   /** Attaches a key. The store calls this for each put with a lease, and for each key on load. */
   attach(id: bigint, key: string): void {
-    attachKey(this.#leases.get(id), key, this.#large);
+    this.#attachments.attach(this.#leases.get(id), key);
   }
 
   detach(id: bigint, key: string): void {
-    this.#leases.get(id)?.detach(key);
+    this.#attachments.detach(this.#leases.get(id), key);
   }
 
   /**
@@ -451,11 +455,6 @@ export class Lessor {
       lease.checkpointEntry = this.#checkpointQueue.add(lease, atMs);
     }
   }
-}
-
-function attachKey(lease: Lease | undefined, key: string, large: Set<Lease>): void {
-  lease?.attach(key);
-  if (lease?.keys.size === LARGE_LEASE_KEYS) large.add(lease);
 }
 
 /** A map iterates in insertion order, so the leases granted later come last. */

@@ -49,6 +49,7 @@ import type { LoginCall } from "../auth/passwords.ts";
 import type { Position } from "../state/checkpoint-position.ts";
 import type { OfferedSegment } from "../history/segments/backfill.ts";
 import type { Build, MemberRelease } from "../lib/capabilities.ts";
+import type { MemorySizes } from "../lib/memory-sizes.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
 import type { AsyncResult } from "../lib/reply.ts";
 import type { Member } from "../membership/member.ts";
@@ -162,6 +163,10 @@ export interface WatchStreamInterface {
   create(request: WatchCreateRequest, onCreated: (watchId: number) => void): number;
   /** Returns false if the stream has no such watcher. */
   cancel(watchId: number): boolean;
+  /** The estimated heap of the stream's watchers. */
+  readonly watcherBytes: number;
+  /** Cancels the newest watchers with this reason, to free up to about `bytes`. */
+  evict(bytes: number, reason: string): void;
   /** Sends a progress response with watch ID −1 once every watcher on the stream is synced. */
   requestProgress(): void;
   /** Call when the sink has drained. */
@@ -258,6 +263,8 @@ export interface MemberInterface
   readonly expectsLeader: boolean;
   /** Why a client with other endpoints should use one of those, if it should. */
   readonly failoverReason: string | undefined;
+  /** The error of puts, while a voter has no memory for more data. */
+  readonly memoryError: string | undefined;
   /** True for a learner that is catching up, and serves few RPCs. False for a read replica. */
   readonly isLearner: boolean;
   /** Tests the member's disks and files, and resolves to all of its faults. Never rejects. */
@@ -333,6 +340,17 @@ export interface MemoryReport {
   readonly level: "ok" | "low" | "exhausted";
   /** The message with which to reject writes, if memory is exhausted. */
   readonly error?: string;
+  /** True if an exhausted member still has room for updates of existing keys. This and the fields below are new in 0.7.0. */
+  readonly acceptsUpdates?: boolean;
+  /** The memory that a voter's replicated data needs, and its tighter budget. */
+  readonly data?: MemorySizes;
+  readonly budgetBytes?: number;
+  /** The IDs of a voter's peers that vote too. A member that is catching up may not know its own role yet. */
+  readonly voters?: readonly string[];
+  /** The memory that applying one entry may take. Absent if the member's guard is off. */
+  readonly spare?: MemorySizes;
+  /** Set if the data exceeds the budget of a non-voter, whose level is always "ok". */
+  readonly nonVoter?: "full" | "stopped";
 }
 
 /** Requests between members other than Raft messages, sent over the peer port. */

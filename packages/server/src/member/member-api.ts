@@ -184,6 +184,10 @@ export class MemberApi implements MemberInterface {
     return this.#member.leaderId;
   }
 
+  get memoryError(): string | undefined {
+    return this.#member.memory.writeError;
+  }
+
   get failoverReason(): string | undefined {
     return this.#member.health.failoverReason;
   }
@@ -368,7 +372,6 @@ export class MemberApi implements MemberInterface {
   }
 
   openWatchStream(sink: WatchSink): WatchStreamInterface {
-    this.#member.memory.checkWatch();
     const metered = this.#credentials.meter?.openWatchers();
     const stream = this.#member.watches.openStream(
       {
@@ -381,7 +384,6 @@ export class MemberApi implements MemberInterface {
     );
     return new CheckedWatchStream(stream, metered, (request) => {
       this.#member.auth.checkRange(request, this.getCaller);
-      this.#member.memory.checkWatch();
     });
   }
 }
@@ -416,6 +418,14 @@ class CheckedWatchStream implements WatchStreamInterface {
   cancel(watchId: number): boolean {
     this.#metered?.remove(watchId);
     return this.#stream.cancel(watchId);
+  }
+
+  get watcherBytes(): number {
+    return this.#stream.watcherBytes;
+  }
+
+  evict(bytes: number, reason: string): void {
+    this.#stream.evict(bytes, reason);
   }
 
   requestProgress(): void {

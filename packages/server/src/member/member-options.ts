@@ -8,7 +8,7 @@ import type { Backend } from "../storage/backend.ts";
 import type { StagedStore } from "../storage/store-dir.ts";
 import type { BootstrapOptions } from "./bootstrap/bootstrap.ts";
 import type { PeerHandler, Transport } from "./interfaces.ts";
-import type { MemoryMeterOptions } from "./space/memory-meter.ts";
+import type { LocalMemory } from "./space/memory-guard.ts";
 import type { FlagValues } from "../config/flags/flags.ts";
 import type { AutoCompaction } from "../lib/auto-compaction.ts";
 import type { SettingValues } from "../state/setting-values.ts";
@@ -108,7 +108,7 @@ export interface MemberDeps {
   /** The disks that the member writes to. If unset, ENOSPC is fatal. */
   readonly disks?: MemberDisks;
   /** If unset, the member does not measure its memory. */
-  readonly memory?: MemoryMeterOptions;
+  readonly memory?: LocalMemory | undefined;
   /** If this returns false, a received snapshot stops the member with `RestartForSnapshotError`. */
   readonly fitsSecondStore?: () => boolean;
   /** Called once, before any message is sent. */

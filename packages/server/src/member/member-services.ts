@@ -1,4 +1,8 @@
 /** Creates the components of a member from the parts that they share. */
+import { type EtcdStatus, GrpcCode, MEMORY_REFUSAL } from "@kvorum/proto";
+import type { MemorySizes } from "../lib/memory-sizes.ts";
+import { TimeSlicer } from "../mvcc/time-slicer.ts";
+import { CACHE_BYTES_MAX } from "../mvcc/store-state.ts";
 import { Passwords } from "../auth/passwords.ts";
 import { SignedTokenProvider } from "../auth/signed-token-provider.ts";
 import { LeaderTransfer } from "./leader-transfer/leader-transfer.ts";
@@ -21,7 +25,8 @@ import { DivergenceMonitor } from "./divergence/divergence-monitor.ts";
 import { Publisher } from "./routines/publisher.ts";
 import { ReleaseTracker } from "./routines/release-tracker.ts";
 import { MemoryGuard } from "./space/memory-guard.ts";
-import { MemoryMeter } from "./space/memory-meter.ts";
+import { MemoryReclaimer } from "./space/memory-reclaimer.ts";
+import { LOG_BYTES_MAX } from "./snapshots/checkpointer.ts";
 
 export function createKv(parts: MemberParts): KvService {
   const { txnOpsMax, requestBytesMax } = parts.settings;
@@ -78,6 +83,7 @@ export function createMembership(
     ...parts,
     invitations,
     checkForEtcd,
+    memory: components.memory,
     learnersMax: flags["max-learners"],
   });
 }
@@ -142,20 +148,50 @@ export function createWatches(
 export function createMemoryGuard(
   { settings, deps, opened, core }: Pick<MemberParts, "settings" | "deps" | "opened" | "core">,
   watches: WatchableStore,
+  halt: (reason: EtcdStatus) => void,
 ): MemoryGuard {
   const { state, identity } = opened;
   const { memberId } = identity;
-  // A lease can expire at any time, which deletes all of its keys in one revision.
-  const reservedBytes = (): number => state.lessor.largestLeaseKeys * CHANGE_BYTES;
+  const { logBytesMax = LOG_BYTES_MAX, cacheBytesMax = CACHE_BYTES_MAX } = settings;
+  const reclaimer =
+    deps.memory &&
+    new MemoryReclaimer({
+      process: deps.memory.process,
+      cachedBytesMax: logBytesMax + cacheBytesMax,
+      limitCaches: (fraction) => {
+        state.store.state.cache.limitTo(fraction);
+        core.checkpointer.catchupBytesMax = fraction < 1 ? logBytesMax * fraction : Infinity;
+      },
+      repackIndex: (cachedBytesMax) => {
+        const { store, clock, scheduler } = state;
+        store.state.index.cacheBytesMax = cachedBytesMax;
+        void store.state.index.repack(new TimeSlicer(clock, scheduler), () => store.isClosed);
+      },
+    });
   return new MemoryGuard({
     memberId,
     name: settings.name,
-    meter: deps.memory && new MemoryMeter(deps.memory, reservedBytes),
-    watches,
-    peerIds: () => state.cluster.members().flatMap(({ id }) => (id === memberId ? [] : [id])),
+    local: deps.memory,
+    reclaimer,
+    isLearner: () => state.cluster.member(memberId)?.isLearner,
+    measureData: () => measureData(state),
+    indexBytes: () => state.store.state.index.memory.allocatedBytes,
+    watcherBytes: () => watches.watcherBytes,
+    halt: (message) => halt({ code: GrpcCode.Unavailable, message: MEMORY_REFUSAL + message }),
+    peers: () =>
+      state.cluster.member(memberId) === undefined
+        ? opened.remotes
+        : state.cluster.members().filter(({ id }) => id !== memberId),
     transport: core.transport,
     log: deps.env.log,
   });
+}
+
+function measureData({ store, lessor }: MemberParts["state"]): MemorySizes {
+  const { dataBytes, heapBytes } = store.state.index.memory;
+  // A lease can expire at any time, which deletes all of its keys in one revision.
+  const heap = heapBytes + lessor.heapBytes + lessor.largestKeys.size * CHANGE_BYTES;
+  return { heap, process: heap + dataBytes };
 }
 
 export function createDivergenceMonitor(

@@ -152,7 +152,9 @@ export class Member<F extends Features = Features> {
     const { proposals, reads } = core;
     const space = this.#space;
     this.watches = createWatches({ ...base, state }, () => this.headerFields(), onFatal);
-    const memory = createMemoryGuard({ ...base, core }, this.watches);
+    const memory = createMemoryGuard({ ...base, core }, this.watches, (reason) =>
+      this.#halt(reason),
+    );
     this.memory = memory;
     const hooks = this.#hooks;
     const parts = { ...base, state, proposals, reads, core, space, disk, memory, hooks };
@@ -197,7 +199,7 @@ export class Member<F extends Features = Features> {
       tickCounters: [state, this.leaderTransfer, this.leaderLoss],
       status: () => core.driver.basicStatus(),
       lastIndex: () => opened.stableLog.lastIndex(),
-      isShortOfMemory: () => memory.isNearlyExhausted,
+      isShortOfMemory: () => memory.shortage !== undefined,
     });
   }
 

@@ -9,7 +9,7 @@ import type { Clock, Log, Timer } from "../env/env.ts";
 import { KVORUM_VERSION } from "../lib/version.ts";
 import type { PeerHandler } from "../member/interfaces.ts";
 import { formatId } from "../membership/member.ts";
-import { trackRequest, getConnectionUsage } from "../rpc/connection-limit.ts";
+import { trackRequest, getConnectionUsage } from "../rpc/connection-usage.ts";
 import { listen, type ListenAddress, type Listener } from "../rpc/listener.ts";
 import { getClientPurpose } from "../rpc/tls.ts";
 import { clusterHeaders, isOtherCluster, parseHex, type PeerIdentity } from "./identity.ts";

@@ -1,5 +1,5 @@
 /** The transport-independent lifecycle of a call: it is open until its handler ends it or it is canceled. */
-import { GrpcCode } from "@kvorum/proto";
+import { GrpcCode, MEMORY_REFUSAL } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { runWithAdmission } from "../lib/read-memory.ts";
 import type {
@@ -16,6 +16,10 @@ import { RpcError } from "./status.ts";
 
 const CANCELED = new RpcError(GrpcCode.Canceled, "context canceled");
 const EXPIRED = new RpcError(GrpcCode.DeadlineExceeded, "context deadline exceeded");
+const RETIRED = new RpcError(
+  GrpcCode.Unavailable,
+  `${MEMORY_REFUSAL}too many connections; close the unused ones, or use another member`,
+);
 
 export interface BaseCallContext {
   readonly clock: Clock;
@@ -111,6 +115,11 @@ export abstract class BaseCall implements Call {
       interceptors[this.#acceptedBy]!.begin?.(this);
       this.#acceptedBy += 1;
     }
+  }
+
+  /** See `StreamOwner`. */
+  onRetire(): void {
+    if (this.isOpenEnded) this.abort(RETIRED);
   }
 
   onDeadline(): void {

@@ -5,7 +5,9 @@
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { type PeerCertificate, TLSSocket } from "node:tls";
+import type { ClientAccount } from "./client-account.ts";
 import { clientAddress } from "./client-address.ts";
+import { getConnectionUsage } from "./connection-usage.ts";
 import type { CallClient } from "./service.ts";
 import { getClientPurpose } from "./tls.ts";
 
@@ -17,6 +19,7 @@ export class Client {
   readonly #socket: Socket;
   /** `host:port`, or `unknown`. */
   readonly address: string;
+  readonly account: ClientAccount | undefined;
   /** See `CallClient`. */
   streamsAtLimit: number | undefined = undefined;
   /**
@@ -31,6 +34,7 @@ export class Client {
     this.#socket = socket;
     // Read the address now: a closed socket loses it, and calls that end with the socket still log it.
     this.address = clientAddress(socket);
+    this.account = getConnectionUsage(socket).account;
   }
 
   get isSecure(): boolean {
@@ -49,6 +53,7 @@ export class Client {
       id: this.id,
       address: this.address,
       certificateName: undefined,
+      account: this.account,
       close: () => this.close(),
       onClose: (listener) => this.onClose(listener),
     };

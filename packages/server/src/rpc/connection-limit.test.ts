@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { Socket } from "node:net";
 import { test } from "node:test";
-import { ConnectionLimit, type ConnectionUsage, getConnectionUsage } from "./connection-limit.ts";
+import { ConnectionLimit } from "./connection-limit.ts";
+import { type ConnectionUsage, getConnectionUsage } from "./connection-usage.ts";
 
-test("unused connections are closed first, then idle ones, then those of the busiest host", () => {
+test("unused connections are closed first, then those of the most common kind", () => {
   const closed: string[] = [];
   const limit = new ConnectionLimit(8, (address) => closed.push(address.split(":")[0]!));
   const open = (host: string, usage: Partial<ConnectionUsage>): void => {
@@ -20,6 +21,6 @@ test("unused connections are closed first, then idle ones, then those of the bus
   for (let count = 0; count < 6; count++) open("leak", { lastRequestMs: 4, openRequests: 1 });
   open("operator", {});
   open("leak", {});
-  assert.deepEqual(closed, ["unused", "idle", "leak", "leak", "leak", "leak"]);
+  assert.deepEqual(closed, ["unused", "leak", "leak", "leak", "leak", "leak"]);
   assert.equal(limit.size, 8);
 });

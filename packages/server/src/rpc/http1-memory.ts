@@ -2,7 +2,8 @@
  * Applies the HTTP/2 memory budgets to HTTP/1: request bodies go through admission, and unsent responses are
  * accounted for.
  */
-import type { RequestListener, ServerResponse } from "node:http";
+import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
+import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { runWithAdmission } from "../lib/read-memory.ts";
 import { getClient } from "./client.ts";
@@ -113,4 +114,20 @@ export function withBodyAdmission(
       () => undefined,
     );
   };
+}
+
+/** The measured heap of a waiting request, such as a v2 watch. One that arrives over HTTP/2 has a connection of its own. */
+const OPEN_REQUEST_BYTES = 16 * 1024;
+const OPEN_FORWARDED_REQUEST_BYTES = 32 * 1024;
+
+/** Charges a request to its client's account for as long as it is open. */
+export function chargeRequest({ socket }: IncomingMessage, response: ServerResponse): void {
+  const { account } = getClient(socket);
+  if (account === undefined) return;
+  const bytes = socket instanceof Socket ? OPEN_REQUEST_BYTES : OPEN_FORWARDED_REQUEST_BYTES;
+  const charge = account.charge(bytes, () => {
+    account.release(charge);
+    response.destroy();
+  });
+  response.once("close", () => account.release(charge));
 }

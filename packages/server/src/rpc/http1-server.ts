@@ -9,7 +9,8 @@ import {
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { Clock } from "../env/env.ts";
-import { trackRequest } from "./connection-limit.ts";
+import { trackRequest } from "./connection-usage.ts";
+import { chargeRequest } from "./http1-memory.ts";
 import { UpgradableRequest } from "./http1-upgrade.ts";
 import {
   CLOSE_TIMEOUT_MS,
@@ -132,6 +133,7 @@ export function createHttp1Server(
   };
   const serve: RequestListener = (request, response) => {
     trackRequest(request, response, clock.monotonicMs());
+    chargeRequest(request, response);
     if (response.socket === null) closeWithSocket(response, request.socket);
     normalizeAbsoluteForm(request);
     listener(request, response);

@@ -5,6 +5,7 @@ import { findLoopbackAddress } from "../env/free-ports.ts";
 import { TCP_KEEP_ALIVE } from "../lib/keep-alive.ts";
 import { LISTEN_BACKLOG } from "../lib/listen-backlog.ts";
 import { joinHostPort } from "../lib/member-url.ts";
+import type { ClientMemory } from "./client-memory.ts";
 import type { ConnectionLimit } from "./connection-limit.ts";
 import type { OnRejection } from "./rejections.ts";
 import { type TlsListenerConfig, TlsAcceptor } from "./tls.ts";
@@ -27,6 +28,7 @@ export interface ListenAddress {
   /** Also accept plaintext connections on the same port. */
   readonly allowsPlaintext?: boolean;
   readonly limit?: ConnectionLimit;
+  readonly clients?: ClientMemory | undefined;
   readonly onRejection?: OnRejection;
   /** The memory that pending TLS handshakes may use. */
   readonly memoryBytesMax?: number | undefined;
@@ -152,7 +154,8 @@ export async function listen(
   const server = createServer({ noDelay: true, ...TCP_KEEP_ALIVE }, (socket) => {
     socket.on("error", () => undefined);
     address.limit?.add(socket);
-    accept(socket);
+    if (address.clients === undefined) accept(socket);
+    else address.clients.accept(socket, address.secure !== undefined, accept);
   });
   await bindReplacingStaleSocket(server, address);
   // A failed accept affects only one client. Without this listener, the error would crash the process.

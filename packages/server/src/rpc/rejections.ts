@@ -8,6 +8,14 @@ const REASONS = {
     "closed a client connection: too many connections for the open file limit",
     "find the client that leaks connections, or raise the limit (ulimit -n, LimitNOFILE)",
   ],
+  connection_memory: [
+    "closed a client connection: too many connections for the member's memory",
+    "find the client that leaks connections, or give the member more memory",
+  ],
+  stream_memory: [
+    "canceled the newest watchers or streams of a connection: it holds too many for the member's memory",
+    "make the client close those that it no longer needs, or give the member more memory",
+  ],
   peer_connections: [
     "closed a connection to the peer port: too many connections",
     "allow only members to reach the peer port",

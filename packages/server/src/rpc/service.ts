@@ -8,6 +8,7 @@
 import type { LongMessage } from "../lib/long-message.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
 import type { AsyncResult } from "../lib/reply.ts";
+import type { ClientAccount } from "./client-account.ts";
 import { MethodCounts } from "./method-counts.ts";
 import type { RpcError } from "./status.ts";
 
@@ -42,6 +43,8 @@ export interface CallClient {
   readonly certificateName: string | undefined;
   /** The number of open streams while the connection can open no more; otherwise undefined. */
   readonly streamsAtLimit?: number | undefined;
+  /** Undefined if the memory of the connection is not limited. */
+  readonly account?: ClientAccount | undefined;
   /** Drops the connection, which cancels its calls. */
   close?(): void;
   /** Calls the listener once the connection has closed, or immediately if it already has. */

@@ -2,7 +2,8 @@
 import type { MemoryDetails } from "@kvorum/proto";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { type Check, checkEachMember, type Finding, kvorumMetric } from "../finding.ts";
-import type { ClusterState } from "../observations.ts";
+import type { ClusterState, MemberState } from "../observations.ts";
+import { isOutOfMemory } from "./faults.ts";
 import { compactionSteps } from "./storage.ts";
 
 const MEMORY_USAGE_MAX = 0.85;
@@ -35,47 +36,71 @@ export const memoryBudget: Check = {
   name: "memory-budget",
   isQuick: true,
   examine: (state) =>
-    state.members.flatMap(({ name, about }) => {
-      const details = about?.health?.lowMemory;
-      return details === undefined ? [] : [toFinding(name, details, state)];
+    state.members.flatMap((member) => {
+      const details = member.about?.health?.lowMemory;
+      if (details === undefined || isOutOfMemory(member)) return [];
+      const findings = [describeData(details, member, state), describeClients(details)];
+      // A restart with more memory is a remedy, so no finding may prevent one.
+      return findings.flatMap((finding) =>
+        finding ? [{ ...finding, where: member.name, isAdvisory: true }] : [],
+      );
     }),
 };
 
-function toFinding(where: string, details: MemoryDetails, state: ClusterState): Finding {
-  const { kind, neededBytes, budgetBytes, limitBytes, rejectsWrites, rejectsWatchers } = details;
+type Shortage = Pick<Finding, "severity" | "problem" | "next">;
+
+const FIND_WATCHERS_STEP =
+  "find the client that leaks watchers, and restart it: kvorumctl top --sort watchers";
+
+function describeUsage({ kind, neededBytes, limitBytes }: MemoryDetails): string {
   const limit = `${humanizeBytes(limitBytes)} of ${kind === "heap" ? "heap" : "memory"}`;
-  const usage = `needs ${humanizeBytes(neededBytes)} of its ${limit}`;
-  const raise =
-    kind === "heap"
-      ? "or restart it with a larger heap: NODE_OPTIONS=--max-old-space-size=MIB, up to half of its memory"
-      : "or restart it with more memory";
-  // A restart with more memory is a remedy, so the finding must not prevent one.
-  const base = {
-    where,
-    isAdvisory: true,
-    severity: rejectsWatchers ? "critical" : "warning",
-  } as const;
-  if (rejectsWatchers && !rejectsWrites) {
-    return {
-      ...base,
-      problem: `rejects new watchers: it ${usage}, about ${humanizeBytes(details.watcherBytes)} for watchers`,
-      next: [
-        "find the client that leaks watchers, and restart it: kvorumctl top --sort watchers",
-        raise,
-      ],
-    };
-  }
+  return `needs ${humanizeBytes(neededBytes)} of its ${limit}`;
+}
+
+function restartStep({ kind }: MemoryDetails): string {
+  return kind === "heap"
+    ? "or restart it with a larger heap: NODE_OPTIONS=--max-old-space-size=MIB, up to half of its memory"
+    : "or restart it with more memory";
+}
+
+function describeData(
+  details: MemoryDetails,
+  { isLearner }: MemberState,
+  state: ClusterState,
+): Shortage | undefined {
+  const { rejectsWrites, rejectsWatchers, isDataLarge } = details;
+  if (!(isDataLarge ?? (rejectsWrites || !rejectsWatchers))) return undefined;
+  const budget = humanizeBytes(details.budgetBytes);
+  const outlook =
+    isLearner && isDataLarge
+      ? `; not far above ${budget}, it stops serving`
+      : `; at ${budget}, the cluster rejects puts and lease grants`;
+  const deletion = "delete keys or revoke leases, and compact again: kvorumctl du --top 10";
   return {
-    ...base,
-    problem: rejectsWrites
-      ? `${usage}, so it rejects new watchers, and the cluster rejects puts and lease grants`
-      : `${usage}; at ${humanizeBytes(budgetBytes)}, the cluster rejects puts and lease grants`,
-    next: [
-      ...compactionSteps(
-        state,
-        "delete keys or revoke leases, and compact again: kvorumctl du --top 10",
-      ),
-      raise,
-    ],
+    severity: rejectsWrites ? "critical" : "warning",
+    problem:
+      describeUsage(details) +
+      (rejectsWrites ? ", so the cluster rejects puts and lease grants" : outlook),
+    next: [...compactionSteps(state, deletion), restartStep(details)],
   };
+}
+
+function describeClients(details: MemoryDetails): Shortage | undefined {
+  const { clients, rejectsWatchers, rejectsWrites, watcherBytes } = details;
+  if (clients === undefined) {
+    // Release 0.6.0 rejects the watchers of all clients.
+    if (!rejectsWatchers || rejectsWrites) return undefined;
+    const problem = `rejects new watchers: it ${describeUsage(details)}, about ${humanizeBytes(watcherBytes)} for watchers`;
+    return { severity: "critical", problem, next: [FIND_WATCHERS_STEP, restartStep(details)] };
+  }
+  const { cause, source, connections, usedBytes } = clients;
+  const size = `${humanizeBytes(usedBytes)}, nearly all the memory that it has for them`;
+  const [problem, step] =
+    cause === "streams"
+      ? [`rejects new watchers from ${source}: its clients hold ${size}`, FIND_WATCHERS_STEP]
+      : [
+          `limits the connections from ${source}: its ${connections} connections take ${size}`,
+          `find the program on ${source} that leaks connections, and restart it`,
+        ];
+  return { severity: "warning", problem, next: [step, "or restart the member with more memory"] };
 }

@@ -47,6 +47,10 @@ export class ScriptedWatchStream implements WatchStreamInterface {
     return watchId < this.created.length;
   }
 
+  readonly watcherBytes = 0;
+
+  evict(): void {}
+
   requestProgress(): void {
     this.progressRequests += 1;
     this.sink.send(WatchResponse.create({ watchId: -1 }));
@@ -75,6 +79,7 @@ export function createScriptedMember(script: Partial<ScriptedMember> = {}): Scri
     leaderId: MEMBER_ID,
     expectsLeader: false,
     failoverReason: undefined,
+    memoryError: undefined,
     isLearner: false,
     checkHealth: () => Promise.resolve([]),
     currentRevision: 42,

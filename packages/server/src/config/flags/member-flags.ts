@@ -65,6 +65,13 @@ export const MEMBER = {
     scope: "shared",
     help: "Database size at which writes are rejected. 0 selects the default of 2 GiB.",
   },
+  "memory-limit": {
+    kind: "string",
+    default: "auto",
+    scope: "run",
+    extension: true,
+    help: "The memory that the member may use, such as 2GiB. auto takes the limit of its cgroup or host. off turns its memory guard off.",
+  },
   "memory-mlock": {
     kind: "bool",
     scope: "run",

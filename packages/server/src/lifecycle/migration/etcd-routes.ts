@@ -25,7 +25,7 @@ import { HEADERS, PATHS, STATUS_MISMATCH } from "../../peer/protocol.ts";
 import { readBody, readSnapshotUpload } from "../../peer/server-routes.ts";
 import type { PeerExtension } from "../../peer/server.ts";
 import type { Message } from "../../raft/messages.ts";
-import { getConnectionUsage } from "../../rpc/connection-limit.ts";
+import { getConnectionUsage } from "../../rpc/connection-usage.ts";
 import type { EtcdPeer } from "./etcd-peer.ts";
 import {
   ETCD_PATHS,

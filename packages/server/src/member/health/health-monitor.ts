@@ -71,7 +71,7 @@ export class HealthMonitor {
 
   #knownFaults(): MemberFault[] {
     const { divergence, leaderLoss, leaderTransfer } = this.#sources;
-    const haltFault = this.#options.hooks.haltFault();
+    const haltFault = this.#options.hooks.haltFault() ?? this.#options.memory.fault;
     if (haltFault !== undefined) return [haltFault];
     if (divergence.isHalted) return [{ kind: "diverged", message: DIVERGED.message }];
     const faults: MemberFault[] = [];

@@ -61,13 +61,13 @@ const KEPT_BYTES_MAX = 192 * 1024 * 1024;
 /** A value counts each time that it is read. */
 const COMPARED_BYTES_MAX = 2 * 1024 * 1024 * 1024;
 /** A deletion of fewer keys is not worth a second scan to estimate its memory. */
-const SIZED_KEYS_MIN = 512;
+const SIZED_KEYS_MIN = 8;
 
 type Survey = [applyKeys: number, responseBytes: number, keptBytes: number];
 
 export interface KvServiceOptions extends ServiceOptions {
   readonly space: SpaceGuard;
-  readonly memory: Pick<MemoryGuard, "checkWrite" | "checkDeletion">;
+  readonly memory: Pick<MemoryGuard, "checkWrite" | "checkDeletion" | "checkRewrite">;
   /** The local `--max-txn-ops`, which applies unless a cluster setting overrides it. */
   readonly txnOpsMax: number;
   /** An upper bound on the target chunk size of a streamed range. */
@@ -149,7 +149,7 @@ export class KvService {
     }
     if (!isSimpleTxn(request)) return this.#largeTxn(request, opsMax, getCaller, memory);
     checkTxnRequest(request, opsMax);
-    const held = hasPut(request) ? this.#checkGrowth(txnCost(request)) : undefined;
+    const held = hasPut(request) ? this.#checkGrowth(txnCost(request), request) : undefined;
     const submit = (): Reply<TxnResponse> =>
       this.#respond(proposals.submit("txn", request, getCaller()), getCaller, memory);
     if (held !== undefined) {
@@ -177,8 +177,8 @@ export class KvService {
   }
 
   /** See `SpaceGuard.check`. */
-  #checkGrowth(costBytes: number): Promise<void> | undefined {
-    this.#options.memory.checkWrite();
+  #checkGrowth(costBytes: number, txn?: TxnRequest): Promise<void> | undefined {
+    this.#options.memory.checkWrite(txn);
     return this.#options.space.check(costBytes);
   }
 
@@ -286,6 +286,7 @@ export class KvService {
       const meter = limitBytes(view.meter, COMPARED_BYTES_MAX);
       keptBytes = yield* measureKeptValues({ ...view, meter }, request);
       if (keptBytes > KEPT_BYTES_MAX) throw tooExpensive(`rewrite ${keptBytes} bytes of values`);
+      if (keptBytes > 0) this.#options.memory.checkRewrite(keptBytes);
     }
     if (bytesMax === undefined) return [keys, 0, keptBytes];
     const estimate = yield* sizeResponse(view, request, { isExact: false, bytesMax });

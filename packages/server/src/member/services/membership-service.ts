@@ -21,6 +21,7 @@ import type { RaftDriver } from "../log/raft-driver.ts";
 import type { RequestIds } from "../log/request-ids.ts";
 import type { AddedMember, ClusterInterface, Transport } from "../interfaces.ts";
 import type { ReleaseTracker } from "../routines/release-tracker.ts";
+import type { MemoryGuard } from "../space/memory-guard.ts";
 import type { ReconfigurationGuard } from "./reconfiguration-guard.ts";
 
 /** A learner can be promoted once it has this fraction of the leader's log, as in etcd. */
@@ -46,6 +47,7 @@ export interface MembershipServiceOptions {
   readonly ids: RequestIds;
   readonly cluster: () => Cluster;
   readonly invitations: () => Invitations;
+  readonly memory: Pick<MemoryGuard, "checkPromotion">;
   readonly driver: RaftDriver;
   readonly proposals: Proposals;
   readonly reads: LinearizableReads;
@@ -184,6 +186,7 @@ export class MembershipService implements ClusterInterface {
     const existing = cluster().member(id);
     if (existing === undefined) throw EtcdError.from(EtcdErrors.memberNotFound);
     if (!existing.isLearner) throw EtcdError.from(EtcdErrors.memberNotLearner);
+    this.#options.memory.checkPromotion(id);
     if (!driver.isCaughtUp(id, READY_FRACTION)) throw EtcdError.from(EtcdErrors.learnerNotReady);
     guard.checkPromote();
     const members = await this.#change("ConfChangeAddNode", toVoter(existing), true);

@@ -68,6 +68,8 @@ const DEFAULT_CATCHUP_ENTRIES = 5000;
 const RETAINED_FRACTION = 3 / 4;
 
 export class Checkpointer {
+  /** A member that is short of memory keeps only this much log for lagging members. */
+  catchupBytesMax: number = Infinity;
   readonly #options: CheckpointerOptions;
   #timer: Timer | undefined;
   #lastAppliedMs = -Infinity;
@@ -190,13 +192,16 @@ export class Checkpointer {
   /** Returns the index up to which entries are released although the log is within its size and count limits. */
   #lastSpareIndex(): number {
     const { stableLog, catchupEntries, neededAfter, storeBytes } = this.#options;
-    if (catchupEntries > DEFAULT_CATCHUP_ENTRIES) return 0;
+    if (catchupEntries > DEFAULT_CATCHUP_ENTRIES && this.catchupBytesMax === Infinity) return 0;
     const beyond = (bytes: number): number =>
       stableLog.bytes > bytes ? stableLog.indexRetaining(bytes * RETAINED_FRACTION) : 0;
     const spare = beyond(SPARE_BYTES_MAX);
     if (spare === 0) return 0;
     const catchupBytes = Math.max(CATCHUP_BYTES_MIN, (storeBytes?.() ?? Infinity) / 2);
-    return Math.max(Math.min(spare, neededAfter?.() ?? 0), beyond(catchupBytes));
+    return Math.max(
+      Math.min(spare, neededAfter?.() ?? 0),
+      beyond(Math.min(catchupBytes, this.catchupBytesMax)),
+    );
   }
 
   async #compactLog(checkpoint: SnapshotMetadata): Promise<void> {

@@ -1,73 +1,90 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { GrpcCode } from "@kvorum/proto";
+import {
+  Compare,
+  Compare_CompareTarget as Target,
+  GrpcCode,
+  PutRequest,
+  RequestOp,
+  TxnRequest,
+} from "@kvorum/proto";
 import type { MemorySample, ProcessMemory } from "../../env/process-memory.ts";
 import { silentLog } from "../../env/silent-log.ts";
+import { type MemorySizes, NO_MEMORY } from "../../lib/memory-sizes.ts";
 import type { MemoryReport, PeerRequests } from "../interfaces.ts";
 import { MemoryGuard } from "./memory-guard.ts";
-import { fitsSecondStore, MemoryMeter } from "./memory-meter.ts";
+import { fitsSecondStore, MemoryReclaimer } from "./memory-reclaimer.ts";
 
 const MIB = 1024 * 1024;
+const sizes = (heap: number, process: number): MemorySizes => ({
+  heap: heap * MIB,
+  process: process * MIB,
+});
 
-/** The sizes are in MiB. The heap's budget is 350, and that of the process 650. */
+/** The sizes are in MiB. With the default limit, the data may take 326 of the heap, and 570 of the process. */
 class TestMember implements ProcessMemory {
   readonly heapBytesMax = 500 * MIB;
-  readonly bytesMax = 1000 * MIB;
   readonly guard: MemoryGuard;
   readonly trim = (): void => undefined;
+  readonly clients = {
+    used: NO_MEMORY,
+    budget: NO_MEMORY,
+    pressure: undefined,
+    refusedWatchers: 0,
+    setBudget(budget: MemorySizes): void {
+      this.budget = budget;
+    },
+  };
   collections = 0;
   exchanges = 0;
+  indexCache = Infinity;
+  cacheFraction = 1;
   isUp = true;
-  heap = 20;
+  isLearner = false;
+  knowsRole = true;
+  isHalted = false;
+  leases = 0;
+  index = 0;
+  secondIndex = 0;
   garbage = 0;
   buffers = 0;
-  reads = 0;
-  /** They count as retained if they exist from the start. */
-  writes = 0;
-  watchers = 0;
-  reserved = 0;
   resident: number | undefined;
 
-  constructor(id: number, members: readonly TestMember[]) {
-    const other = (): TestMember => members[1 - id]!;
+  constructor(id: number, members: readonly TestMember[], limit = 1000) {
+    const other = (): TestMember | undefined => members[1 - id];
     const exchangeMemory = async (report: MemoryReport): Promise<MemoryReport> => {
       this.exchanges++;
-      return other().guard.exchange(report);
+      return other()!.guard.exchange(report);
     };
-    const options = {
-      process: this,
-      readBytes: () => this.reads * MIB,
-      cachedBytesMax: 100 * MIB,
-      onHighUsage: () => undefined,
-    };
+    const limits = sizes(limit / 2, limit);
     this.guard = new MemoryGuard({
       memberId: BigInt(id),
       name: `m${id}`,
-      meter: new MemoryMeter(options, () => this.reserved * MIB),
-      watches: this,
-      peerIds: () => [BigInt(1 - id)],
+      local: { process: this, limits, clients: this.clients, onSpare: () => undefined },
+      reclaimer: new MemoryReclaimer({
+        process: this,
+        cachedBytesMax: 150 * MIB,
+        limitCaches: (fraction) => (this.cacheFraction = fraction),
+        repackIndex: (bytes) => (this.indexCache = bytes / MIB),
+      }),
+      isLearner: () => (this.knowsRole ? this.isLearner : undefined),
+      measureData: () => sizes(this.leases, this.leases + this.index),
+      indexBytes: () => this.index * MIB,
+      watcherBytes: () => 0,
+      halt: () => (this.isHalted = true),
+      peers: () => [{ id: BigInt(1 - id), name: `m${1 - id}`, isLearner: !!other()?.isLearner }],
       transport: {
-        activeSince: () => (other().isUp ? 0 : undefined),
+        activeSince: () => (other()?.isUp ? 0 : undefined),
         peer: () => ({ exchangeMemory }) as PeerRequests,
       },
       log: silentLog,
     });
   }
 
-  get watcherBytes(): number {
-    return this.watchers * MIB;
-  }
-
-  evict(bytes: number): number {
-    this.watchers -= bytes / MIB;
-    this.garbage += bytes / MIB;
-    return bytes;
-  }
-
   sample(): MemorySample {
-    const heapBytes = (this.heap + this.garbage + this.watchers) * MIB;
-    const indexBytes = this.buffers * MIB;
-    return { heapBytes, indexBytes, bufferBytes: indexBytes + (this.reads + this.writes) * MIB };
+    const heapBytes = (20 + this.leases + this.garbage) * MIB;
+    const indexBytes = (this.index + this.secondIndex) * MIB;
+    return { heapBytes, indexBytes, bufferBytes: indexBytes + this.buffers * MIB };
   }
 
   residentBytes(): number | undefined {
@@ -75,17 +92,19 @@ class TestMember implements ProcessMemory {
   }
 
   collect(): void {
-    this.garbage = 0;
-    this.collections++;
+    queueMicrotask(() => {
+      this.garbage = 0;
+      this.collections++;
+    });
   }
 }
 
-function createPair() {
+function createPair(secondLimit?: number) {
   const members: TestMember[] = [];
-  members.push(new TestMember(0, members), new TestMember(1, members));
+  members.push(new TestMember(0, members), new TestMember(1, members, secondLimit));
   let nowMs = 0;
   const run = async (onTick?: () => void): Promise<void> => {
-    for (let i = 0; i < 600; i++, nowMs += 100) {
+    for (let i = 0; i < 100; i++, nowMs += 100) {
       for (const { guard, isUp } of members) if (isUp) guard.tick(nowMs);
       await Promise.resolve();
       onTick?.();
@@ -94,60 +113,85 @@ function createPair() {
   return { a: members[0]!, b: members[1]!, members, run };
 }
 
-test("members with enough memory neither collect nor exchange reports", async () => {
+const deletion = (mib: number) => ({ keys: 1000 * mib, heapBytes: 0, totalBytes: mib * MIB });
+
+test("members with enough memory exchange one report, and free nothing", async () => {
   const { a, run } = createPair();
   await run();
-  assert.deepEqual([a.collections, a.exchanges, a.guard.details], [0, 0, undefined]);
+  assert.deepEqual(
+    [a.collections, a.cacheFraction, a.exchanges, a.guard.details],
+    [0, 1, 1, undefined],
+  );
 });
 
-test("garbage, running requests and memory that the allocator keeps cause no rejection", async () => {
-  for (const sizes of [
-    { garbage: 450 },
-    { reads: 700 },
-    { writes: 800, resident: 910 },
-    { resident: 950 },
-  ]) {
-    const { a, run } = createPair();
-    await run();
-    Object.assign(a, sizes);
-    await run(() => assert.equal(a.guard.isNearlyExhausted, false));
-  }
+test("garbage, buffers, clients and memory that the allocator keeps never stop writes", async () => {
+  const { a, b, run } = createPair();
+  Object.assign(a, { index: 400, garbage: 450, buffers: 700, resident: 950 });
+  a.clients.used = sizes(300, 500);
+  await run(() => assert.equal(a.guard.shortage ?? b.guard.shortage, undefined));
+  assert.equal(a.garbage, 0);
 });
 
-test("either limit stops the writes of all members, and only the watchers of its own", async () => {
-  for (const [sizes, message] of [
-    [{ heap: 355 }, /"m0" is near its heap limit of 500 MiB/],
-    [{ heap: 200, reserved: 200 }, /heap limit/],
-    [{ buffers: 600 }, /"m0" is near its memory limit of 1000 MiB/],
-    [{ buffers: 200, writes: 400 }, /memory limit/],
-    [{ buffers: 400, resident: 910 }, /memory limit/],
+test("data displaces caches and then clients, and both get their memory back", async () => {
+  const { a, run } = createPair();
+  a.clients.used = sizes(50, 100);
+  a.index = 560;
+  await run();
+  assert.deepEqual([a.cacheFraction, a.clients.budget.process / MIB], [0.25, 110]);
+  assert.ok(a.indexCache < 5);
+  Object.assign(a, { index: 0, garbage: 100 });
+  await run();
+  assert.deepEqual([a.cacheFraction, a.clients.budget.process / MIB, a.garbage], [1, 670, 0]);
+});
+
+test("a voter's data stops the writes of all members at either limit", async () => {
+  for (const [data, message] of [
+    [{ leases: 330 }, /"m0" is near its heap limit of 500 MiB/],
+    [{ index: 575 }, /"m0" is near its memory limit of 1000 MiB/],
   ] as const) {
     const { a, b, run } = createPair();
-    Object.assign(a, sizes);
+    Object.assign(a, data);
     await run();
     const error = { code: GrpcCode.ResourceExhausted, message };
     for (const { guard } of [a, b]) assert.throws(() => guard.checkWrite(), error);
-    assert.throws(() => a.guard.checkWatch(), error);
-    b.guard.checkWatch();
-    Object.assign(a, { heap: 20, buffers: 0, writes: 0, reserved: 0, garbage: 400 });
+    assert.ok(a.clients.budget.heap > 0 && !a.isHalted);
+    Object.assign(a, { leases: 0, index: 0 });
     await run();
     for (const { guard } of [a, b]) guard.checkWrite();
-    a.guard.checkWatch();
   }
+});
+
+test("a full cluster accepts updates up to a margin, and always kube-apiserver's compaction", async () => {
+  const swap = (name: string, modRevision: number, compared = name): TxnRequest =>
+    TxnRequest.create({
+      compare: [Compare.create({ key: Buffer.from(compared), target: Target.MOD, modRevision })],
+      success: [RequestOp.create({ requestPut: PutRequest.create({ key: Buffer.from(name) }) })],
+    });
+  const { a, b, run } = createPair();
+  a.index = 575;
+  await run();
+  b.guard.checkWrite(swap("k", 7));
+  const withFallback = { ...swap("k", 7), failure: swap("k", 7).success };
+  for (const creation of [swap("k", 0), swap("k", 7, "other"), withFallback]) {
+    assert.throws(() => b.guard.checkWrite(creation));
+  }
+  a.index = 610;
+  await run();
+  assert.throws(() => b.guard.checkWrite(swap("k", 7)));
+  b.guard.checkWrite(swap("compact_rev_key", 0));
 });
 
 test("peers learn of low memory before anything is rejected", async () => {
   const { a, b, run } = createPair();
-  a.heap = 300;
+  a.leases = 300;
   await run(() => a.guard.checkWrite());
-  assert.equal(b.guard.isNearlyExhausted, true);
-  assert.equal(a.guard.details?.rejectsWatchers, false);
+  assert.deepEqual(b.guard.shortage, { budgetBytes: 350 * MIB, isExhausted: false });
 });
 
-test("the report of a member ends when it stops or restarts", async () => {
+test("the shortage of a member ends when it stops or restarts", async () => {
   for (const isRestart of [false, true]) {
     const { a, b, members, run } = createPair();
-    a.heap = 400;
+    a.leases = 400;
     await run();
     assert.throws(() => b.guard.checkWrite());
     if (isRestart) members[0] = new TestMember(0, members);
@@ -157,45 +201,72 @@ test("the report of a member ends when it stops or restarts", async () => {
   }
 });
 
-test("leaked watchers are rejected, then canceled, and never stop writes", async () => {
-  const { a, b, run } = createPair();
-  const checkWrites = (): void => {
-    a.guard.checkWrite();
-    assert.equal(b.guard.isNearlyExhausted, false);
-  };
-  Object.assign(a, { heap: 100, watchers: 200 });
-  await run(checkWrites);
-  assert.throws(() => a.guard.checkWatch(), /close unused watchers/);
-  assert.equal(a.watchers, 200);
-  a.heap = 160;
-  await run(checkWrites);
-  assert.equal(Math.round(a.watchers), 155);
-  Object.assign(a, { garbage: a.watchers, watchers: 0 });
-  await run(checkWrites);
-  a.guard.checkWatch();
+test("a non-voter that is too small stops, also before it has the data, and writes go on", async () => {
+  for (const ownIndex of [200, 0]) {
+    const { a, b, run } = createPair(300);
+    a.index = 200;
+    Object.assign(b, { isLearner: true, index: ownIndex, knowsRole: ownIndex > 0 });
+    await run(() => a.guard.checkWrite());
+    await b.guard.outgrown;
+    assert.ok(b.isHalted);
+    assert.match(b.guard.fault!.message, /memory limit of 300 MiB, and needs at least 431 MiB/);
+    assert.throws(() => a.guard.checkPromotion(1n), /does not fit member "m1"/);
+    a.guard.checkDeletion(deletion(400));
+  }
 });
 
-test("a full member rejects only the deletions that would not fit", async () => {
-  const { a, run } = createPair();
-  a.heap = 350;
+test("a new voter that is too small does not stop, because the quorum may need it", async () => {
+  const { a, b, run } = createPair(300);
+  a.index = 200;
+  b.knowsRole = false;
   await run();
-  const size = (mib: number) => ({ keys: 1000 * mib, heapBytes: mib * MIB, totalBytes: mib * MIB });
-  a.guard.checkDeletion(size(50));
-  assert.throws(() => a.guard.checkDeletion(size(100)), /ranges of up to 12500 keys/);
+  assert.equal(b.guard.fault, undefined);
+});
+
+test("a non-voter with the memory of the voters serves while they are full", async () => {
+  const { a, b, run } = createPair();
+  a.index = 600;
+  Object.assign(b, { isLearner: true, index: 600 });
+  await run();
+  assert.equal(b.guard.fault, undefined);
+  a.guard.checkPromotion(1n);
+});
+
+test("the shortage that a learner of release 0.6.0 reports is ignored", () => {
+  const { a, b } = createPair();
+  const report = { id: "1", level: "exhausted", error: "full" } as const;
+  a.guard.exchange(report);
+  assert.equal(a.guard.writeError, "full");
+  b.isLearner = true;
+  a.guard.exchange(report);
+  assert.equal(a.guard.writeError, undefined);
+});
+
+test("an entry must fit the smallest member, also while that is down", async () => {
+  const { a, b, run } = createPair(300);
+  for (b.isUp of [true, false]) {
+    await run();
+    a.guard.checkDeletion(deletion(150));
+    assert.throws(() => a.guard.checkDeletion(deletion(320)), /"m1" .*ranges of up to 40000 keys/);
+    assert.throws(() => a.guard.checkRewrite(190 * MIB), /"m1" cannot rewrite/);
+  }
 });
 
 test("a full member fails only the live restores that would not fit", async () => {
   const { a, run } = createPair();
-  a.buffers = 600;
+  Object.assign(a, { index: 570, secondIndex: 30 });
   await run(() => a.guard.checkSecondIndex());
-  a.buffers = 700;
-  await run();
-  assert.throws(() => a.guard.checkSecondIndex(), /restore the snapshot offline/);
+  a.secondIndex = 100;
+  await assert.rejects(
+    run(() => a.guard.checkSecondIndex()),
+    /restore the snapshot offline/,
+  );
 });
 
 test("a second store fits only beside a small one", () => {
-  const fits = (sizes: object): boolean => fitsSecondStore(Object.assign(createPair().a, sizes));
-  assert.deepEqual([{ writes: 500 }, { buffers: 300 }, { heap: 200 }].map(fits), [
+  const fits = (used: object): boolean =>
+    fitsSecondStore(Object.assign(createPair().a, used), sizes(500, 1000));
+  assert.deepEqual([{ buffers: 500 }, { index: 300 }, { leases: 200 }].map(fits), [
     true,
     false,
     false,

@@ -1,246 +1,349 @@
 /**
- * Rejects the requests that would make a member outgrow its memory. It does so before they are proposed, because apply
- * must not depend on local state.
- *
- * Writes reach every member, so one exhausted member stops them on all. Watchers burden only their own member. If they
- * take much of its memory, it rejects new ones early, and cancels some rather than stop the cluster's writes.
+ * Rejects the writes that would make a voter's replicated data outgrow its memory. It does so before they are proposed,
+ * because apply must not depend on local state. Nothing else stops the cluster's writes: a member restrains its own clients
+ * (`rpc/client-memory.ts`), and a non-voter that is too small stops serving.
  */
-import { EtcdError, GrpcCode, type MemoryDetails, type MemoryUsage } from "@kvorum/proto";
+import {
+  type ClientPressure,
+  EtcdError,
+  GrpcCode,
+  MEMORY_REFUSAL,
+  type MemberFault,
+  type MemoryDetails,
+  type MemoryUsage,
+  type TxnRequest,
+} from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
 import type { Log } from "../../env/env.ts";
+import type { ProcessMemory } from "../../env/process-memory.ts";
+import { createDeferred } from "../../lib/deferred.ts";
+import { MEMORY_KINDS, type MemorySizes, NO_MEMORY, usedFraction } from "../../lib/memory-sizes.ts";
 import { formatId } from "../../membership/member.ts";
-import { counter, gauge, labels, type MetricFamily } from "../../metrics/metric-family.ts";
+import type { MetricFamily } from "../../metrics/metric-family.ts";
 import type { DeletionSize } from "../../mvcc/txn/deletion-size.ts";
-import type { WatchableStore } from "../../mvcc/watch/watchable-store.ts";
 import type { MemoryReport } from "../interfaces.ts";
-import { type MemoryMeter, WARNING_RATIO } from "./memory-meter.ts";
+import { MemoryBudget } from "./memory-budget.ts";
+import { memoryMetrics } from "./memory-metrics.ts";
 import type { MemoryPressure } from "./memory-pressure.ts";
+import type { MemoryReclaimer } from "./memory-reclaimer.ts";
 import { PeerMemory, type PeerMemoryOptions } from "./peer-memory.ts";
+import { classifyGrowth } from "./write-growth.ts";
 
 const MIB = 1024 * 1024;
+/** Memory is low from this fraction of a budget on. */
+const WARNING_RATIO = 0.8;
 /** A level ends this far below its threshold, so that it does not flap. */
 const HYSTERESIS = 0.05;
-/** Watchers count as the cause if they take this fraction of the budget. */
-const WATCHER_RATIO_MAX = 0.25;
-/** Watchers are canceled until the usage is expected to fall to this fraction of the budget. */
-const CANCEL_TO_RATIO = 0.9;
-/** Writes stop at this fraction even during the cancellations, which they have outpaced. */
-const EVICTING_RATIO_MAX = 1.15;
-/** Watchers can be created faster than a collection ends, so their estimated size has a limit of its own. */
-const WATCHER_RATIO_LIMIT = 0.7;
+/** Updates of existing keys are accepted up to this fraction. */
+const UPDATE_RATIO_MAX = 1.05;
+/** A non-voter stops at this fraction, which one with the memory of the voters does not reach. */
+const NON_VOTER_RATIO_MAX = 1.12;
 /** A live restore fails at this fraction, so that a full member can still restore a small snapshot. */
 const RESTORING_RATIO_MAX = 1.1;
+/** Peers get a new report once a size has changed by this fraction, and by at least a MiB. */
+const REPORTED_CHANGE = 0.05;
+/** A rewritten value is read, encoded as a record, and copied into a checkpoint. */
+const REWRITE_COPIES = 3;
 
-const STORE_REMEDY = "delete keys or revoke leases, then compact";
-const WATCHER_REMEDY = "close unused watchers, use another member";
+/** The memory of the process that runs a member. */
+export interface LocalMemory {
+  readonly process: ProcessMemory;
+  readonly limits: MemorySizes;
+  readonly clients: {
+    readonly used: MemorySizes;
+    readonly pressure: ClientPressure | undefined;
+    readonly refusedWatchers: number;
+    setBudget(budget: MemorySizes): void;
+  };
+  /** Receives the memory that a single read may take. */
+  readonly onSpare: (bytes: number) => void;
+}
 
 export interface MemoryGuardOptions extends PeerMemoryOptions {
   readonly memberId: bigint;
   readonly name: string;
-  /** Without a meter, the member heeds only its peers. */
-  readonly meter: MemoryMeter | undefined;
-  readonly watches: Pick<WatchableStore, "watcherBytes" | "evict">;
+  /** Without it, the member heeds only its peers. */
+  readonly local: LocalMemory | undefined;
+  readonly reclaimer: Pick<MemoryReclaimer, "tick"> | undefined;
+  /** Undefined until the member has applied its own addition. */
+  readonly isLearner: () => boolean | undefined;
+  readonly measureData: () => MemorySizes;
+  /** The buffers that the current index holds. */
+  readonly indexBytes: () => number;
+  readonly watcherBytes: () => number;
+  /** Takes the member out of Raft. It runs on the tick after `outgrown` resolves. */
+  readonly halt: (message: string) => void;
   readonly log: Log;
 }
 
 export class MemoryGuard implements MemoryPressure {
+  /** Set once this non-voter has stopped, which only a restart undoes. */
+  fault: MemberFault | undefined = undefined;
   readonly #options: MemoryGuardOptions;
   readonly #peers: PeerMemory;
-  readonly #rejected = { write: 0, watch: 0 };
+  readonly #outgrown = createDeferred<void>();
+  #budget: MemoryBudget | undefined;
+  #level: MemoryReport["level"] = "ok";
   #own: MemoryReport;
+  /** The reports of the connected voters that are short of memory, including this member. */
+  #shortVoters: readonly MemoryReport[] = [];
   #writeError: string | undefined;
-  #watchError: string | undefined;
-  #bytesToEvict = 0;
-  /** The meter includes the canceled watchers until it has made this many measurements. */
-  #evictedUntil = 0;
-  /** Watchers count as the cause of a high usage until the meter has made this many measurements. */
-  #watchersUntil = 0;
+  #rejectedWrites = 0;
+  #isHalted = false;
+  /** The number of collections when the index of a live restore first seemed too large. */
+  #oversizedSince: number | undefined;
 
   constructor(options: MemoryGuardOptions) {
     this.#options = options;
     this.#peers = new PeerMemory(options);
     this.#own = { id: formatId(options.memberId), level: "ok" };
-  }
-
-  get isNearlyExhausted(): boolean {
-    return this.#own.level !== "ok" || [...this.#peers.reports].length > 0;
+    this.#update();
   }
 
   get shortage(): MemoryPressure["shortage"] {
-    const { meter } = this.#options;
-    if (meter === undefined || !this.isNearlyExhausted) return undefined;
-    return { budgetBytes: meter.tightest.budgetBytes, isExhausted: this.#writeError !== undefined };
+    if (this.#shortVoters.length === 0) return undefined;
+    // Release 0.6.0 reports no budget.
+    const assumed = this.#budget?.tightest.budgetBytes ?? 0;
+    const budgets = this.#shortVoters.map(({ budgetBytes }) => budgetBytes ?? assumed);
+    return { budgetBytes: Math.min(...budgets), isExhausted: this.#writeError !== undefined };
+  }
+
+  /** The error of puts, while they are rejected. */
+  get writeError(): string | undefined {
+    return this.#writeError;
+  }
+
+  /** Resolves when `fault` is set. Clients must then be disconnected, or the halt would end their watches for good. */
+  get outgrown(): Promise<void> {
+    return this.#outgrown.promise;
   }
 
   /** Present only while this member is short of memory. */
   get details(): MemoryDetails | undefined {
-    const { meter, watches } = this.#options;
-    const rejectsWatchers = this.#watchError !== undefined;
-    if (meter === undefined || (this.#own.level === "ok" && !rejectsWatchers)) return undefined;
-    const rejectsWrites = this.#own.level === "exhausted";
-    const { watcherBytes } = watches;
-    return { ...meter.tightest, watcherBytes, rejectsWrites, rejectsWatchers };
+    const { local, watcherBytes } = this.#options;
+    const [clients, isDataLarge] = [local?.clients.pressure, this.#level !== "ok"];
+    if (this.#budget === undefined || (!isDataLarge && clients === undefined)) return undefined;
+    return {
+      ...this.#budget.tightest,
+      watcherBytes: watcherBytes(),
+      rejectsWrites: this.#own.level === "exhausted",
+      rejectsWatchers: clients?.cause === "streams",
+      isDataLarge,
+      ...(clients && { clients }),
+    };
   }
 
-  /** Throws if a member has no memory for more keys, versions or leases. */
-  checkWrite(): void {
+  /** Throws if a voter has no memory for more keys, versions or leases. `txn` is the request, if it is one. */
+  checkWrite(txn?: TxnRequest): void {
     if (this.#writeError === undefined) return;
-    this.#rejected.write++;
-    throw exhausted(this.#writeError);
-  }
-
-  /** Throws if this member has no memory for more watchers. */
-  checkWatch(): void {
-    if (this.#watchError === undefined) return;
-    this.#rejected.watch++;
-    throw exhausted(this.#watchError);
-  }
-
-  /** Throws if a deletion does not fit. It would end every member, and again whenever they replay it. */
-  checkDeletion({ keys, heapBytes, totalBytes }: DeletionSize): void {
-    const { meter, name } = this.#options;
-    if (meter === undefined) return;
-    const fraction = Math.min(
-      meter.spareBytes("heap") / heapBytes,
-      meter.spareBytes("process") / totalBytes,
+    const growth = txn === undefined ? "keys" : classifyGrowth(txn);
+    const acceptsUpdates = this.#shortVoters.every(
+      (report) => report.level !== "exhausted" || report.acceptsUpdates === true,
     );
-    if (fraction >= 1) return;
-    this.#rejected.write++;
-    // The advice leaves room for the garbage of one part while the next is deleted.
-    const advised = Math.max(1, Math.floor((keys * fraction) / 4));
-    throw exhausted(
-      `kvorum: not enough memory: member ${quote(name)} cannot delete ${keys} keys in one revision; delete ranges of up to ${advised} keys`,
+    if (growth === "compaction" || (growth === "update" && acceptsUpdates)) return;
+    this.#reject(this.#writeError);
+  }
+
+  /** Throws if a deletion does not fit. It would end a member, and again whenever that replays it. */
+  checkDeletion({ keys, heapBytes, totalBytes }: DeletionSize): void {
+    this.#checkEntry({ heap: heapBytes, process: totalBytes }, (ratio) => {
+      // The advice leaves room for the garbage of one part while the next is deleted.
+      const advised = Math.max(1, Math.floor(keys / ratio / 4));
+      return `delete ${keys} keys in one revision; delete ranges of up to ${advised} keys`;
+    });
+  }
+
+  /** Like `checkDeletion`, for the values that `ignore_value` writes again. */
+  checkRewrite(bytes: number): void {
+    this.#checkEntry(
+      { heap: 0, process: bytes * REWRITE_COPIES },
+      () => `rewrite ${bytes} bytes of values in one revision; split the transaction`,
+    );
+  }
+
+  /** Throws if the learner has stopped, or would as a voter stop the writes that the cluster now accepts. */
+  checkPromotion(id: bigint): void {
+    const { peer, report } = this.#peers.list().find((each) => each.peer.id === id) ?? {};
+    if (peer === undefined || report?.nonVoter === undefined) return;
+    if (report.nonVoter === "full" && this.#writeError !== undefined) return;
+    throw new EtcdError(
+      GrpcCode.FailedPrecondition,
+      `${MEMORY_REFUSAL}the data does not fit member ${quote(peer.name || report.id)}; restart it with more memory before you promote it`,
     );
   }
 
   /** Throws once the index of a live restore no longer fits beside the current one. */
   checkSecondIndex(): void {
-    const { meter } = this.#options;
-    if (meter === undefined || meter.ratio < RESTORING_RATIO_MAX) return;
-    throw exhausted(this.#describe(meter.tightest, "restore the snapshot offline"));
+    const { local, measureData, indexBytes } = this.#options;
+    if (local === undefined) return;
+    const { process, limits } = local;
+    const data = measureData();
+    const secondBytes = Math.max(0, process.sample().indexBytes - indexBytes());
+    const budget = new MemoryBudget(limits, { ...data, process: data.process + secondBytes });
+    if (budget.ratio < RESTORING_RATIO_MAX) {
+      this.#oversizedSince = undefined;
+      return;
+    }
+    // The sample includes garbage, such as the index of an earlier attempt.
+    if (this.#oversizedSince === undefined) process.collect();
+    this.#oversizedSince ??= process.collections;
+    if (process.collections === this.#oversizedSince) return;
+    this.#oversizedSince = undefined;
+    throw exhausted(this.#describe(budget.tightest, "restore the snapshot offline"));
   }
 
   exchange(report: MemoryReport): MemoryReport {
     this.#peers.receive(report);
-    this.#updateWriteError();
+    this.#update();
     return this.#own;
   }
 
   tick(nowMs: number): void {
-    const { meter } = this.#options;
-    if (meter !== undefined) {
-      meter.tick(nowMs, this.#watchError !== undefined);
-      this.#judge(meter);
+    const { local, reclaimer, halt } = this.#options;
+    if (this.fault !== undefined && !this.#isHalted) {
+      this.#isHalted = true;
+      halt(this.fault.message);
     }
+    this.#update();
     this.#peers.tick(nowMs, this.#own);
-    this.#updateWriteError();
+    if (local && this.#budget) reclaimer?.tick(nowMs, this.#budget, local.clients.used);
   }
 
   metrics(): MetricFamily[] {
-    const { meter } = this.#options;
-    const usages = meter === undefined ? [] : [meter.usage("heap"), meter.usage("process")];
-    const byKind = (field: "neededBytes" | "budgetBytes") =>
-      usages.map((usage) => [labels({ kind: usage.kind }), usage[field]] as const);
-    const byRequest = (write: number, watch: number) =>
-      Object.entries({ write, watch }).map(([request, n]) => [labels({ request }), n] as const);
-    return [
-      gauge(
-        "kvorum_memory_needed_bytes",
-        "Memory in use by the heap or the whole process. Below 80% of the budget, it includes garbage.",
-        byKind("neededBytes"),
-      ),
-      gauge(
-        "kvorum_memory_budget_bytes",
-        "The value of kvorum_memory_needed_bytes at which writes and new watchers are rejected.",
-        byKind("budgetBytes"),
-      ),
-      gauge(
-        "kvorum_memory_rejecting",
-        "1 while this member rejects writes or new watchers, because it or a peer is short of memory.",
-        byRequest(Number(this.#writeError !== undefined), Number(this.#watchError !== undefined)),
-      ),
-      counter(
-        "kvorum_memory_rejections_total",
-        "The total number of requests rejected for lack of memory.",
-        byRequest(this.#rejected.write, this.#rejected.watch),
-      ),
-    ];
-  }
-
-  #judge(meter: MemoryMeter): void {
-    const { ratio, tightest: usage } = meter;
-    const { watcherBytes } = this.#options.watches;
-    const watcherRatio = watcherBytes / usage.budgetBytes;
-    const hasManyWatchers = watcherRatio >= WATCHER_RATIO_MAX;
-    const isEvicting = this.#evict(meter, hasManyWatchers);
-    const { level } = this.#own;
-    const isExhausted = !isEvicting && reaches(ratio, 1, level === "exhausted");
-    // A compaction would not free the memory of watchers, including those that are closed but not yet collected.
-    const wasRejecting = this.#watchError !== undefined;
-    const isHigh = reaches(ratio, WARNING_RATIO, level !== "ok" || wasRejecting);
-    if (isHigh && hasManyWatchers) this.#watchersUntil = meter.measurements + 2;
-    const isLocal = isHigh && meter.measurements < this.#watchersUntil;
-    this.#setLevel(isExhausted ? "exhausted" : isHigh && !isLocal ? "low" : "ok", usage);
-    const heap = meter.usage("heap");
-    const isFlooded = watcherBytes >= heap.budgetBytes * WATCHER_RATIO_LIMIT;
-    const rejectsWatchers = isLocal || isFlooded;
-    this.#watchError =
-      this.#own.error ??
-      (rejectsWatchers ? this.#describe(isFlooded ? heap : usage, WATCHER_REMEDY) : undefined);
-    if (rejectsWatchers && !wasRejecting) {
-      this.#options.log.warn("rejecting new watchers", { reason: this.#watchError });
-    }
-  }
-
-  /** Returns true until the effect of the cancellations is known. */
-  #evict(meter: MemoryMeter, hasManyWatchers: boolean): boolean {
-    const { watches, log } = this.#options;
-    if (hasManyWatchers && meter.ratio >= 1 && meter.measurements >= this.#evictedUntil) {
-      this.#bytesToEvict = (meter.ratio - CANCEL_TO_RATIO) * meter.tightest.budgetBytes;
-      log.warn("canceling watchers of the largest streams to free memory", {
-        "watcher-bytes": watches.watcherBytes,
-        remedy: 'find the client that leaks them with "kvorumctl top --sort watchers"',
-      });
-    }
-    if (this.#bytesToEvict > 0) {
-      const reason = exhausted(this.#describe(meter.tightest, WATCHER_REMEDY)).toRpcString();
-      const freed = watches.evict(this.#bytesToEvict, reason);
-      this.#bytesToEvict = freed === 0 ? 0 : this.#bytesToEvict - freed;
-      // The collection that ends next may have started before these cancellations.
-      this.#evictedUntil = meter.measurements + 2;
-    }
-    return meter.measurements < this.#evictedUntil && meter.ratio < EVICTING_RATIO_MAX;
-  }
-
-  #setLevel(level: MemoryReport["level"], usage: MemoryUsage): void {
-    const { id, level: before } = this.#own;
-    if (level === before) return;
-    const reason = this.#describe(usage, STORE_REMEDY);
-    this.#own = { id, level, ...(level === "exhausted" && { error: reason }) };
-    if (level !== "low" || before !== "ok") return;
-    this.#options.log.warn("memory is running low; writes are rejected at the budget", {
-      "needed-bytes": usage.neededBytes,
-      "budget-bytes": usage.budgetBytes,
-      reason,
+    const clients = this.#options.local?.clients;
+    return memoryMetrics({
+      budget: this.#budget,
+      clients: clients?.used ?? NO_MEMORY,
+      isRejecting: {
+        write: this.#writeError !== undefined,
+        watch: clients?.pressure?.cause === "streams",
+      },
+      rejected: { write: this.#rejectedWrites, watch: clients?.refusedWatchers ?? 0 },
     });
   }
 
-  #updateWriteError(): void {
-    let { error } = this.#own;
-    for (const report of this.#peers.reports) error ??= report.error;
+  #checkEntry(sizes: MemorySizes, describe: (ratio: number) => string): void {
+    const [tightest] = [
+      { name: this.#options.name, report: this.#own },
+      // A member that is down applies the entry when it returns.
+      ...this.#peers.list().map(({ peer, report }) => ({ name: peer.name, report })),
+    ]
+      .flatMap(({ name, report: { spare, nonVoter } }) =>
+        spare && nonVoter !== "stopped" ? [{ name, ratio: usedFraction(sizes, spare) }] : [],
+      )
+      .sort((a, b) => b.ratio - a.ratio);
+    if (tightest === undefined || tightest.ratio <= 1) return;
+    const { name, ratio } = tightest;
+    this.#reject(`${MEMORY_REFUSAL}member ${quote(name)} cannot ${describe(ratio)}`);
+  }
+
+  #reject(message: string): never {
+    this.#rejectedWrites++;
+    throw exhausted(message);
+  }
+
+  #update(): void {
+    const { local, log } = this.#options;
+    const voters = this.#peers
+      .list()
+      .flatMap(({ peer, report, isConnected }) => (isConnected && !peer.isLearner ? [report] : []));
+    if (local !== undefined) this.#measure(local, voters);
+    this.#shortVoters = [this.#own, ...voters].filter(({ level }) => level !== "ok");
+    const error = this.#shortVoters.find(({ level }) => level === "exhausted")?.error;
     if (error === this.#writeError) return;
     this.#writeError = error;
-    const { log } = this.#options;
     if (error === undefined) log.info("memory is available again; accepting writes");
     else log.warn("rejecting puts and lease grants", { reason: error });
   }
 
-  #describe({ kind, limitBytes }: MemoryUsage, remedy: string): string {
-    const limit = `${kind === "heap" ? "heap" : "memory"} limit of ${Math.round(limitBytes / MIB)} MiB`;
-    const raise =
-      kind === "heap" ? "a larger heap (--max-old-space-size in NODE_OPTIONS)" : "more memory";
-    return `kvorum: not enough memory: member ${quote(this.#options.name)} is near its ${limit}; ${remedy}, or restart it with ${raise}`;
+  #measure({ limits, clients, onSpare }: LocalMemory, voters: readonly MemoryReport[]): void {
+    const { measureData, isLearner } = this.#options;
+    const budget = new MemoryBudget(limits, measureData());
+    this.#budget = budget;
+    this.#setLevel(budget);
+    clients.setBudget(budget.forClients);
+    const spare = budget.spare(clients.used);
+    onSpare(spare.process);
+    const lists = voters.flatMap((report) => (report.voters ? [report.voters] : []));
+    const isNonVoter =
+      (isLearner() ?? lists.length > 0) && !lists.some((ids) => ids.includes(this.#own.id));
+    const report = isNonVoter ? this.#judgeNonVoter(budget, voters) : this.#report(budget, spare);
+    if (differs(report, this.#own)) this.#own = report;
   }
+
+  #setLevel({ ratio, tightest }: MemoryBudget): void {
+    const before = this.#level;
+    const isLow = reaches(ratio, WARNING_RATIO, before !== "ok");
+    this.#level = reaches(ratio, 1, before === "exhausted") ? "exhausted" : isLow ? "low" : "ok";
+    if (this.#level !== "low" || before !== "ok") return;
+    this.#options.log.warn("memory is running low", {
+      "needed-bytes": tightest.neededBytes,
+      "budget-bytes": tightest.budgetBytes,
+      reason: this.#describe(tightest),
+    });
+  }
+
+  #report({ data, ratio, tightest }: MemoryBudget, spare: MemorySizes): MemoryReport {
+    const { budgetBytes } = tightest;
+    const voters = this.#options
+      .peers()
+      .flatMap((peer) => (peer.isLearner ? [] : [formatId(peer.id)]));
+    const report = { id: this.#own.id, level: this.#level, data, spare, budgetBytes, voters };
+    if (this.#level !== "exhausted") return report;
+    return { ...report, error: this.#describe(tightest), acceptsUpdates: ratio < UPDATE_RATIO_MAX };
+  }
+
+  #judgeNonVoter(budget: MemoryBudget, voters: readonly MemoryReport[]): MemoryReport {
+    // A snapshot arrives all at once, so a new member must stop before it loads one that does not fit.
+    const [expected = budget] = voters
+      .flatMap(({ data }) => (data ? [new MemoryBudget(budget.limits, data)] : []))
+      .sort((a, b) => a.ratio - b.ratio);
+    const larger = expected.ratio > budget.ratio ? expected : budget;
+    if (larger.ratio >= NON_VOTER_RATIO_MAX) this.#stopServing(larger.tightest);
+    const nonVoter = this.fault ? "stopped" : larger.ratio >= 1 ? "full" : undefined;
+    // Neither its level nor its clients may restrict the voters, which in release 0.6.0 heed every level.
+    const spare = budget.spare(NO_MEMORY);
+    return { id: this.#own.id, level: "ok", spare, ...(nonVoter && { nonVoter }) };
+  }
+
+  #stopServing(usage: MemoryUsage): void {
+    if (this.fault !== undefined) return;
+    const mibMin = Math.ceil((usage.neededBytes / usage.budgetBytes) * (usage.limitBytes / MIB));
+    const message = `the cluster's data does not fit its ${describeLimit(usage)}, and needs at least ${mibMin} MiB`;
+    this.fault = { kind: "outOfMemory", message };
+    this.#options.log.error("this non-voting member has stopped serving", {
+      reason: message,
+      remedy: describeRestart(usage),
+    });
+    this.#outgrown.resolve();
+  }
+
+  #describe(usage: MemoryUsage, remedy = "delete keys or revoke leases, then compact"): string {
+    return `${MEMORY_REFUSAL}member ${quote(this.#options.name)} is near its ${describeLimit(usage)}; ${remedy}, or ${describeRestart(usage)}`;
+  }
+}
+
+function describeLimit({ kind, limitBytes }: MemoryUsage): string {
+  return `${kind === "heap" ? "heap" : "memory"} limit of ${Math.round(limitBytes / MIB)} MiB`;
+}
+
+function describeRestart({ kind }: MemoryUsage): string {
+  return `restart it with ${kind === "heap" ? "a larger heap (--max-old-space-size in NODE_OPTIONS)" : "more memory"}`;
+}
+
+function differs(a: MemoryReport, b: MemoryReport): boolean {
+  const haveMoved = (now = NO_MEMORY, before = NO_MEMORY): boolean =>
+    MEMORY_KINDS.some(
+      (kind) => Math.abs(now[kind] - before[kind]) > Math.max(MIB, before[kind] * REPORTED_CHANGE),
+    );
+  return (
+    a.level !== b.level ||
+    a.acceptsUpdates !== b.acceptsUpdates ||
+    a.nonVoter !== b.nonVoter ||
+    a.voters?.join() !== b.voters?.join() ||
+    haveMoved(a.data, b.data) ||
+    haveMoved(a.spare, b.spare)
+  );
 }
 
 function reaches(ratio: number, threshold: number, hadReached: boolean): boolean {

@@ -1,70 +1,91 @@
 /**
- * Tracks the peers that are short of memory, because each of them applies the writes that this member accepts. Two
- * members exchange reports only while one of them is short. An alarm in the log would outlive its member, and etcd and
- * earlier releases would not know it.
+ * Tracks the memory of the peers, because each of them applies the writes that this member accepts. Two members exchange
+ * reports when they connect, when a report changes, and every second while one of them is short of memory. An alarm in the
+ * log would outlive its member, and etcd and earlier releases would not know it.
  */
 import { EtcdError, GrpcCode } from "@kvorum/proto";
-import { formatId } from "../../membership/member.ts";
+import { formatId, type Member } from "../../membership/member.ts";
 import type { MemoryReport, Transport } from "../interfaces.ts";
 
 const INTERVAL_MS = 1_000;
 
+export type Peer = Pick<Member, "id" | "name" | "isLearner">;
+
 export interface PeerMemoryOptions {
-  readonly peerIds: () => readonly bigint[];
+  readonly peers: () => readonly Peer[];
   readonly transport: Pick<Transport, "activeSince" | "peer">;
+}
+
+export interface PeerReport {
+  readonly peer: Peer;
+  readonly report: MemoryReport;
+  readonly isConnected: boolean;
 }
 
 export class PeerMemory {
   readonly #options: PeerMemoryOptions;
   readonly #reports = new Map<string, MemoryReport>();
+  /** The report that each peer has, and the connection during which it was sent. */
+  readonly #sent = new Map<string, { report: MemoryReport; activeSince: number }>();
   readonly #inFlight = new Set<bigint>();
-  #sentLevel: MemoryReport["level"] = "ok";
+  #own: MemoryReport | undefined;
   #nextMs = 0;
 
   constructor(options: PeerMemoryOptions) {
     this.#options = options;
   }
 
-  /** The reports of the peers that are short of memory. */
-  get reports(): Iterable<MemoryReport> {
-    return this.#reports.values();
+  /** The last report of each current peer that has sent one. */
+  list(): PeerReport[] {
+    const { peers, transport } = this.#options;
+    return peers().flatMap((peer) => {
+      const report = this.#reports.get(formatId(peer.id));
+      const isConnected = transport.activeSince(peer.id) !== undefined;
+      return report === undefined ? [] : [{ peer, report, isConnected }];
+    });
   }
 
   receive(report: MemoryReport): void {
-    if (report.level === "ok") this.#reports.delete(report.id);
-    else this.#reports.set(report.id, report);
+    this.#reports.set(report.id, report);
   }
 
+  /** `own` is the same object for as long as it does not change. */
   tick(nowMs: number, own: MemoryReport): void {
-    const hasChanged = own.level !== this.#sentLevel;
-    const hasNews = hasChanged || own.level !== "ok";
-    if (!hasNews && this.#reports.size === 0) return;
-    if (!hasChanged && nowMs < this.#nextMs) return;
-    this.#sentLevel = own.level;
+    if (own === this.#own && nowMs < this.#nextMs) return;
+    this.#own = own;
     this.#nextMs = nowMs + INTERVAL_MS;
-    const { peerIds, transport } = this.#options;
-    const connected = peerIds().filter((id) => transport.activeSince(id) !== undefined);
-    // A member that is down or removed must not stop the others' writes.
-    for (const sender of this.#reports.keys()) {
-      if (!connected.some((id) => formatId(id) === sender)) this.#reports.delete(sender);
+    const peers = new Map(this.#options.peers().map(({ id }) => [formatId(id), id]));
+    for (const map of [this.#reports, this.#sent]) {
+      for (const key of map.keys()) if (!peers.has(key)) map.delete(key);
     }
-    for (const id of connected) {
-      if (hasNews || this.#reports.has(formatId(id))) void this.#exchange(id, own);
+    for (const [key, id] of peers) {
+      const activeSince = this.#options.transport.activeSince(id);
+      const [report, sent] = [this.#reports.get(key), this.#sent.get(key)];
+      const isShort = report !== undefined && report.level !== "ok";
+      if (activeSince === undefined) {
+        // It may return with more memory, so its shortage must not stop writes again before it has reported.
+        if (isShort) this.receive({ ...report, level: "ok" });
+        continue;
+      }
+      const isCurrent = sent?.report === own && sent.activeSince === activeSince;
+      const hasNews = own.level !== "ok" || (own.spare !== undefined && !isCurrent);
+      if (hasNews || isShort) void this.#exchange(id, own, activeSince);
     }
   }
 
-  async #exchange(id: bigint, own: MemoryReport): Promise<void> {
+  async #exchange(id: bigint, report: MemoryReport, activeSince: number): Promise<void> {
     const peer = this.#options.transport.peer(id);
     if (peer === undefined || this.#inFlight.has(id)) return;
     this.#inFlight.add(id);
     try {
-      this.receive(await peer.exchangeMemory(own));
+      this.receive(await peer.exchangeMemory(report));
     } catch (error) {
       // The last report stands until the next attempt, unless the peer has been downgraded.
-      const isUnsupported = error instanceof EtcdError && error.code === GrpcCode.Unimplemented;
-      if (isUnsupported) this.#reports.delete(formatId(id));
+      if (!(error instanceof EtcdError && error.code === GrpcCode.Unimplemented)) return;
+      this.#reports.delete(formatId(id));
     } finally {
       this.#inFlight.delete(id);
     }
+    this.#sent.set(formatId(id), { report, activeSince });
   }
 }

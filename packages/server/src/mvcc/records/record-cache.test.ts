@@ -86,3 +86,22 @@ test("the cache grows only while lookups miss", () => {
   };
   assert.deepEqual([add(200, false), add(200, true), add(600, false)], [4, 8, 4]);
 });
+
+test("a limited cache frees its pages at once, and grows again when the limit ends", () => {
+  const mib = 1024 * 1024;
+  const cache = new RecordCache(20 * mib);
+  const fill = (): number => {
+    for (let main = 1; main <= 40; main++) {
+      const [keyIndex, record] = [new KeyIndex(), createRecord(main, mib / 2)];
+      keyIndex.put(main, 0);
+      cache.onMiss(record);
+      cache.put(keyIndex, record);
+    }
+    return cache.bytes;
+  };
+  assert.ok(fill() > 15 * mib);
+  cache.limitTo(0.25);
+  assert.ok(cache.bytes <= 5 * mib && fill() <= 5 * mib);
+  cache.limitTo(1);
+  assert.ok(fill() > 15 * mib);
+});

@@ -24,6 +24,7 @@ const PAGE_NUMBERS = 2 ** 31 / SLOTS_PER_PAGE;
 export class RecordCache {
   readonly #bytesMax: number;
   readonly #bytesMin: number;
+  #ceilingBytes: number;
   #limitBytes: number;
   readonly #pageBytes: number;
   readonly #pages = new RingBuffer<RecordPage>(PAGE_NUMBERS);
@@ -36,6 +37,7 @@ export class RecordCache {
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
+    this.#ceilingBytes = bytesMax;
     this.#bytesMin = Math.min(BYTES_MIN, bytesMax);
     this.#limitBytes = this.#bytesMin;
     this.#pageBytes = Math.min(PAGE_BYTES, Math.floor(bytesMax / PAGES_MIN));
@@ -70,7 +72,16 @@ export class RecordCache {
   /** Raises the size limit, because a record had to be read from the store. */
   onMiss(record: Uint8Array): void {
     const bytes = 2 * RecordPage.bytesFor(record);
-    this.#limitBytes = Math.min(this.#limitBytes + bytes, this.#bytesMax);
+    this.#limitBytes = Math.min(this.#limitBytes + bytes, this.#ceilingBytes);
+  }
+
+  /** Keeps the cache within this fraction of its maximum size. */
+  limitTo(fraction: number): void {
+    this.#ceilingBytes = Math.max(this.#bytesMin, this.#bytesMax * fraction);
+    if (this.#limitBytes <= this.#ceilingBytes) return;
+    this.#limitBytes = this.#ceilingBytes;
+    this.#makeRoom(0);
+    if (this.#pages.size === 0) this.#lastPage = undefined;
   }
 
   #findPage(cacheHandle: number): RecordPage | undefined {
@@ -86,14 +97,18 @@ export class RecordCache {
     page.clear();
   }
 
-  #addPage(bytes: number): RecordPage {
-    this.#limitBytes = Math.max(this.#limitBytes - bytes * DECAY, this.#bytesMin);
+  #makeRoom(bytes: number): void {
     while (this.#pages.size > 0 && this.#bytes + bytes > this.#limitBytes) {
       const oldest = this.#pages.shift()!;
       this.#bytes -= oldest.bytes;
       this.#allocatedBytes -= oldest.allocatedBytes;
       this.#firstPageNumber = (this.#firstPageNumber + 1) % PAGE_NUMBERS;
     }
+  }
+
+  #addPage(bytes: number): RecordPage {
+    this.#limitBytes = Math.max(this.#limitBytes - bytes * DECAY, this.#bytesMin);
+    this.#makeRoom(bytes);
     const page = new RecordPage(bytes);
     this.#pages.push(page);
     this.#bytes += bytes;

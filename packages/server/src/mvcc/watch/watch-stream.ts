@@ -27,6 +27,13 @@ import { Watcher, type WatcherFilters, type WatcherSpec, type WatcherStream } fr
 const PROGRESS_WATCH_ID = -1;
 /** Watchers checked for periodic progress notifications per event-loop iteration. */
 const NOTIFY_BATCH = 500;
+const EVICTIONS_MAX = 4096;
+/** The measured heap of a watcher without its keys. */
+const WATCHER_BYTES = 320;
+
+function estimateBytes({ start, end }: Watcher): number {
+  return WATCHER_BYTES + start.length + (end?.length ?? 0);
+}
 
 export interface WatchSink {
   /**
@@ -63,6 +70,7 @@ export class WatchCreateError extends Error {
 export class WatchStream implements WatcherStream, Throttled {
   readonly blocked: FifoQueue<Watcher> = new FifoQueue();
   unsyncedCount = 0;
+  watcherBytes = 0;
   requester: Requester = UNKNOWN_REQUESTER;
   #getRequester: (() => Requester) | undefined;
   readonly #store: StreamOwner;
@@ -124,6 +132,7 @@ export class WatchStream implements WatcherStream, Throttled {
     onCreated(id);
     const watcher = new Watcher(this, id, spec);
     this.#watchers.set(id, watcher);
+    this.watcherBytes += estimateBytes(watcher);
     this.#progressWatchers += Number(spec.progressNotify);
     if (this.#progressTimer === undefined) this.#scheduleProgress();
     this.#store.addWatcher(watcher);
@@ -228,8 +237,13 @@ export class WatchStream implements WatcherStream, Throttled {
     this.#sendCancel(watcher, { cancelReason: error.toRpcString() });
   }
 
-  sendEvicted(watcher: Watcher, cancelReason: string): void {
-    this.#sendCancel(watcher, { cancelReason });
+  /** Cancels the newest watchers, because the oldest predate a leak. */
+  evict(bytes: number, cancelReason: string): void {
+    const targetBytes = this.watcherBytes - bytes;
+    for (const watcher of [...this.watchers].slice(-EVICTIONS_MAX).reverse()) {
+      if (this.watcherBytes <= targetBytes || this.#isClosed) return;
+      this.#sendCancel(watcher, { cancelReason });
+    }
   }
 
   trySendProgress(): void {
@@ -305,6 +319,7 @@ export class WatchStream implements WatcherStream, Throttled {
 
   #remove(watcher: Watcher): void {
     this.#watchers.delete(watcher.id);
+    this.watcherBytes -= estimateBytes(watcher);
     this.#progressWatchers -= Number(watcher.progressNotify);
     this.#store.removeWatcher(watcher);
   }

@@ -9,6 +9,7 @@
 import type { Clock, Random, Timer } from "../../env/env.ts";
 import { assert } from "../../lib/assert.ts";
 import type { FifoQueue } from "../../lib/fifo-queue.ts";
+import { WATCH_STREAM_BYTES } from "../../lib/memory-sizes.ts";
 import type { Change } from "../change.ts";
 import type { Requester } from "../../lib/client-share.ts";
 import { Scheduler } from "../scheduler.ts";
@@ -30,14 +31,6 @@ const LIVE_WATCHERS_MAX = 2000;
 const LIVE_CHANGES_MAX = 1024;
 const LIVE_EVENTS_MAX = 16_384;
 const LIVE_BYTES_MAX = 8 * 1024 * 1024;
-/** The measured heap of a watcher without its keys, and of a stream with its call. */
-const WATCHER_BYTES = 280;
-const STREAM_BYTES = 8500;
-const EVICTIONS_MAX = 4096;
-
-function estimateBytes({ start, end }: Watcher): number {
-  return WATCHER_BYTES + start.length + (end?.length ?? 0);
-}
 
 export interface WatchableOptions {
   readonly store: Store;
@@ -77,7 +70,6 @@ export class WatchableStore implements StreamOwner {
   readonly #reaper: Reaper;
   readonly #streams = new Set<WatchStream>();
   #watcherCount = 0;
-  #watcherBytes = 0;
   #prevKvWatchers = 0;
   /** Synced watchers have been sent all events up to this revision. */
   #notifiedRevision: number;
@@ -128,24 +120,9 @@ export class WatchableStore implements StreamOwner {
 
   /** An estimate of the memory that watchers and their streams take. */
   get watcherBytes(): number {
-    return this.#watcherBytes + this.#streams.size * STREAM_BYTES;
-  }
-
-  /**
-   * Cancels a batch of watchers to free up to `bytes`, and returns the estimated gain. It starts with the oldest watchers
-   * of the largest stream, which are the most likely to be leaked.
-   */
-  evict(bytes: number, reason: string): number {
-    let [freed, count] = [0, 0];
-    for (const stream of [...this.#streams].sort((a, b) => b.size - a.size)) {
-      for (const watcher of stream.watchers) {
-        if (freed >= bytes || count++ === EVICTIONS_MAX) return freed;
-        if (stream.isClosed) break;
-        stream.sendEvicted(watcher, reason);
-        freed += estimateBytes(watcher) + (stream.size === 0 ? STREAM_BYTES : 0);
-      }
-    }
-    return freed;
+    let bytes = 0;
+    for (const { watcherBytes } of this.#streams) bytes += WATCH_STREAM_BYTES + watcherBytes;
+    return bytes;
   }
 
   openStream(sink: WatchSink, getRequester?: () => Requester): WatchStream {
@@ -160,7 +137,6 @@ export class WatchableStore implements StreamOwner {
 
   addWatcher(watcher: Watcher): void {
     this.#watcherCount++;
-    this.#watcherBytes += estimateBytes(watcher);
     this.#countPrevKvWatcher(watcher, 1);
     const { startRevision } = watcher;
     if (startRevision === 0 || startRevision > this.currentRevision) {
@@ -173,7 +149,6 @@ export class WatchableStore implements StreamOwner {
 
   removeWatcher(watcher: Watcher): void {
     this.#watcherCount--;
-    this.#watcherBytes -= estimateBytes(watcher);
     this.#countPrevKvWatcher(watcher, -1);
     switch (watcher.state) {
       case "synced":

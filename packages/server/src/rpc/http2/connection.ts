@@ -14,7 +14,7 @@ import type { Clock, Timer } from "../../env/env.ts";
 import type { LongMessage } from "../../lib/long-message.ts";
 import type { SlabPool } from "../../lib/slab-pool.ts";
 import { Client } from "../client.ts";
-import { type ConnectionUsage, getConnectionUsage } from "../connection-limit.ts";
+import { type ConnectionUsage, getConnectionUsage } from "../connection-usage.ts";
 import type { Delivery, ReadAdmission } from "../read-admission.ts";
 import type { OnRejection } from "../rejections.ts";
 import { AbuseGuard } from "./abuse-guard.ts";
@@ -39,6 +39,7 @@ import {
   FRAME_BYTES_MAX,
   HEADER_LIST_BYTES_MAX,
   PREFACE_TIMEOUT_MS,
+  RETIRE_TIMEOUT_MS,
   STALLED_WRITE_TIMEOUT_MS,
 } from "./limits.ts";
 import type { MemoryBudget } from "./memory-budget.ts";
@@ -103,6 +104,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#socket = socket;
     this.client = new Client(socket);
     this.#usage = getConnectionUsage(socket);
+    this.#usage.retire = () => this.#retire();
     this.#server = server;
     const { clock, options } = server;
     const peer = initialPeerSettings();
@@ -221,6 +223,14 @@ export class Http2Connection implements StreamHost, FrameEvents {
     writer.sendControl(encodeGoaway(STREAM_ID_MAX, Http2Code.NO_ERROR, "graceful_stop"));
     writer.sendControl(encodePing(DRAIN_PING, false));
     this.#timer = this.#server.clock.setTimer(CLOSE_TIMEOUT_MS, () => this.#finishDrain());
+  }
+
+  /** Like `drain`, but ends the streams that would keep the connection open, so that their client reopens them. */
+  #retire(): void {
+    this.drain();
+    const timer = this.#server.clock.setTimer(RETIRE_TIMEOUT_MS, () => this.destroy());
+    this.#socket.once("close", () => timer.cancel());
+    for (const owner of this.owners()) owner.onRetire?.();
   }
 
   destroy(): void {

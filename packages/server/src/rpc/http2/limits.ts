@@ -158,3 +158,5 @@ export const EXEMPT_BYTES: number = 256 * KIB;
 
 /** How long a client has to close the connection after GOAWAY, or after our last byte, before it is destroyed. */
 export const CLOSE_TIMEOUT_MS = 1_000;
+/** How long the calls on a connection that is evicted for its memory have to finish. */
+export const RETIRE_TIMEOUT_MS = 5_000;

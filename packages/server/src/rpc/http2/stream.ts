@@ -5,6 +5,8 @@ import type { OutgoingField } from "./hpack/encoder.ts";
 
 /** The object that serves a stream. No method is called after `onCanceled`. */
 export interface StreamOwner {
+  /** The connection is being evicted. An owner that would never end its stream must do so now. */
+  onRetire?(): void;
   /**
    * Receives body data in `bytes[start, end)`, which must be copied to be retained. `isLast` marks the end of
    * the request.

@@ -1,0 +1,80 @@
+/**
+ * Divides a member's memory. Replicated data comes first. Clients get what it leaves, and caches what both leave. Data and
+ * clients are counted rather than sampled, so garbage, caches and allocator slack never cause a rejection.
+ */
+import type { MemoryUsage } from "@kvorum/proto";
+import {
+  bothKinds,
+  type MemoryKind,
+  type MemorySizes,
+  tighterKind,
+  usedFraction,
+} from "../../lib/memory-sizes.ts";
+
+const MIB = 1024 * 1024;
+/** The runtime, the storage engine and the smallest caches. */
+const RUNTIME_BYTES: MemorySizes = { heap: 24 * MIB, process: 80 * MIB };
+/** A member with very little memory takes less, and must still have room for some data. */
+const RUNTIME_FRACTION_MAX = 0.4;
+/**
+ * The runtime and the data may take this much of a limit. The rest is for clients, reads, garbage and the next start. V8
+ * aborts from 80% of its heap on, if collections take most of the time.
+ */
+const BUDGET_FRACTION: MemorySizes = { heap: 0.7, process: 0.65 };
+/** Clients and caches may raise the usage to this fraction. Clients always get the smaller one. */
+const STEADY_FRACTION: MemorySizes = { heap: 0.7, process: 0.75 };
+const CLIENT_FRACTION_MIN: MemorySizes = { heap: 0.07, process: 0.1 };
+/** One entry or read may briefly raise the usage to this fraction, and may always take the smaller one. */
+const PEAK_FRACTION = 0.8;
+const SPARE_FRACTION_MIN = 0.1;
+
+export class MemoryBudget {
+  readonly limits: MemorySizes;
+  readonly data: MemorySizes;
+  /** The runtime and the data. */
+  readonly needed: MemorySizes;
+  readonly budgets: MemorySizes;
+
+  constructor(limits: MemorySizes, data: MemorySizes) {
+    this.limits = limits;
+    this.data = data;
+    this.needed = bothKinds(
+      (kind) => data[kind] + Math.min(RUNTIME_BYTES[kind], limits[kind] * RUNTIME_FRACTION_MAX),
+    );
+    this.budgets = bothKinds((kind) => limits[kind] * BUDGET_FRACTION[kind]);
+  }
+
+  /** The used fraction of the tighter budget. */
+  get ratio(): number {
+    return usedFraction(this.needed, this.budgets);
+  }
+
+  get tightest(): MemoryUsage {
+    const kind = tighterKind(this.needed, this.budgets);
+    const [budgetBytes, limitBytes] = [this.budgets[kind], this.limits[kind]];
+    return { kind, neededBytes: this.needed[kind], budgetBytes, limitBytes };
+  }
+
+  get forClients(): MemorySizes {
+    return bothKinds((kind) =>
+      Math.max(this.#steadyBytes(kind), this.limits[kind] * CLIENT_FRACTION_MIN[kind]),
+    );
+  }
+
+  forCaches(clients: MemorySizes): MemorySizes {
+    return bothKinds((kind) => Math.max(0, this.#steadyBytes(kind) - clients[kind]));
+  }
+
+  /** Returns what one entry or read may take for a short time. */
+  spare(clients: MemorySizes): MemorySizes {
+    return bothKinds((kind) => {
+      const limit = this.limits[kind];
+      const freeBytes = limit * PEAK_FRACTION - this.needed[kind] - clients[kind];
+      return Math.max(freeBytes, limit * SPARE_FRACTION_MIN);
+    });
+  }
+
+  #steadyBytes(kind: MemoryKind): number {
+    return this.limits[kind] * STEADY_FRACTION[kind] - this.needed[kind];
+  }
+}

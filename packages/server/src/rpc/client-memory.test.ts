@@ -1,0 +1,123 @@
+import assert from "node:assert/strict";
+import { Socket } from "node:net";
+import { test } from "node:test";
+import { ManualClock, runEventLoop } from "../env/testing/manual-clock.ts";
+import type { Charge } from "./client-account.ts";
+import { ClientMemory } from "./client-memory.ts";
+import { getConnectionUsage } from "./connection-usage.ts";
+
+const KIB = 1024;
+const BUDGET = 10_000 * KIB;
+
+class TestClient {
+  readonly socket: Socket;
+  readonly streams: Charge[] = [];
+  isServed = false;
+
+  /** Opens one stream of each size, in KiB. */
+  constructor(memory: ClientMemory, sizes: readonly number[], host: string) {
+    this.socket = Object.defineProperty(new Socket(), "remoteAddress", { value: host });
+    memory.accept(this.socket, false, () => {
+      this.isServed = true;
+      const usage = getConnectionUsage(this.socket);
+      Object.assign(usage, { host, lastRequestMs: 1, openRequests: sizes.length });
+      for (const size of sizes) {
+        const stream: Charge = usage.account!.charge(size * KIB, (bytes) =>
+          usage.account!.resize(stream, Math.max(0, stream.bytes - Math.ceil(bytes))),
+        );
+        this.streams.push(stream);
+      }
+    });
+  }
+
+  isRefused(stream: number, isFirst = false): boolean {
+    return getConnectionUsage(this.socket).account!.refusesWatcher(this.streams[stream]!, isFirst);
+  }
+}
+
+function createMember() {
+  const clock = new ManualClock();
+  const rejections = new Set<string>();
+  const memory = new ClientMemory(clock, (reason) => rejections.add(reason));
+  memory.setBudget({ heap: BUDGET, process: BUDGET });
+  const connect = (sizes: readonly number[], host = "shared") =>
+    new TestClient(memory, sizes, host);
+  const settle = async (): Promise<void> => {
+    await runEventLoop(5);
+    clock.advance(250);
+    await runEventLoop(5);
+  };
+  return { memory, rejections, connect, settle };
+}
+
+const times = <T>(length: number, create: () => T): T[] => Array.from({ length }, create);
+
+test("clients within the budget are left alone, however unequal they are", async () => {
+  const { memory, rejections, connect, settle } = createMember();
+  const clients = [connect([6000]), ...times(100, () => connect([6]))];
+  await settle();
+  assert.deepEqual(
+    [memory.pressure, rejections.size, clients[0]!.isRefused(0)],
+    [undefined, 0, false],
+  );
+  for (const { socket } of clients) socket.destroy();
+  await settle();
+  assert.deepEqual(memory.used, { heap: 0, process: 0 });
+});
+
+test("only the stream that leaks watchers is refused, and it shrinks with the budget", async () => {
+  const { memory, rejections, connect, settle } = createMember();
+  const [other, leaking] = [connect([600]), connect([6, 8500, 6])];
+  await settle();
+  assert.deepEqual(
+    [other.isRefused(0), leaking.isRefused(1), leaking.isRefused(2, true), rejections.size],
+    [false, true, false, 0],
+  );
+  memory.setBudget({ heap: BUDGET / 2, process: BUDGET });
+  await settle();
+  assert.ok(memory.used.heap <= BUDGET / 2);
+  assert.deepEqual(
+    [other.streams[0], leaking.streams[0], leaking.streams[2]].map((each) => each!.bytes / KIB),
+    [600, 6, 6],
+  );
+  memory.setBudget({ heap: BUDGET, process: BUDGET });
+  await settle();
+  assert.deepEqual([memory.pressure, leaking.isRefused(1)], [undefined, false]);
+});
+
+test("a connection that leaks streams loses the newest, but not its keep-alive stream", async () => {
+  const { memory, connect, settle } = createMember();
+  const [leaking, other] = [connect([...times(2000, () => 6), 3]), connect([6])];
+  await settle();
+  assert.ok(memory.used.process <= BUDGET);
+  const sizes = [0, 1999, 2000].map((index) => leaking.streams[index]!.bytes / KIB);
+  assert.deepEqual(sizes, [6, 0, 3]);
+  assert.deepEqual([leaking.isRefused(0, true), other.isRefused(0, true)], [true, false]);
+});
+
+test("leaked connections are closed, and not those that are older or used differently", async () => {
+  const { memory, connect, settle } = createMember();
+  const others = [connect([6])];
+  times(200, () => connect([6]));
+  others.push(connect([]), connect([6, 3]), connect([6], "other"), connect([1500]));
+  times(300, () => connect([6]));
+  await settle();
+  assert.ok(memory.used.process <= BUDGET);
+  assert.deepEqual([memory.pressure?.cause, memory.pressure?.source], ["connections", "shared"]);
+  assert.ok(others.every(({ socket }) => !socket.destroyed));
+  assert.equal(others.at(-1)!.isRefused(0), false);
+});
+
+test("evicted clients return at a limited rate, and a later client overtakes them", async () => {
+  const { connect, settle } = createMember();
+  const leaked = times(600, () => connect([6]));
+  await settle();
+  const returning = times(200, () => connect([6]));
+  const operator = connect([]);
+  assert.ok(connect([], "other").isServed);
+  await settle();
+  assert.ok(operator.isServed && !returning[100]!.isServed);
+  for (const { socket } of leaked) socket.destroy();
+  for (let round = 0; round < 5; round++) await settle();
+  assert.ok([...returning, connect([])].every(({ isServed }) => isServed));
+});

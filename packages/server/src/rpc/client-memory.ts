@@ -1,0 +1,238 @@
+/**
+ * Keeps the connections, streams and watchers of a member's clients within the memory that its data leaves. It acts on the
+ * source of the pressure, which it finds by what each connection holds, because all clients may share one user and address.
+ *
+ * - If large connections take the most, they are refused new watchers, and above the budget they lose their newest.
+ * - If many small connections do, some are closed above the budget. Their clients reconnect at once, so new connections
+ *   from those hosts are then admitted at a limited rate.
+ */
+import type { Socket } from "node:net";
+import type { ClientPressure } from "@kvorum/proto";
+import type { Clock } from "../env/env.ts";
+import { type MemorySizes, usedFraction } from "../lib/memory-sizes.ts";
+import { type AccountTotals, ClientAccount, dominantClass, sizeClass } from "./client-account.ts";
+import { clientAddress, clientHost } from "./client-address.ts";
+import { getConnectionUsage, orderForEviction } from "./connection-usage.ts";
+import { PREFACE_TIMEOUT_MS } from "./http2/limits.ts";
+import type { OnRejection } from "./rejections.ts";
+
+const KIB = 1024;
+/** The measured memory of an idle connection. */
+const PLAIN_CONNECTION: MemorySizes = { heap: 14 * KIB, process: 20 * KIB };
+const TLS_CONNECTION: MemorySizes = { heap: 16 * KIB, process: 52 * KIB };
+/** A connection whose calls take this much is large. */
+const LARGE_BYTES = 256 * KIB;
+/** The source is restricted from this fraction of the budget on. The rest is for the other clients. */
+const RESTRICT_RATIO = 0.9;
+const SHED_TO_RATIO = 0.98;
+/** A connection with this fraction of the budget is restricted even if others take more, or it would displace them. */
+const SHARE_MAX = 0.25;
+const SURVEY_INTERVAL_MS = 250;
+/** A survey visits every connection, so it is less frequent if there are very many. */
+const SURVEY_MS_PER_CONNECTION = 0.05;
+/** A burst is surveyed early each time that it has taken this fraction of the budget. */
+const BURST_RATIO = 0.05;
+/** Closing more than this in one event-loop iteration would stall it. */
+const SHED_BYTES_MAX = 8192 * KIB;
+/** A TLS handshake takes a millisecond or two, so this rate leaves most of the time to the other clients. */
+const ADMISSIONS_PER_SECOND = 160;
+/** A waiting connection takes about 2 KiB. */
+const WAITING_MAX = 4096;
+
+class ConnectionAccount extends ClientAccount {
+  readonly socket: Socket;
+  readonly overhead: MemorySizes;
+
+  constructor(socket: Socket, overhead: MemorySizes, totals: AccountTotals) {
+    super(totals);
+    this.socket = socket;
+    this.overhead = overhead;
+  }
+}
+
+interface WaitingConnection {
+  readonly sinceMs: number;
+  readonly admit: () => void;
+}
+
+export class ClientMemory {
+  /** Defined while the budget is nearly exhausted. */
+  pressure: ClientPressure | undefined = undefined;
+  refusedWatchers = 0;
+  readonly #clock: Clock;
+  readonly #onRejection: OnRejection;
+  /** In accept order. */
+  readonly #accounts = new Map<Socket, ConnectionAccount>();
+  readonly #waiting = new Map<Socket, WaitingConnection>();
+  readonly #pacedHosts = new Set<string | undefined>();
+  readonly #used = { heap: 0, process: 0 };
+  readonly #totals: AccountTotals = {
+    add: (bytes) => this.#add(bytes, bytes),
+    onWatcherRefused: () => void this.refusedWatchers++,
+  };
+  #budget: MemorySizes = { heap: Infinity, process: Infinity };
+  #restricted: ConnectionAccount[] = [];
+  /** The usage that starts a survey without waiting for the timer. */
+  #surveyRatio = RESTRICT_RATIO;
+  #hasTimer = false;
+
+  constructor(clock: Clock, onRejection: OnRejection) {
+    this.#clock = clock;
+    this.#onRejection = onRejection;
+  }
+
+  /** An estimate. */
+  get used(): MemorySizes {
+    return this.#used;
+  }
+
+  setBudget(budget: MemorySizes): void {
+    this.#budget = budget;
+    this.#surveyIfDue();
+  }
+
+  /** Calls `serve` once the connection may start its handshake. */
+  accept(socket: Socket, isSecure: boolean, serve: (socket: Socket) => void): void {
+    const admit = (): void => {
+      this.#open(socket, isSecure ? TLS_CONNECTION : PLAIN_CONNECTION);
+      serve(socket);
+    };
+    socket.once("close", () => this.#close(socket));
+    if (!this.#pacedHosts.has(clientHost(socket))) return admit();
+    this.#waiting.set(socket, { sinceMs: this.#clock.monotonicMs(), admit });
+    if (this.#waiting.size > WAITING_MAX) this.#evict(this.#waiting.keys().next().value!);
+  }
+
+  /** Closes the connections that wait for admission. */
+  stop(): void {
+    for (const socket of this.#waiting.keys()) socket.destroy();
+  }
+
+  get #ratio(): number {
+    return usedFraction(this.#used, this.#budget);
+  }
+
+  #open(socket: Socket, overhead: MemorySizes): void {
+    const account = new ConnectionAccount(socket, overhead, this.#totals);
+    getConnectionUsage(socket).account = account;
+    this.#accounts.set(socket, account);
+    this.#add(overhead.heap, overhead.process);
+  }
+
+  #close(socket: Socket): void {
+    this.#waiting.delete(socket);
+    const account = this.#accounts.get(socket);
+    if (account === undefined) return;
+    this.#accounts.delete(socket);
+    account.close();
+    this.#add(-account.overhead.heap, -account.overhead.process);
+  }
+
+  #add(heapBytes: number, processBytes: number): void {
+    this.#used.heap += heapBytes;
+    this.#used.process += processBytes;
+    if (heapBytes > 0) this.#surveyIfDue();
+  }
+
+  #surveyIfDue(): void {
+    if (this.#ratio >= this.#surveyRatio) this.#surveySoon();
+  }
+
+  #surveySoon(): void {
+    this.#surveyRatio = Infinity;
+    this.#clock.defer(() => this.#survey());
+  }
+
+  #survey(): void {
+    for (const account of this.#restricted.splice(0)) account.setRestricted(false);
+    const before = this.#ratio;
+    if (before >= RESTRICT_RATIO) {
+      this.#restrainSource();
+    } else {
+      this.pressure = undefined;
+      this.#pacedHosts.clear();
+    }
+    const ratio = this.#ratio;
+    this.#surveyRatio = this.pressure === undefined ? RESTRICT_RATIO : ratio + BURST_RATIO;
+    if (ratio > 1 && ratio < before) this.#surveySoon();
+    if (this.pressure !== undefined || this.#waiting.size > 0) this.#startTimer();
+  }
+
+  #startTimer(): void {
+    if (this.#hasTimer) return;
+    this.#hasTimer = true;
+    const intervalMs = Math.max(SURVEY_INTERVAL_MS, this.#accounts.size * SURVEY_MS_PER_CONNECTION);
+    this.#clock.setTimer(intervalMs, () => {
+      this.#hasTimer = false;
+      this.#admitWaiting(Math.ceil((ADMISSIONS_PER_SECOND * intervalMs) / 1000));
+      this.#survey();
+    });
+  }
+
+  #restrainSource(): void {
+    const accounts = [...this.#accounts.values()];
+    const dominant = dominantClass(accounts, ({ overhead }) => overhead.process);
+    const source = accounts.filter(({ bytes }) => sizeClass(bytes) === dominant);
+    const isLarge = dominant >= LARGE_BYTES;
+    const shareBytes = SHARE_MAX * Math.min(this.#budget.heap, this.#budget.process);
+    const restrictedBytes = Math.min(shareBytes, isLarge ? dominant : Infinity);
+    this.#restricted = accounts.filter(({ bytes }) => bytes >= restrictedBytes);
+    const ratio = this.#ratio;
+    const excessBytes = ratio > 1 ? this.#used.process * (1 - SHED_TO_RATIO / ratio) : 0;
+    const bytes = Math.min(excessBytes, SHED_BYTES_MAX);
+    this.pressure = isLarge ? this.#shedCalls(source, bytes) : this.#shedConnections(source, bytes);
+    for (const account of this.#restricted) account.setRestricted(true);
+  }
+
+  #shedCalls(source: ConnectionAccount[], bytes: number): ClientPressure {
+    source.sort((a, b) => b.bytes - a.bytes);
+    let remaining = bytes;
+    for (const account of source) {
+      if (remaining <= 0) break;
+      this.#onRejection("stream_memory", clientAddress(account.socket));
+      remaining -= account.shed(Math.min(remaining, account.bytes / 2));
+    }
+    return this.#describe("streams", clientAddress(source[0]!.socket));
+  }
+
+  #shedConnections(source: readonly ConnectionAccount[], bytes: number): ClientPressure {
+    const sockets = orderForEviction(source.map(({ socket }) => socket));
+    const typical = getConnectionUsage(sockets[Math.floor(sockets.length / 4)]!);
+    const targetBytes = this.#used.process - bytes;
+    for (const socket of sockets) {
+      if (this.#used.process <= targetBytes) break;
+      this.#pacedHosts.add(clientHost(socket));
+      this.#evict(socket);
+    }
+    return this.#describe("connections", typical.host ?? "unknown");
+  }
+
+  #describe(cause: ClientPressure["cause"], source: string): ClientPressure {
+    return { cause, source, connections: this.#accounts.size, usedBytes: this.#used.process };
+  }
+
+  #evict(socket: Socket): void {
+    this.#onRejection("connection_memory", clientAddress(socket));
+    this.#close(socket);
+    const { retire } = getConnectionUsage(socket);
+    if (retire === undefined) socket.destroy();
+    else retire();
+  }
+
+  /**
+   * Admits the newest first. Evicted clients return right after a survey, so any other client is likely to be ahead of
+   * them. Those that keep waiting time out, and only then do gRPC clients back off.
+   */
+  #admitWaiting(count: number): void {
+    const expiredMs = this.#clock.monotonicMs() - PREFACE_TIMEOUT_MS;
+    let remaining = count;
+    for (const [socket, { sinceMs, admit }] of [...this.#waiting].reverse()) {
+      if (remaining-- > 0) {
+        this.#waiting.delete(socket);
+        if (!socket.destroyed) admit();
+      } else if (sinceMs < expiredMs) {
+        this.#evict(socket);
+      }
+    }
+  }
+}
