@@ -7,6 +7,8 @@ import { enhanceYourCalm } from "./error-codes.ts";
 import {
   GLITCHES_BURST,
   GLITCHES_PER_SECOND,
+  LATE_FRAMES_MAX,
+  LATE_FRAMES_PER_STREAM,
   RESET_FLOOD_BURST,
   RESET_FLOOD_PER_SECOND,
   RESETS_BURST,
@@ -29,6 +31,7 @@ export class AbuseGuard {
   readonly #settings = new TokenBucket(SETTINGS_BURST, SETTINGS_PER_SECOND);
   readonly #glitches = new TokenBucket(GLITCHES_BURST, GLITCHES_PER_SECOND);
   #windowUpdates = 0;
+  #lateFrames = 0;
   #slowedUntilMs = -Infinity;
 
   constructor(clock: Pick<Clock, "monotonicMs">, onSlowdown: () => void) {
@@ -48,9 +51,25 @@ export class AbuseGuard {
   recordReset(wastesWork: boolean): void {
     const nowMs = this.#clock.monotonicMs();
     if (!this.#resets.take(nowMs)) throw enhanceYourCalm("too many resets");
-    if (!wastesWork || this.#wastedCalls.take(nowMs)) return;
+    if (wastesWork && !this.#wastedCalls.take(nowMs)) this.slowDown(nowMs);
+  }
+
+  slowDown(nowMs: number): void {
     if (!this.isSlowed(nowMs)) this.#onSlowdown();
     this.#slowedUntilMs = nowMs + SLOWDOWN_MS;
+  }
+
+  /** Called when the server ends a stream. After a complete request, only a reset can still be in flight. */
+  expectLateFrames(isRequestOpen: boolean): void {
+    const frames = isRequestOpen ? LATE_FRAMES_PER_STREAM : 1;
+    this.#lateFrames = Math.min(this.#lateFrames + frames, LATE_FRAMES_MAX);
+  }
+
+  /** Called for a frame on a closed stream. Returns false if there are more than the server's own closes explain. */
+  takeLateFrame(): boolean {
+    if (this.#lateFrames === 0) return false;
+    this.#lateFrames -= 1;
+    return true;
   }
 
   /** Called when a stream is reset because of a client error. */

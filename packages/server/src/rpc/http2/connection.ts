@@ -256,6 +256,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   reset(stream: Http2Stream, code: number): void {
     if (stream.isClosed) return;
     this.#parts.writer.sendControl(encodeRstStream(stream.id, code));
+    this.#parts.guard.expectLateFrames(!stream.isRemoteClosed);
     this.#close(stream, "server");
   }
 
@@ -274,11 +275,12 @@ export class Http2Connection implements StreamHost, FrameEvents {
 
   onRequest(id: number, head: RequestHead, isLast: boolean): void {
     const { clock, flow, peer, table, writer } = this.#parts;
-    const isFull = this.#isAtStreamLimit || this.load.hasTooManyAbandoned;
+    const isFull = this.#isAtStreamLimit;
     if (this.#state !== "open" || isFull || this.load.isOverBudget) {
       const reason = isFull ? "streams" : "request_memory";
       if (this.#state === "open") this.#server.onRejection?.(reason, this.client.address);
       table.close(id, "server");
+      this.#parts.guard.expectLateFrames(true);
       writer.reply(encodeRstStream(id, Http2Code.REFUSED_STREAM));
       return;
     }
@@ -296,6 +298,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#usage.lastRequestMs = stream.openedMs;
     this.#usage.openRequests += 1;
     if (this.#isAtStreamLimit) this.#reportStreamLimit();
+    if (this.load.hasTooManyAbandoned) this.#parts.guard.slowDown(stream.openedMs);
     stream.owner = this.#parts.guard.isSlowed(stream.openedMs)
       ? this.#delay(stream, head)
       : this.#server.openStream(stream, head, this);
@@ -316,7 +319,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   #delay(stream: Http2Stream, head: RequestHead): StreamOwner {
     const { clock, flow } = this.#parts;
     const open = (): StreamOwner => this.#server.openStream(stream, head, this);
-    return new DelayedStream({ clock, flow, input: this.input, stream, open });
+    return new DelayedStream({ clock, flow, input: this.input, load: this.load, stream, open });
   }
 
   onReset(stream: Http2Stream): void {
@@ -439,6 +442,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   #onResponseSent(stream: Http2Stream): void {
     const isEarly = !stream.isRemoteClosed;
     if (isEarly) this.#parts.writer.sendControl(encodeRstStream(stream.id, Http2Code.NO_ERROR));
+    this.#parts.guard.expectLateFrames(isEarly);
     this.#close(stream, isEarly ? "server" : "client");
   }
 

@@ -4,6 +4,7 @@
  */
 import type { Clock, Timer } from "../../env/env.ts";
 import type { ConnectionInput, Deliverer } from "./connection-input.ts";
+import type { ConnectionLoad } from "./connection-load.ts";
 import { QUEUED_MESSAGE_OVERHEAD_BYTES, RAPID_RESET_MS } from "./limits.ts";
 import type { ReceiveFlow } from "./receive-flow.ts";
 import type { Http2Stream, StreamOwner } from "./stream.ts";
@@ -13,6 +14,7 @@ export interface DelayedStreamOptions {
   readonly clock: Clock;
   readonly flow: ReceiveFlow;
   readonly input: ConnectionInput;
+  readonly load: Pick<ConnectionLoad, "hasTooManyAbandoned">;
   readonly stream: Http2Stream;
   /** Creates the owner that serves the stream. */
   readonly open: () => StreamOwner;
@@ -20,14 +22,19 @@ export interface DelayedStreamOptions {
 
 export class DelayedStream implements StreamOwner, Deliverer {
   readonly #options: DelayedStreamOptions;
-  readonly #timer: Timer;
+  #timer: Timer;
   /** At most one stream window, because nothing replenishes it yet. */
   #chunks: Buffer[] = [];
   #heldBytes = 0;
 
   constructor(options: DelayedStreamOptions) {
     this.#options = options;
-    this.#timer = options.clock.setTimer(RAPID_RESET_MS, () => options.input.deliverLater(this));
+    this.#timer = this.#wait();
+  }
+
+  #wait(): Timer {
+    const { clock, input } = this.#options;
+    return clock.setTimer(RAPID_RESET_MS, () => input.deliverLater(this));
   }
 
   onData(bytes: Buffer, start: number, end: number): void {
@@ -52,8 +59,12 @@ export class DelayedStream implements StreamOwner, Deliverer {
   }
 
   resumeDelivery(): void {
-    const { clock, stream, open } = this.#options;
+    const { clock, load, stream, open } = this.#options;
     if (stream.isClosed) return;
+    if (load.hasTooManyAbandoned) {
+      this.#timer = this.#wait();
+      return;
+    }
     const body = Buffer.concat(this.#chunks);
     this.#release();
     stream.delayMs = clock.monotonicMs() - stream.openedMs;

@@ -237,7 +237,10 @@ export class FrameDispatcher implements FrameHandler {
   #handleDataOnClosedStream(id: number): void {
     const { guard, table } = this.#parts;
     if (table.isIdle(id)) throw protocolError(`DATA on idle stream ${id}`);
-    if (table.closedBy(id) === "server") guard.recordGlitch();
+    // A burst of rejections closes more streams than the table remembers.
+    const closedBy = table.closedBy(id);
+    if (closedBy !== "client" && guard.takeLateFrame()) return;
+    if (closedBy === "server") guard.recordGlitch();
     else this.#events.onStreamError(id, undefined, Http2Code.STREAM_CLOSED);
   }
 
@@ -269,7 +272,10 @@ export class FrameDispatcher implements FrameHandler {
     if (length !== 4) throw frameSizeError(`RST_STREAM of ${length} bytes`);
     if (id === 0 || table.isIdle(id)) throw protocolError(`RST_STREAM on stream ${id}`);
     const stream = table.open.get(id);
-    if (stream === undefined) return guard.recordReset(false);
+    if (stream === undefined) {
+      if (!guard.takeLateFrame()) guard.recordReset(false);
+      return;
+    }
     const isRapid = clock.monotonicMs() - stream.openedMs < RAPID_RESET_MS;
     if (isRapid && !hasReceivedResponse(stream)) {
       guard.recordReset(!(stream.owner instanceof DelayedStream));

@@ -4,6 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { createDeferred } from "../../lib/deferred.ts";
 import { bidi, type Call, unary } from "../service.ts";
 import { assertEnhanceYourCalm, attack, flood } from "../testing/attack.ts";
 import { GRPC_HEADERS, grpcMessage, type ReceivedFrame, RawClient } from "../testing/raw-client.ts";
@@ -24,7 +25,7 @@ const echo = unary(Toy.echo, (request) => request);
 const FLOOD_RESETS = 2 * limits.RESET_FLOOD_BURST;
 const hang = new Promise<void>(() => undefined);
 
-test("rapid reset: abandoned handlers are bounded, and further streams are refused", () => {
+test("rapid reset: abandoned handlers are bounded", () => {
   const canceled: Call[] = [];
   let running = 0;
   const hangingHandler = unary(Toy.echo, (_request, call) => {
@@ -46,14 +47,59 @@ test("rapid reset: abandoned handlers are bounded, and further streams are refus
       await attacker.roundTrip();
       assert.equal(running, limits.ABANDONED_HANDLERS_MAX);
       assert.equal(canceled.length, running);
-      const refused = attacker.frames.filter(({ type }) => type === FrameType.RST_STREAM);
-      assert.equal(refused.length, 2000 - running);
-      assert.ok(refused.every(({ payload }) => payload[3] === Http2Code.REFUSED_STREAM));
     },
     [hangingHandler],
     { hungBytes: limits.ABANDONED_HANDLERS_MAX },
   );
 });
+
+test("a call waits for the handlers that its connection has abandoned, and then succeeds", () => {
+  const release = createDeferred<string>();
+  let started = 0;
+  const slow = unary(Toy.echo, () => {
+    started += 1;
+    return release.promise;
+  });
+  return attack(
+    async ({ attacker: client, clock }) => {
+      const lastId = 2 * limits.ABANDONED_HANDLERS_MAX + 1;
+      for (let id = 1; id < lastId; id += 2) {
+        client.call(id, "canceled");
+        client.write(encodeRstStream(id, Http2Code.CANCEL));
+      }
+      client.call(lastId, "wanted");
+      await client.roundTrip();
+      clock.advance(limits.RAPID_RESET_MS);
+      await client.roundTrip();
+      assert.equal(started, limits.ABANDONED_HANDLERS_MAX);
+      release.resolve("done");
+      await client.roundTrip();
+      clock.advance(limits.RAPID_RESET_MS);
+      assert.equal((await client.waitForTrailers(lastId))["grpc-status"], "0");
+    },
+    [slow],
+  );
+});
+
+test("frames that were in flight when their calls were rejected keep the connection", () =>
+  attack(async ({ attacker: client }) => {
+    const block = client.block({ ...GRPC_HEADERS, ":path": "/toy.Toy/Nope" });
+    const batch = 500;
+    let nextId = 1;
+    for (let calls = 0; calls <= limits.GLITCHES_BURST; calls += batch) {
+      const ids = Array.from({ length: batch }, () => (nextId += 2));
+      const frames = [
+        ...ids.map((id) => encodeFrame(FrameType.HEADERS, Flag.END_HEADERS, id, block)),
+        ...ids.map((id) => encodeFrame(FrameType.DATA, 0, id, grpcMessage("x"))),
+        ...ids.map((id) => encodeRstStream(id, Http2Code.CANCEL)),
+      ];
+      client.write(Buffer.concat(frames));
+      await client.roundTrip();
+      client.frames.length = 0;
+    }
+    client.call(nextId + 2, "x");
+    assert.equal((await client.waitForTrailers(nextId + 2))["grpc-status"], "0");
+  }));
 
 test("resetting streams before sending their request closes the connection", () =>
   attack(async ({ attacker }) => {
@@ -298,7 +344,6 @@ test("MadeYouReset: running handlers are counted regardless of which side reset 
       }
       await attacker.roundTrip();
       assert.equal(running, limits.ABANDONED_HANDLERS_MAX);
-      assert.equal(await attacker.waitForReset(999), Http2Code.REFUSED_STREAM);
     },
     [hangingHandler],
     { hungBytes: limits.ABANDONED_HANDLERS_MAX },

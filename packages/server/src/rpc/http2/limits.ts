@@ -55,7 +55,7 @@ export const OPEN_STREAMS_BYTES_MAX: number = 32 * MIB;
 export const FORWARDED_BYTES: number = 16 * KIB;
 /**
  * Rapid reset, CVE-2023-44487: handlers that still run after their client has reset the stream. Above
- * the limit new streams are refused.
+ * the limit new streams wait. A refusal would fail the client's other writes, which grpc-go retries only once.
  */
 export const ABANDONED_HANDLERS_MAX = 256;
 /**
@@ -74,6 +74,13 @@ export const RESET_FLOOD_PER_SECOND = 2_000;
  * a slow call, which the concurrent stream limit already covers.
  */
 export const RAPID_RESET_MS = 100;
+
+/**
+ * The frames that may be in flight on a stream that the server ends before its request: a window of DATA, the half-close
+ * and a reset. They count toward no rate.
+ */
+export const LATE_FRAMES_PER_STREAM = 6;
+export const LATE_FRAMES_MAX: number = LATE_FRAMES_PER_STREAM * STREAMS_MAX;
 
 /** SETTINGS flood, CVE-2019-9515. Fatal. */
 export const SETTINGS_BURST = 100;
