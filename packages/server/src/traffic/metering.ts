@@ -120,7 +120,9 @@ export class Metering {
     const kind = classifier.kind(request);
     const { requestBytes } = call;
     if (kind === "login") {
-      return meter.admitLogin((request as AuthenticateRequest).name, requestBytes);
+      // etcd's Go client logs in, without a deadline, whenever it reopens a watch stream.
+      const mayQueue = call instanceof ServerCall && call.deadlineMs === Infinity;
+      return meter.admitLogin((request as AuthenticateRequest).name, requestBytes, mayQueue);
     }
     const ranges = classifier.ranges(request);
     if (meter.user !== "" || !this.#member.isAuthEnabled) {

@@ -23,6 +23,7 @@ export class ActiveLimit {
   #requestsFullMs = -Infinity;
   #bytesFullMs = -Infinity;
   #logins: ActiveLimit | undefined;
+  #overflow: ActiveLimit | undefined;
 
   constructor(limit: TargetedLimit) {
     this.limit = limit;
@@ -35,6 +36,11 @@ export class ActiveLimit {
   /** Anyone can attempt a login, so logins must not use up the rate of the user's other requests. */
   get logins(): ActiveLimit {
     return (this.#logins ??= new ActiveLimit(this.limit));
+  }
+
+  /** Paces the requests that queue instead of being rejected, so that they do not starve the others. */
+  get overflow(): ActiveLimit {
+    return (this.#overflow ??= new ActiveLimit(this.limit));
   }
 
   /** How long a request must wait; 0 or less if it need not. */

@@ -58,6 +58,7 @@ export class RequestMeter implements CallMeter {
   /** Undefined until the first request. */
   #kind: RequestKind | undefined = undefined;
   #isOperatorLogin = false;
+  #mayLoginQueue = false;
   /** For each limit on bytes, what the response was charged in advance, and what it has used. */
   #prepaid: Map<ActiveLimit, { readonly bytes: number; sentBytes: number }> | undefined = undefined;
 
@@ -131,7 +132,7 @@ export class RequestMeter implements CallMeter {
    * Like `admit`, for a login. An unknown name is not shown, because it may be a mistyped password. The first login of
    * a root user on a connection is exempt, so that the operator can always undo a limit or a block.
    */
-  admitLogin(name: string, bytes: number): Reply<void> | undefined {
+  admitLogin(name: string, bytes: number, mayQueue = false): Reply<void> | undefined {
     const { connection } = this;
     const { accounts } = this.#control;
     const isKnown = accounts.isEnabled && accounts.hasUser(name);
@@ -139,6 +140,7 @@ export class RequestMeter implements CallMeter {
     this.#isOperatorLogin =
       !accounts.isEnabled || (isKnown && !connection.hasLoggedIn && accounts.isRoot(name));
     connection.hasLoggedIn = true;
+    this.#mayLoginQueue = mayQueue;
     return this.admit("login", NO_RANGES, bytes);
   }
 
@@ -220,6 +222,7 @@ export class RequestMeter implements CallMeter {
       ranges: this.ranges,
       bytes,
       isLogin,
+      mayQueue: isLogin ? this.#mayLoginQueue : this.#kind === "watch",
     });
     if (isAdmitted && (this.#kind === "read" || this.#kind === "write")) {
       for (const limit of limits.filter((active) => active.limit.bytesPerSecond > 0)) {

@@ -11,6 +11,7 @@ import type { ActiveLimit } from "./rate-limiter.ts";
 import type { RequestRange } from "./request-ranges.ts";
 
 export const DELAY_MS_MAX = 500;
+export const QUEUE_MS_MAX = 30_000;
 export const HELD_REQUESTS_MAX = 8192;
 const HELD_BYTES_MAX = 64 * 1024 * 1024;
 const LOG_INTERVAL_MS = 60_000;
@@ -25,6 +26,8 @@ export interface LimitedRequest {
   readonly ranges: readonly RequestRange[];
   readonly bytes: number;
   readonly isLogin: boolean;
+  /** True if the request may resume a watch, which etcd's Go client ends for good if it is rejected. */
+  readonly mayQueue: boolean;
 }
 
 export interface Verdict {
@@ -57,8 +60,11 @@ export class Throttle {
       if (limit.isEnforced && ms > waitMs) [strictest, waitMs] = [limit, ms];
     }
     if (strictest !== undefined && (waitMs > DELAY_MS_MAX || !this.#hasRoom(bytes, 1))) {
-      this.#count("rejected", strictest, request);
-      return { isAdmitted: false, wait: this.#reject(bytes) };
+      const queued = request.mayQueue
+        ? this.#queue(bucketOf(strictest).overflow, bytes)
+        : undefined;
+      this.#count(queued === undefined ? "rejected" : "delayed", strictest, request);
+      return { isAdmitted: queued !== undefined, wait: queued ?? this.#reject(bytes) };
     }
     for (const limit of limits) {
       const bucket = bucketOf(limit);
@@ -89,6 +95,15 @@ export class Throttle {
         this.#heldRequests,
       ),
     ];
+  }
+
+  /** Returns undefined if the queue is full. It leaves room in which rejections can still be delayed. */
+  #queue(bucket: ActiveLimit, bytes: number): Reply<void> | undefined {
+    const nowMs = this.#clock.monotonicMs();
+    const waitMs = Math.max(DELAY_MS_MAX, bucket.waitMs(nowMs));
+    if (waitMs > QUEUE_MS_MAX || !this.#hasRoom(bytes, 0.4)) return undefined;
+    bucket.takeRequest(nowMs);
+    return this.#hold(waitMs, bytes, (reply) => reply.resolve());
   }
 
   /** Rejections get half of the room, so that a flood of them cannot turn other clients' delays into errors. */

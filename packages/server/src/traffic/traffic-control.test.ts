@@ -17,7 +17,7 @@ import { killClients } from "./clients.ts";
 import type { RequestKind } from "./request-meter.ts";
 import { keyName, prefixName, type RequestRange, txnRanges } from "./request-ranges.ts";
 import { limitSetting, parseRules, protectionSetting } from "../state/traffic-rules.ts";
-import { DELAY_MS_MAX, HELD_REQUESTS_MAX } from "./throttle.ts";
+import { DELAY_MS_MAX, HELD_REQUESTS_MAX, QUEUE_MS_MAX } from "./throttle.ts";
 import { reportTop } from "./top.ts";
 import type { Connection } from "./tracked-connection.ts";
 import { TrafficControl } from "./traffic-control.ts";
@@ -256,4 +256,29 @@ test("kill spares the caller, and its block expires and never locks the operator
   kill({ user: "app" }, { blockMs: 2000 });
   assert.equal(kill({ user: "app" }, { unblock: true }).blocks.length, 1);
   assert.equal(send("app", "read").outcome, "served");
+});
+
+test("watchers over a limit queue at its rate, up to a bound, and starve no other request", () => {
+  const { send, advance } = setUp({ target: forPrefix("/a/"), requestsPerSecond: 2 });
+  for (let count = 0; count < 10; count++) send("noisy", "write", key("/a/k"));
+  const watchers = Array.from({ length: 70 }, () => send("app", "watch", key("/a/k")));
+  const tally = () =>
+    ["delayed", "rejected"].map(
+      (name) => watchers.filter(({ outcome }) => outcome === name).length,
+    );
+  advance(5_000);
+  assert.deepEqual(tally(), [12, 8]);
+  assert.equal(send("app", "write", key("/a/k")).outcome, "served");
+  advance(QUEUE_MS_MAX);
+  assert.deepEqual(tally(), [62, 8]);
+});
+
+test("logins that may resume a watch queue over a limit", async () => {
+  const { open, advance } = setUp({ target: forUser("app"), requestsPerSecond: 1 });
+  const logins = [false, false, true].map(async (mayQueue) =>
+    open("app").admitLogin("app", 10, mayQueue),
+  );
+  advance(DELAY_MS_MAX);
+  const statuses = (await Promise.allSettled(logins)).map(({ status }) => status);
+  assert.deepEqual(statuses, ["fulfilled", "rejected", "fulfilled"]);
 });
