@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { KV, Lease, RangeResponse } from "@kvorum/proto";
+import { KV, Lease, RangeResponse, Watch } from "@kvorum/proto";
 import { serveApi } from "./testing/api-client.ts";
 import { createScriptedMember } from "./testing/scripted-member.ts";
 
@@ -35,4 +35,18 @@ test("a member that may be slow refuses only the clients that can fail over", as
     text: "kvorum: use another member: lags",
   });
   assert.equal((await api.call(KV.range, { key }, { hasleader: "true" })).count, 0);
+});
+
+test("without a leader, a watch is rejected later than one whose client can fail over", async (t) => {
+  const api = await serveApi(createScriptedMember({ leaderId: 0n }));
+  t.after(() => api.close());
+  const order: string[] = [];
+  const watches = ["false", "true"].map(async (failover) => {
+    const watch = api.stream(Watch.watch, { hasleader: "true", "kvorum-failover": failover });
+    watch.send({ progressRequest: {} });
+    assert.deepEqual(await watch.ended, { code: 14, text: "etcdserver: no leader" });
+    order.push(failover);
+  });
+  await Promise.all(watches);
+  assert.deepEqual(order, ["true", "false"]);
 });

@@ -6,14 +6,17 @@ import {
   FAILOVER_REFUSAL,
   findMethod,
   GrpcCode,
+  Watch,
 } from "@kvorum/proto";
 import type { MemberInterface } from "../member/interfaces.ts";
 import type { Call, Interceptor } from "../rpc/service.ts";
-import { RpcError } from "../rpc/status.ts";
+import { DelayedRejection, RpcError } from "../rpc/status.ts";
 
 /** The metadata key that a client sets to `true` to require a leader. */
 const REQUIRE_LEADER = "hasleader";
 const CLIENT_API_VERSION = "client-api-version";
+/** kube-apiserver reopens a rejected watch without a pause, which would load the members during their election. */
+const WATCH_REJECTION_DELAY_MS = 250;
 
 function canFailOver(call: Call): boolean {
   return call.get(FAILOVER_METADATA) === "true";
@@ -74,8 +77,8 @@ export const clientVersionGuard: Interceptor = {
  */
 export function leaderGuard(member: MemberInterface): Interceptor {
   const openEndedCalls = new Set<Call>();
+  const { code, message } = EtcdErrors.noLeader;
   member.onLeaderLost(() => {
-    const { code, message } = EtcdErrors.noLeader;
     for (const call of [...openEndedCalls]) {
       if (call.isStream || canFailOver(call)) call.abort(new RpcError(code, message));
     }
@@ -84,7 +87,9 @@ export function leaderGuard(member: MemberInterface): Interceptor {
     begin(call) {
       if (call.get(REQUIRE_LEADER) !== "true") return;
       if (member.leaderId === 0n && !member.expectsLeader) {
-        throw EtcdError.from(EtcdErrors.noLeader);
+        throw call.path === Watch.watch.path && !canFailOver(call)
+          ? new DelayedRejection(code, message, WATCH_REJECTION_DELAY_MS)
+          : EtcdError.from(EtcdErrors.noLeader);
       }
       if (call.isOpenEnded) openEndedCalls.add(call);
     },

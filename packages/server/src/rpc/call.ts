@@ -19,7 +19,7 @@ import type { MethodCounts } from "./method-counts.ts";
 import type { ReadAdmission, Reservation } from "./read-admission.ts";
 import type { GrpcRequest } from "./request.ts";
 import type { CallClient } from "./service.ts";
-import type { RpcError } from "./status.ts";
+import { DelayedRejection, type RpcError } from "./status.ts";
 
 /** State shared by all calls of a server. */
 export interface CallContext extends BaseCallContext {
@@ -120,9 +120,16 @@ export abstract class ServerCall extends BaseCall implements Expiring {
       this.intercept();
       return true;
     } catch (error) {
-      this.finishWithError(error);
+      if (error instanceof DelayedRejection) this.#rejectLater(error);
+      else this.finishWithError(error);
       return false;
     }
+  }
+
+  /** The stream has no handler, so its requests are discarded meanwhile. */
+  #rejectLater(rejection: DelayedRejection): void {
+    const timer = this.context.clock.setTimer(rejection.delayMs, () => this.finish(rejection));
+    this.onCancel(() => timer.cancel());
   }
 
   /** Counts a fully received request message. */

@@ -20,3 +20,13 @@ export class RpcError extends Error {
     return new RpcError(GrpcCode.Unknown, message, { cause: error });
   }
 }
+
+/** An interceptor's rejection of a bidi stream, which gRPC sends after a delay because clients retry it at once. */
+export class DelayedRejection extends RpcError {
+  readonly delayMs: number;
+
+  constructor(code: number, message: string, delayMs: number) {
+    super(code, message);
+    this.delayMs = delayMs;
+  }
+}
