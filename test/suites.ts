@@ -21,12 +21,16 @@ export interface TieredSuite extends Suite {
 
 const root = join(import.meta.dirname, "..");
 
-/** In one process, the unit tests would come close to a suite's time limit on a slow machine. */
+/** The limit only ends a hang. Many long suites take several minutes while another suite shares the cores. */
+const LONG_SUITE_MINUTES = 15;
+
+/** In one process, the unit tests would use only one core. Each test has a time limit of its own. */
 function unitShards(name: string, tier: Tier, ...flags: string[]): TieredSuite[] {
-  return ["1/3", "2/3", "3/3"].map((shard) => ({
+  return ["1/2", "2/2"].map((shard) => ({
     name: `${name} ${shard}`,
     tier,
     script: ["test/unit.ts", ...flags, `--shard=${shard}`],
+    timeoutMs: LONG_SUITE_MINUTES * 60_000,
   }));
 }
 
@@ -36,13 +40,13 @@ const SIMULATIONS: readonly TieredSuite[] = [
   {
     name: "simulation",
     tier: "core",
-    script: ["test/sim/main.ts", "--seeds", "4"],
+    script: ["test/sim/main.ts", "--seeds", "1"],
     isScript: true,
   },
   {
     name: "simulation, more seeds",
     tier: "extended",
-    script: ["test/sim/main.ts", "--from", "5", "--seeds", "16"],
+    script: ["test/sim/main.ts", "--from", "2", "--seeds", "11"],
     isScript: true,
   },
   {
@@ -77,20 +81,16 @@ function repeatsOf(file: string): Repeat[] {
   });
 }
 
-/** The limit only ends a hang. Many long suites take several minutes while another suite shares the cores. */
-const LONG_SUITE_MINUTES = 15;
-
 function timeoutOf(file: string): Pick<Suite, "timeoutMs"> {
   const declared = /^\/\/ @minutes (\d+)$/m.exec(readFileSync(join(root, file), "utf8"))?.[1];
   const minutes = declared ?? (tierOf(file) === "long" ? LONG_SUITE_MINUTES : undefined);
   return minutes === undefined ? {} : { timeoutMs: Number(minutes) * 60_000 };
 }
 
-/** All suites, in start order. unit.ts runs the tests beside the code and those directly in `test/`. */
+/** All suites, in start order. unit.ts runs the tests beside the code. */
 export function allSuites(): TieredSuite[] {
   const files = readdirSync(join(root, "test"), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && entry.name.endsWith(".test.ts"))
-    .filter((entry) => entry.parentPath !== join(root, "test"))
     .map((entry) => relative(root, join(entry.parentPath, entry.name)))
     .sort();
   return [

@@ -31,8 +31,9 @@ function testFiles(dir: string): string[] {
 
 const files = [
   ...["proto", "client", "server", "ctl"].flatMap((name) => testFiles(`packages/${name}/src`)),
+  // run.ts, which asks for shards, runs these as suites of their own.
   ...readdirSync(join(root, "test"))
-    .filter((name) => name.endsWith(".test.ts"))
+    .filter((name) => shards === 1 && name.endsWith(".test.ts"))
     .map((name) => join(root, "test", name)),
 ].filter((file) => {
   if (filters.length > 0) return filters.some((part) => file.includes(part));

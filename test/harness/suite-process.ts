@@ -9,6 +9,8 @@ const root = join(import.meta.dirname, "../..");
 const SUITE_TIMEOUT_MS = 300_000;
 /** How long a timed-out suite gets to print its open handles. */
 const REPORT_MS = 5_000;
+/** Suites spend about half of their time waiting for elections, leases and syncs, so two would not fill two cores. */
+const CONCURRENCY = 3;
 
 export interface Suite {
   readonly name: string;
@@ -96,7 +98,7 @@ export function runSuite(suite: Suite, loaderFlags: readonly string[]): Promise<
 export async function forEachSuite<T extends Suite>(
   suites: readonly T[],
   run: (suite: T) => Promise<void>,
-  concurrency: number = Number(process.env["KVORUM_TEST_CONCURRENCY"] ?? 2),
+  concurrency: number = Number(process.env["KVORUM_TEST_CONCURRENCY"] ?? CONCURRENCY),
 ): Promise<void> {
   const queue = [...suites];
   const work = async (): Promise<void> => {

@@ -9,7 +9,7 @@ import { checkInvitationUpgrade } from "./invitations.ts";
 import { addOldJoiner } from "./old-joiner.ts";
 import { injectFormatChange } from "./inject-format-change.ts";
 import { releasedBuild } from "./released-build.ts";
-import { hasExtensions, LAST_RELEASE, RELEASES } from "./releases.ts";
+import { hasExtensions, LAST_RELEASE, testedReleases } from "./releases.ts";
 import { compareRestored } from "./restored-cluster.ts";
 import { checkRocksdbRefused } from "./rocksdb-refused.ts";
 import { rollingUpgrade } from "./rolling-upgrade.ts";
@@ -17,7 +17,7 @@ import { checkRulesAndLogs } from "./rules-and-logs.ts";
 
 const to = launcher("kvorum");
 const builds = await Promise.all(
-  RELEASES.map(async (release) => ({
+  testedReleases().map(async (release) => ({
     release,
     build:
       serverKind() === "kvorum"

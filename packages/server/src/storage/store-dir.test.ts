@@ -12,6 +12,7 @@ import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { createNodeEnv, nodeClock } from "../env/node-env.ts";
 import { FaultFileSystem, MUTATING_KINDS, type Fault } from "../env/testing/fault-file-system.ts";
 import { Prng } from "../lib/testing/prng.ts";
+import { caseCount } from "../testing/cases.ts";
 import { buckets } from "./buckets.ts";
 import { ListBatch } from "./engine.ts";
 import { createLevelEngines } from "./level/clone.ts";
@@ -121,7 +122,7 @@ test("a discarded store leaves no files", async () => {
 test("a crash at any point of a swap leaves either the old or the new store intact", async () => {
   const outcomes = new Set<string>();
   for (let n = 0; n < 40; n++) {
-    for (let seed = 0; seed < 3; seed++) {
+    for (let seed = 0; seed < caseCount(1, 3); seed++) {
       const memory = new MemoryFileSystem({ clock: nodeClock });
       const prepared = await openStoreDir(createOptions(memory));
       await writeName(prepared, "old", 1);

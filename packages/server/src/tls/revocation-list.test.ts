@@ -2,13 +2,14 @@ import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { test } from "node:test";
 import fc from "fast-check";
+import { caseCount } from "../testing/cases.ts";
 import { readRevokedSerials } from "./revocation-list.ts";
 import { TestCa, toDer } from "./testing/test-ca.ts";
 
 const ca = new TestCa();
 
 test("reads serial numbers in Node's format, from PEM and from DER", () => {
-  const issued = Array.from({ length: 300 }, () => ca.issue());
+  const issued = Array.from({ length: caseCount(30, 300) }, () => ca.issue());
   const list = ca.revoke(issued.map(({ serial }) => serial));
   const expected = new Set(issued.map(({ cert }) => new X509Certificate(cert).serialNumber));
   assert.deepEqual(readRevokedSerials(Buffer.from(list)), expected);

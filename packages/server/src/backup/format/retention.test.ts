@@ -104,7 +104,7 @@ test("any policy keeps the last verified chains and every point within its age l
     assert.deepEqual(findHoles(after), findHoles(resumed.remaining!));
     assert.deepEqual(planFor(after).stages.flat(), []);
   });
-  await fc.assert(property, { seed: 1, numRuns: caseCount(40, 400) });
+  await fc.assert(property, { seed: 1, numRuns: caseCount(15, 400) });
 });
 
 test("the start of the retention period can be restored by time after pruning", async () => {

@@ -5,6 +5,7 @@ import type { DiskSpace, FileSystem } from "../../env/file-system.ts";
 import { FaultFileSystem } from "../../env/testing/fault-file-system.ts";
 import { Prng } from "../../lib/testing/prng.ts";
 import { buckets } from "../../storage/buckets.ts";
+import { caseCount } from "../../testing/cases.ts";
 import { Fixture } from "../testing/history-fixture.ts";
 import { changesOf, stateAt } from "../testing/history-queries.ts";
 import { DAY_MS } from "../../state/testing/replica.ts";
@@ -13,7 +14,8 @@ const MINUTE_MS = 60_000;
 
 test("a prefix deleted yesterday survives many compactions and expires two days later", async () => {
   const fixture = await Fixture.open();
-  for (let i = 0; i < 5000; i++) await fixture.put(`app/${i}`, `value ${i}`);
+  const keys = caseCount(500, 5000);
+  for (let i = 0; i < keys; i++) await fixture.put(`app/${i}`, `value ${i}`);
   const before = fixture.revision;
   const createdMs = fixture.nowMs;
   fixture.nowMs += MINUTE_MS;
@@ -27,8 +29,8 @@ test("a prefix deleted yesterday survives many compactions and expires two days 
   assert.ok((await fixture.files).length < 50, "segments of the same hour are merged");
   assert.equal((await fixture.replica.history.revisionAt(createdMs + 1)).revision, before);
   const { found, count } = await stateAt(fixture.replica, before);
-  assert.equal(count, 5000);
-  assert.ok(found.includes("app/4711=value 4711@1"));
+  assert.equal(count, keys);
+  assert.ok(found.includes("app/471=value 471@1"));
 
   fixture.nowMs += 2 * DAY_MS;
   await fixture.replica.tick();

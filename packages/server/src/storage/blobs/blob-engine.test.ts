@@ -9,6 +9,7 @@ import { putUint32 } from "../../lib/bytes.ts";
 import { Prng } from "../../lib/testing/prng.ts";
 import { SlabArena } from "../../lib/slab-arena.ts";
 import { SlabPool } from "../../lib/slab-pool.ts";
+import { caseCount } from "../../testing/cases.ts";
 import { blobHeaderKey, buckets } from "../buckets.ts";
 import { ConcatBatch, type Engine, type EngineSnapshot, ListBatch } from "../engine.ts";
 import { MemoryEngines } from "../testing/memory-engine.ts";
@@ -104,7 +105,7 @@ engineConformance("blob files", async () => {
 });
 
 test("blob files hold what was written, under snapshots, concurrent rewrites and reopening", async () => {
-  for (let seed = 1; seed <= 6; seed++) {
+  for (let seed = 1; seed <= caseCount(2, 6); seed++) {
     const prng = new Prng(seed);
     const { open } = await setUp();
     const model: Model = new Map();

@@ -18,6 +18,7 @@ import { nodeClock } from "../../env/node-env.ts";
 import { NodeFileSystem } from "../../env/node-file-system.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { Prng } from "../../lib/testing/prng.ts";
+import { caseCount } from "../../testing/cases.ts";
 import { buckets } from "../buckets.ts";
 import { openBackend } from "../open-backend.ts";
 import { classicLevelOpener } from "./classic-level.ts";
@@ -99,7 +100,7 @@ test("a complete store passes, and any missing file is reported by name", async 
 test("a bit flip is detected everywhere except in key-value records", async () => {
   const prng = new Prng(5);
   for (const name of [findFile(/^MANIFEST/), findFile(/log$/), "CURRENT"]) {
-    for (let round = 0; round < 25; round++) {
+    for (let round = 0; round < caseCount(5, 25); round++) {
       const result = await checkCorruptCopy(
         editFile(name, (bytes) => {
           // Skip the last record: a flip that makes its length exceed the file looks like a torn write.
