@@ -1,3 +1,4 @@
+// @minutes 10
 /** Uses the release of etcd that other suites of this tier have built. */
 import { test } from "node:test";
 import { findSkipReason } from "./mixed-cluster.ts";

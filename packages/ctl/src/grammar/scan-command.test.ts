@@ -4,6 +4,7 @@ import { ROOT } from "../commands/root.ts";
 import {
   allFlags,
   leafCommand,
+  localFlags,
   type CommandPath,
   isExtensionCommand,
   fullCommandName,
@@ -30,8 +31,11 @@ function listCommandPaths(path: CommandPath): CommandPath[] {
 const FOLLOWED_BY_FLAG_ERROR = /^flag needs an argument: --[\w-]+ is followed by /;
 
 test("no flag consumes another flag as its value if either is Kvorum-specific", () => {
-  for (const path of listCommandPaths([ROOT])) {
-    for (const flag of allFlags(path).filter(({ kind }) => kind !== "bool")) {
+  // Commands inherit the same global flags, so only the long tier tries those on every command.
+  const period = process.env["KVORUM_TEST_LONG"] === undefined ? 10 : 1;
+  for (const [index, path] of listCommandPaths([ROOT]).entries()) {
+    const flags = index % period === 0 ? allFlags(path) : localFlags(path);
+    for (const flag of flags.filter(({ kind }) => kind !== "bool")) {
       const isExtension = isExtensionCommand(path) || flag.extension === true;
       const others = isExtension ? ["--dry-rnu", "--hex", "-h", "-prune", "--", "—force"] : [];
       const spellings = [`--${flag.name}`, ...(flag.shorthand ? [`-${flag.shorthand}`] : [])];
