@@ -11,9 +11,9 @@ import {
   toText,
   WatchCompactedError,
 } from "@kvorum/client";
-import { isTransient } from "@kvorum/proto";
 import { Prng } from "../../packages/server/src/lib/testing/prng.ts";
 import { waitFor } from "../harness/wait-for.ts";
+import { Retries } from "./retries.ts";
 
 const VALUE_BYTES_MIN = 200;
 const VALUE_BYTES_MAX = 500_000;
@@ -36,21 +36,11 @@ const SOURCES = [
   ),
 ];
 
-const ATTEMPTS = 100;
-
-/** A member that lags or has a compaction backlog responds with `too many requests`, which asks for a retry. */
-export async function withRetry<T>(request: () => Promise<T>): Promise<T> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await request();
-    } catch (error) {
-      if (!isTransient(error, "overloaded") || attempt === ATTEMPTS) throw error;
-      await pause(200);
-    }
-  }
-}
+/** Retries a request without a bound on the rejections, for tests that provoke them. */
+export const withRetry = <T>(request: () => Promise<T>): Promise<T> => new Retries().run(request);
 
 export class Churn {
+  readonly retries = new Retries();
   writtenBytes = 0;
   /** The highest acknowledged revision. */
   revision = 0;
@@ -84,7 +74,7 @@ export class Churn {
   /** Uses compare-and-swap, as Kubernetes does, so every write verifies that the key's previous write was not lost. */
   async #update(key: string, value: Buffer): Promise<void> {
     const expected = this.#acknowledged.get(key)?.revision ?? 0;
-    const { succeeded, header, responses } = await withRetry(() =>
+    const { succeeded, header, responses } = await this.retries.run(() =>
       this.#client
         .txn()
         .if(compare(key, "modRevision", "=", expected))
@@ -108,11 +98,17 @@ export class Churn {
   async lease(isRunning: () => boolean): Promise<void> {
     const { kv, lease } = this.#client;
     while (isRunning()) {
-      await withRetry(async () => {
-        const { ID } = await lease.grant({ TTL: 3 });
-        await kv.put({ key: `/soak/leased/${ID}`, value: "x".repeat(VALUE_BYTES_MIN), lease: ID });
-        await lease.keepAliveOnce(ID);
-      }).catch((error: Error) => assert.match(error.message, /lease not found/));
+      await this.retries
+        .run(async () => {
+          const { ID } = await lease.grant({ TTL: 3 });
+          await kv.put({
+            key: `/soak/leased/${ID}`,
+            value: "x".repeat(VALUE_BYTES_MIN),
+            lease: ID,
+          });
+          await lease.keepAliveOnce(ID);
+        })
+        .catch((error: Error) => assert.match(error.message, /lease not found/));
       await pause(250);
     }
   }
@@ -143,7 +139,7 @@ export class Churn {
   /** Checks that a member has exactly the acknowledged data. Call it when the writers have stopped. */
   async verify(endpoint: string): Promise<void> {
     const list = (prefix: string) =>
-      withRetry(() => this.#client.kv.range(prefixRange(prefix), { endpoint }));
+      this.retries.run(() => this.#client.kv.range(prefixRange(prefix), { endpoint }));
     const { kvs } = await list("/soak/data/");
     assert.equal(kvs.length, this.#acknowledged.size);
     for (const { key, value } of kvs) {

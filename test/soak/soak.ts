@@ -6,7 +6,7 @@ import { directoryLocation } from "../backup/archive-location.ts";
 import { readPairs } from "../backup/contents.ts";
 import type { Member } from "../harness/member.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { Churn, withRetry } from "./churn.ts";
+import { Churn } from "./churn.ts";
 import { deploy, type Deployment } from "./deployment.ts";
 import { KubeApiserver } from "./kube-apiserver.ts";
 import { type Resources, measureResources, storeBytes } from "./resources.ts";
@@ -115,6 +115,7 @@ class SoakRun {
     assert.equal(new Set(responses.map(({ hash }) => hash)).size, 1, "the members' hashes differ");
     assert.deepEqual((await root.maintenance.alarm({})).alarms, []);
     assert.ok(this.#churn.events > 0, "the watchers received nothing");
+    this.#churn.retries.assertFewRejections();
   }
 
   /** Compares at one revision, because kube-apiserver's leases go on writing. */
@@ -175,9 +176,9 @@ class SoakRun {
     const revision = this.#compactRevision;
     this.#compactRevision = this.#churn.revision;
     if (revision === 0) return;
-    await withRetry(() =>
-      this.#deployment.root.kv.compact({ revision }, { timeoutMs: 1_000 }),
-    ).catch((error: Error) => assert.match(error.message, /has been compacted/));
+    await this.#churn.retries
+      .run(() => this.#deployment.root.kv.compact({ revision }, { timeoutMs: 1_000 }))
+      .catch((error: Error) => assert.match(error.message, /has been compacted/));
   }
 
   /** Kills followers and leaders. Every third killed member stays down until it needs a snapshot from the leader. */
@@ -241,7 +242,7 @@ class SoakRun {
     this.#options.log(
       `${megabytes(this.#churn.writtenBytes)} written, ${this.#kubernetes?.updates ?? 0} ConfigMap updates; ` +
         `largest store ${megabytes(this.#peakStoreBytes)} of ${megabytes(this.#storeBytesMax)} allowed; ` +
-        `memory ${megabytes(memoryBytes)}, ${descriptors} descriptors`,
+        `memory ${megabytes(memoryBytes)}, ${descriptors} descriptors; ${this.#churn.retries.summary}`,
     );
   }
 }
