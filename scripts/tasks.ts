@@ -61,9 +61,9 @@ const test: Tasks = {
     programs: [["test/run.ts"]],
   },
   release: {
-    usage: "[--report] [--fresh] [--keep] [--retry] [--seed N] [--scale N] [PART ...]",
+    usage: "[--full] [--list] [--report] [--fresh] [--retry] [--seed N] [--scale N] [PART ...]",
     summary:
-      "everything, on the release archive, with one verdict; each task below runs a piece of it on the checkout",
+      "every kind of check, on the release archive, with one verdict; each task below runs a piece of it on the checkout",
     needs: "bundle",
     programs: [["test/release/main.ts"]],
   },
@@ -106,7 +106,8 @@ const test: Tasks = {
     programs: [["test/sim/self-replacement.ts"]],
   },
   etcd: {
-    usage: "[--suite common|e2e|robustness] [--run REGEXP] [--count N] [--ctl kvorumctl]",
+    usage:
+      "[--suite common|e2e|robustness] [--run REGEXP] [--one-in N] [--seed N] [--count N] [--ctl kvorumctl]",
     summary: "etcd's own suites against Kvorum; needs Go",
     needs: "bundle",
     programs: [["test/etcd/main.ts"]],

@@ -4,10 +4,20 @@ on:
   schedule:
     - cron: "17 2 * * *"
   workflow_dispatch:
+    inputs:
+      full:
+        description: Run the full matrices, the long soaks, QEMU and Wine
+        type: boolean
   workflow_call:
 
 permissions:
   contents: read
+
+env:
+  # A scheduled run has a seed of its own, because the code may be the same as the day before.
+  SCOPE: >-
+    ${{ github.event_name == 'schedule' && format('--full --scale 10 --seed {0}000', github.run_number)
+    || inputs.full && '--full' || '' }}
 
 jobs:
   part:
@@ -24,11 +34,11 @@ jobs:
             rocksdb,
             runtimes,
             simulators,
+            differential,
             storage,
             hosts,
             upgrade,
             migration,
-            differential,
             etcd,
             install,
             deploy,
@@ -36,15 +46,12 @@ jobs:
             growth,
             vm,
           ]
-        include:
-          - part: install
-            packages: wine wine64
-          - part: deploy
-            packages: ansible-core debian-archive-keyring debootstrap
-          - part: vm
-            packages: debian-archive-keyring debootstrap qemu-system-x86 qemu-user
+        exclude:
+          - part: ${{ github.event_name != 'schedule' && !inputs.full && 'vm' || '' }}
+    env:
+      PART: ${{ matrix.part }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # The upgrade tests build earlier releases from the history.
           fetch-depth: 0
@@ -52,16 +59,26 @@ jobs:
       - uses: ./.github/actions/setup
       - uses: ./.github/actions/test-vectors
       - run: |
+          case $PART in
+            install) packages=(wine wine64) ;;
+            deploy) packages=(ansible-core debian-archive-keyring debootstrap) ;;
+            vm) packages=(debian-archive-keyring debootstrap qemu-system-x86 qemu-user) ;;
+          esac
           sudo apt-get update
           sudo apt-get install --yes --no-install-recommends age cpio fish haproxy libfaketime nftables nghttp2-client \
-            nginx prometheus python3-venv rpm rpm2cpio zsh ${{ matrix.packages }}
+            nginx prometheus python3-venv rpm rpm2cpio strace zsh "${packages[@]}"
       # The tests run the checkout's programs as other users, who cannot enter the runner's home directory by default.
       - run: chmod o+x "$HOME" && sudo git config --system safe.directory '*'
-      - run: sudo --preserve-env env "PATH=$PATH" pnpm test release --scale "$SCALE" ${{ matrix.part }}
-        env:
-          SCALE: ${{ github.event_name == 'schedule' && 10 || 1 }}
+      - run: sudo --preserve-env env "PATH=$PATH" pnpm test release ${{ env.SCOPE }} "$PART"
+      - if: ${{ !cancelled() }}
+        uses: actions/upload-artifact@v7
+        with:
+          name: results-${{ matrix.part }}
+          path: node_modules/.cache/release/results
+          include-hidden-files: true
+          overwrite: true
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: logs-${{ matrix.part }}
           path: |
@@ -70,3 +87,20 @@ jobs:
             test/etcd/bin/results
           include-hidden-files: true
           retention-days: 14
+
+  verdict:
+    needs: part
+    if: ${{ !cancelled() }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+      - uses: actions/download-artifact@v8
+        with:
+          pattern: results-*
+          merge-multiple: true
+          path: node_modules/.cache/release/results
+      - run: pnpm test release --report ${{ env.SCOPE }}

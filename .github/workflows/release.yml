@@ -23,7 +23,7 @@ jobs:
       image: ${{ steps.names.outputs.image }}
       etcd: ${{ steps.etcd.outputs.version }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - name: Compare the tag with package.json
@@ -44,10 +44,10 @@ jobs:
       - name: Read the etcd release that Kvorum follows
         id: etcd
         run: bin/kvorum --version | sed -n 's/^etcd Version. /version=/p' | grep . >>"$GITHUB_OUTPUT"
-      - uses: docker/setup-qemu-action@v3
+      - uses: docker/setup-qemu-action@v4
         with:
           platforms: arm64
-      - uses: docker/setup-buildx-action@v3
+      - uses: docker/setup-buildx-action@v4
       - name: Build both images from the archives
         run: |
           mkdir images
@@ -58,12 +58,12 @@ jobs:
               --label "org.opencontainers.image.revision=$GITHUB_SHA" \
               --output "type=oci,dest=images/$target.tar" .
           done
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: release
           path: release
           if-no-files-found: error
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: images
           path: images
@@ -81,7 +81,7 @@ jobs:
       IMAGE: ${{ needs.build.outputs.image }}
       ETCD_VERSION: ${{ needs.build.outputs.etcd }}
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
       - run: sha256sum --check SHA256SUMS
         working-directory: release
       # The images come first, because the chart refers to one. kubeadm requires the name "etcd", and compares its tag.

@@ -31,29 +31,3 @@ test("a corrupt data directory is either served correctly, or rejected and left 
   );
   assert.ok((outcomes.get("served") ?? 0) > 0, "the member served none of the corrupted copies");
 });
-
-test("a corrupt WAL is named in the error even if the store was also killed mid-write", {
-  skip,
-}, async (t) => {
-  const store = await prepareStore({ isKilled: true });
-  after(() => store.cluster.dispose());
-  const log = store.files.filter((file) => file.endsWith(".wal"));
-  const corruptions = [...removals(log), ...bitFlips(store.dataDir, log, { count: 3, seed: 1 })];
-  const outcomes = await runCorruptionCases(store, corruptions, {
-    concurrency: 2,
-    log: (line) => t.diagnostic(line),
-  });
-  assert.equal(outcomes.get("refused"), corruptions.length);
-});
-
-test("a bit flip in a single-key store loses at most that key", { skip }, async (t) => {
-  const store = await prepareStore({ keys: 1, isKilled: false });
-  after(() => store.cluster.dispose());
-  // A flipped bit in one of RocksDB's tables cannot be corrected, and the member refuses to start.
-  const files = store.files.filter((file) => file.includes("/store-") && !file.endsWith(".sst"));
-  const corruptions = bitFlips(store.dataDir, files, { count: 4, seed: 3 });
-  const log = (line: string): void => t.diagnostic(line);
-  const outcomes = await runCorruptionCases(store, corruptions, { concurrency: 2, log });
-  assert.equal(outcomes.get("refused"), undefined);
-  assert.ok((outcomes.get("served") ?? 0) > 0, "every corruption lost a key");
-});

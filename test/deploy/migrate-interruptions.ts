@@ -64,6 +64,8 @@ function listCases(): Case[] {
   );
 }
 
+export const INTERRUPTIONS: readonly string[] = listCases().map(nameCase);
+
 async function inject(
   { dir, hosts, run }: Operator,
   victim: Host,

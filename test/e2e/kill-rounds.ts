@@ -94,6 +94,8 @@ async function verify(cluster: Cluster, writers: readonly Writer[]): Promise<voi
   }
 }
 
+export const FREQUENT_SNAPSHOTS = { "snapshot-count": "100", "snapshot-catchup-entries": "100" };
+
 export interface KillOptions {
   readonly rounds: number;
   /** Extra flags for every member, such as a small --snapshot-count. */

@@ -1,11 +1,14 @@
 /**
- * Kills members under load for the given number of rounds.
+ * Kills members under load for the given number of rounds. In the second half, they restart from Raft snapshots.
  *
  * Usage: `pnpm test kill [--rounds 20]`
  */
 import { parseArgs } from "node:util";
-import { runKillRounds } from "./kill-rounds.ts";
+import { FREQUENT_SNAPSHOTS, runKillRounds } from "./kill-rounds.ts";
 
 const { values } = parseArgs({ options: { rounds: { type: "string", default: "20" } } });
-await runKillRounds({ rounds: Number(values.rounds), log: (line) => console.log(line) });
+const rounds = Math.ceil(Number(values.rounds) / 2);
+for (const flags of [{}, FREQUENT_SNAPSHOTS]) {
+  await runKillRounds({ rounds, flags, log: (line) => console.log(line) });
+}
 process.exit(0);

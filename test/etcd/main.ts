@@ -6,6 +6,7 @@
  *   pnpm test etcd --suite robustness        linearizability and watches under kills and network faults; fails if
  *                                            the host is too busy to sustain 100 requests per second
  *   --run 'TestWatch.*'                      run only the matching tests
+ *   --one-in 10 --seed 7                     run every tenth of them, from a position that the seed selects
  *   --count 5                                run every test five times
  *   --ctl kvorumctl                          use kvorumctl instead of etcdctl
  *
@@ -20,6 +21,7 @@ import { parseArgs } from "node:util";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { goTools } from "../harness/go-tools.ts";
 import { runCommand, startCommand } from "../harness/run-command.ts";
+import { sample } from "../harness/sample.ts";
 import { PROGRAMS_DIR } from "../harness/server-kind.ts";
 import { buildSuite, type BuiltSuite, type Suite, SUITES } from "./build-suite.ts";
 import { unsupportedTests } from "./unsupported-tests.ts";
@@ -28,6 +30,8 @@ const { values: options } = parseArgs({
   options: {
     suite: { type: "string", default: "common" },
     run: { type: "string", default: "." },
+    "one-in": { type: "string" },
+    seed: { type: "string", default: "1" },
     count: { type: "string", default: "1" },
     ctl: { type: "string", default: "etcdctl" },
   },
@@ -71,6 +75,17 @@ function exactPattern(test: string): string {
     .join("/");
 }
 
+/** Returns the Go pattern of the tests to run. */
+async function selectTests({ program, cwd }: BuiltSuite, binDir: string): Promise<string> {
+  if (options["one-in"] === undefined) return options.run;
+  const args = ["-bin-dir", binDir, `-test.list=${options.run}`];
+  const { stdout, stderr } = await runCommand(program, args, { cwd, env: process.env });
+  const all = stdout.match(/^Test\w+$/gm) ?? [];
+  const tests = sample(all, Number(options.seed), Number(options["one-in"]));
+  if (tests.length === 0) throw new Error(`--run, --one-in and --seed select no test\n${stderr}`);
+  return tests.map(exactPattern).join("|");
+}
+
 interface Counts {
   PASS: number;
   FAIL: number;
@@ -79,6 +94,7 @@ interface Counts {
 
 async function run(suite: Suite, { program, cwd }: BuiltSuite): Promise<Counts> {
   const skipped = unsupportedTests[suite];
+  const binDir = await createBinDir();
   const tsx = import.meta.resolve("tsx");
   const printLog = join(import.meta.dirname, "print-log.ts");
   const env = {
@@ -89,10 +105,10 @@ async function run(suite: Suite, { program, cwd }: BuiltSuite): Promise<Counts> 
   };
   const flags = ["-test.v", "-test.timeout=3h", `-test.count=${options.count}`];
   const selection = [
-    `-test.run=${options.run}`,
+    `-test.run=${await selectTests({ program, cwd }, binDir)}`,
     `-test.skip=${Object.keys(skipped).map(exactPattern).join("|")}`,
   ];
-  const command = [program, "-bin-dir", await createBinDir(), ...flags, ...selection];
+  const command = [program, "-bin-dir", binDir, ...flags, ...selection];
   const [file = "", ...args] = [...(await isolationPrefix()), ...command];
   const child = startCommand(file, args, { cwd, env });
   const log = `${program}.log`;

@@ -1,7 +1,12 @@
-// @minutes 40
+// @minutes 20
+/** Each situation gets one kind of auth and one engine. `SEED=1` rotates them. */
+import { skipWithoutRocks } from "../../packages/server/src/storage/testing/rocks-available.ts";
+import { testEngine } from "../harness/server-kind.ts";
 import { SITUATIONS, testFailover } from "./matrix.ts";
-import { AUTH_KINDS } from "./scene.ts";
+import { rotate } from "./rotation.ts";
 
-for (const auth of AUTH_KINDS) {
-  for (const situation of SITUATIONS) testFailover(situation, auth);
+for (const [index, situation] of SITUATIONS.entries()) {
+  const setup = rotate(index, Number(process.env["SEED"] ?? 0));
+  const engine = testEngine() ?? setup.engine;
+  testFailover(situation, setup.auth, { engine, skip: engine === "rocksdb" && skipWithoutRocks() });
 }

@@ -142,13 +142,21 @@ async function openStreams(ctl: Ctl, client: Client): Promise<() => Promise<void
   };
 }
 
+interface FailoverOptions {
+  readonly kind?: ServerKind;
+  readonly engine?: string;
+  readonly skip?: string | false;
+}
+
 export function testFailover(
   [state, role]: Situation,
   auth: AuthKind,
-  { kind = "kvorum", skip = false }: { kind?: ServerKind; skip?: string | false } = {},
+  { kind = "kvorum", engine, skip = false }: FailoverOptions = {},
 ): void {
-  test(`${kind} with ${auth} auth: ${role} ${state}`, { skip }, async (t) => {
-    const scene = await Scene.start(t, auth, kind);
+  const server = engine === undefined ? kind : `${kind} on ${engine}`;
+  const flags = engine === undefined ? {} : { "storage-engine": engine };
+  test(`${server} with ${auth} auth: ${role} ${state}`, { skip }, async (t) => {
+    const scene = await Scene.start(t, auth, kind, 3, flags);
     await scene.settle();
     const voters = [...scene.cluster.members];
     const leader = await scene.leaderOf(voters);

@@ -44,11 +44,12 @@ export class Scene {
     auth: AuthKind,
     kind: ServerKind = "kvorum",
     size = 3,
+    flags: Readonly<Record<string, string>> = {},
   ): Promise<Scene> {
     const cluster = await Cluster.create({
       size,
       kind,
-      flags: { "bcrypt-cost": "4", "max-learners": "2" },
+      flags: { "bcrypt-cost": "4", "max-learners": "2", ...flags },
     });
     const scene = new Scene(t, cluster, auth);
     t.after(() => {

@@ -1,13 +1,14 @@
 /** The skips that no tool or privilege can prevent. Any other one fails a release. */
+import { SUITES } from "../etcd/build-suite.ts";
+import { skippedTests } from "../etcd/skipped-tests.ts";
 import { unsupportedTests } from "../etcd/unsupported-tests.ts";
 
-const UNSUPPORTED = Object.values(unsupportedTests).flatMap((tests) => Object.keys(tests));
-
 export function isAllowedSkip(step: string, skip: string): boolean {
-  if (step.startsWith("etcd --suite ")) {
-    // etcd's tests also skip themselves, for example on a binary without Go failpoints.
+  const suite = SUITES.find((name) => step === `etcd --suite ${name}`);
+  if (suite !== undefined) {
     return (
-      skip.startsWith("--- SKIP: ") || UNSUPPORTED.some((test) => skip.startsWith(`${test}: `))
+      skippedTests[suite].some((test) => new RegExp(`^--- SKIP: ${test} \\(`).test(skip)) ||
+      Object.keys(unsupportedTests[suite]).some((test) => skip.startsWith(`${test}: `))
     );
   }
   // The same tests run against MinIO.

@@ -1,44 +1,87 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { parse } from "yaml";
 import { SCRIPTS } from "../../scripts/tasks.ts";
 import { listChecks } from "../deploy/checks.ts";
+import { rotate, ROTATIONS } from "../failover/rotation.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { minimalEnv } from "../harness/run-command.ts";
 import type { Counts } from "../harness/suite-process.ts";
 import { allSuites } from "../suites.ts";
-import { listParts, type Part, selectParts } from "./parts.ts";
-import { findObstacle, formatReport } from "./report.ts";
-import { findProblems, Results, type ResultsOptions } from "./results.ts";
-import { isCommitted, readSource } from "./source.ts";
+import { listParts, selectParts } from "./parts.ts";
+import { readsProse } from "./reads-prose.ts";
+import { findObstacle, formatReport, formatVerdict } from "./report.ts";
+import { findProblems, Results } from "./results.ts";
+import { defaultSeed, readSource, type Source } from "./source.ts";
 import { stepCounts } from "./step-counts.ts";
+import type { Part, Step } from "./step.ts";
+import { LONG_PERIOD, REPLACED_BY_TASK } from "./suite-parts.ts";
 
 const read = (file: string): string =>
   readFileSync(join(import.meta.dirname, "../..", file), "utf8");
 const stepNames = (parts: readonly Part[]): string[] =>
   parts.flatMap(({ steps }) => steps.map(({ name }) => name));
 
-const ALL = listParts(77);
-const STEPS = ALL.flatMap(({ steps }) => steps);
+const ALL = listParts({ seed: 77, isFull: true });
+const SAMPLES = Array.from({ length: LONG_PERIOD }, (_, index) => listParts({ seed: 77 + index }));
+const STEPS = [...ALL, ...SAMPLES.flat()].flatMap(({ steps }) => steps);
 const PASSED = { passed: 2, failed: 0, skipped: [] };
 const FAILED = { ...PASSED, failed: 1 };
 const SKIPPED = { ...PASSED, skipped: ["mount: needs root"] };
-const PARTS = ["a", "b"].map((name) => ({ name, steps: [{ name, script: [] }] }));
+const CODE: Step = { name: "code", script: ["test/e2e/kill.ts", "--rounds", "1"] };
+const LONGER: Step = { ...CODE, script: CODE.script.with(-1, "10") };
+const MANUAL: Step = { name: "manual", script: ["test/suite.ts", "test/docs/readme.test.ts"] };
+const PARTS = [CODE, MANUAL].map((step) => ({ name: step.name, steps: [step] }));
 
-/** Records a run of the commit c1 with seed 7. Returns a function that starts the next run. */
-function afterRun(steps: Record<string, Counts>): (options?: Partial<ResultsOptions>) => Results {
-  const file = join(makeTempDir("results"), "results.json");
-  const first = new Results(file, { source: "c1", seed: 7 });
-  for (const [name, counts] of Object.entries(steps)) first.record(name, counts, 90);
-  return (options) => new Results(file, { source: "c1", ...options });
+function open(dir: string, changes: Partial<Source> = {}): Results {
+  return new Results(dir, { commit: "c1", isCommitted: true, code: "a", prose: "a", ...changes });
 }
 
-test("every suite and every test task is in a part", () => {
-  const names = stepNames(ALL);
-  for (const { name } of allSuites()) assert.ok(names.includes(name), name);
+/** Records each result in a job of its own, and returns a directory with copies of all. */
+function mergeJobs(...jobs: (readonly [Step, Counts])[]): string {
+  const merged = makeTempDir("results");
+  for (const [step, counts] of jobs) {
+    const dir = makeTempDir("job");
+    open(dir).record(step, counts, 90);
+    cpSync(dir, merged, { recursive: true });
+  }
+  return merged;
+}
+
+test("a full run, like a series of samples, has each suite or else its longer version", () => {
+  for (const parts of [ALL, SAMPLES.flat()]) {
+    const names = new Set(stepNames(parts).map((name) => name.replace(/ \(rotation.*/, "")));
+    for (const { name } of allSuites())
+      assert.equal(names.has(name), !(name in REPLACED_BY_TASK), name);
+    for (const [suite, task] of Object.entries(REPLACED_BY_TASK)) {
+      assert.ok(names.has(task) && allSuites().some(({ name }) => name === suite), suite);
+    }
+  }
+});
+
+test("each sample has every part but QEMU, both engines, and one failover matrix", () => {
+  for (const parts of SAMPLES) {
+    const filled = parts.filter(({ steps }) => steps.length > 0).map(({ name }) => name);
+    assert.deepEqual(
+      [...filled, "vm"],
+      ALL.map(({ name }) => name),
+    );
+    const storage = stepNames(selectParts(parts, ["storage"]));
+    assert.equal(new Set(storage.map((name) => name.includes("RocksDB"))).size, 2);
+    assert.equal(stepNames(selectParts(parts, ["failover/matrix"])).length, 1);
+  }
+});
+
+test("a full run gives a situation of the failover matrix each kind of auth on each engine", () => {
+  const { steps } = selectParts(ALL, ["failover/matrix"])[0]!;
+  const setups = steps.map(({ env }) => JSON.stringify(rotate(5, Number(env?.["SEED"]))));
+  assert.equal(new Set(setups).size, ROTATIONS);
+});
+
+test("every test task is in a part", () => {
   const used = ["test/run.ts", "test/release/main.ts", ...STEPS.map(({ script }) => script[0])];
   for (const [name, { programs }] of Object.entries(SCRIPTS["test"]!)) {
     assert.ok(used.includes(programs[0]![0]), `no part runs "pnpm test ${name}"`);
@@ -53,11 +96,14 @@ test("each deployment check is in exactly one step", () => {
 });
 
 test("steps have unique names that depend on neither seed nor scale", () => {
-  assert.deepEqual([...new Set(stepNames(ALL))], stepNames(listParts(78, 10)));
+  assert.deepEqual(
+    [...new Set(stepNames(ALL))],
+    stepNames(listParts({ seed: 78, isFull: true, scale: 10 })),
+  );
 });
 
 test("scripts get only flags that they declare, and the seed if they take one", () => {
-  for (const { name, script } of STEPS.filter(({ timeoutMs }) => timeoutMs !== undefined)) {
+  for (const { name, script } of STEPS.filter(({ isScript }) => isScript)) {
     const source = read(script[0]!);
     for (const flag of script.filter((arg) => arg.startsWith("--"))) {
       assert.match(source, new RegExp(`\\b${flag.slice(2)}"?: \\{ type`), `${name}: ${flag}`);
@@ -94,54 +140,54 @@ test("a word selects a part, or else steps", () => {
   assert.throws(() => selectParts(ALL, ["core", "typo"]), /no part or step matches "typo"/);
 });
 
-test("a resumed run keeps its seed, and runs what is missing or was skipped", () => {
-  const results = afterRun({ a: PASSED, b: SKIPPED, c: FAILED })();
-  assert.equal(results.seed, 7);
-  assert.deepEqual(
-    ["a", "b", "c", "d"].filter((step) => results.needsRun(step, false)),
-    ["b", "d"],
-  );
-});
-
-test("another commit, or --fresh, starts over with a new seed", () => {
-  const next = afterRun({ a: PASSED, b: PASSED });
-  assert.equal(findObstacle(PARTS, next()), undefined);
-  for (const results of [next({ source: "c2" }), next({ fresh: true })]) {
-    assert.notEqual(results.seed, 7);
-    assert.equal(findObstacle(PARTS, results), "incomplete: a, b");
-  }
-});
-
-test("--keep runs the named and the failed steps on the new commit, and reports the others", () => {
-  const results = afterRun({ a: PASSED, b: FAILED })({ source: "c2", keep: true });
-  assert.deepEqual([results.needsRun("a", false), results.needsRun("a", true)], [false, true]);
-  assert.ok(results.needsRun("b", false));
-  results.record("b", PASSED, 30);
+test("the results of several jobs give one verdict", () => {
+  assert.equal(findObstacle(PARTS, open(mergeJobs([CODE, PASSED]))), "incomplete: manual");
+  const results = open(mergeJobs([CODE, SKIPPED], [CODE, PASSED], [MANUAL, PASSED]));
   assert.deepEqual(formatReport(PARTS, results).split("\n"), [
-    "PART  RESULT  STEPS  PASSED  FAILED  SKIPPED  MINUTES  SEED  COMMIT",
-    "a     passed  1/1    2       0       0        1.5      7     c1",
-    "b     passed  1/1    2       0       0        0.5      7     c2",
+    "PART    RESULT  STEPS  PASSED  FAILED  SKIPPED  MINUTES",
+    "code    passed  1/1    2       0       0        1.5",
+    "manual  passed  1/1    2       0       0        1.5",
     "",
-    "1 of 2 results are from other commits",
-    "c2 can be released",
   ]);
+  assert.equal(formatVerdict(PARTS, results), "c1 can be released");
 });
 
-test("a failure stays until --retry, which the report mentions", () => {
-  const next = afterRun({ a: FAILED });
-  assert.equal(findObstacle(PARTS, next()), "failed: a");
+test("a resumed run repeats a step that was skipped, or that passed with other arguments", () => {
+  const results = open(mergeJobs([CODE, PASSED], [MANUAL, SKIPPED]));
+  const pending = [CODE, LONGER, MANUAL].filter((step) => results.needsRun(step, false));
+  assert.deepEqual(pending, [LONGER, MANUAL]);
+});
+
+test("other code voids every result, and other prose only those of the manual", () => {
+  const dir = mergeJobs([CODE, PASSED], [MANUAL, PASSED]);
+  assert.equal(findObstacle(PARTS, open(dir, { commit: "c2" })), undefined);
+  assert.equal(findObstacle(PARTS, open(dir, { prose: "b" })), "incomplete: manual");
+  assert.equal(findObstacle(PARTS, open(dir, { code: "b" })), "incomplete: code, manual");
+  assert.equal(findObstacle(PARTS, open(dir, { isCommitted: false })), "uncommitted changes");
+});
+
+test("steps that read a page are recognized, also through a helper", () => {
+  const reads = (word: string): boolean =>
+    readsProse(STEPS.find(({ name }) => name.includes(word))!);
+  for (const word of ["tidy", "benchmarks-page", "v2/manual", "resize-script", "deploy migrate"]) {
+    assert.ok(reads(word), word);
+  }
+  assert.deepEqual(["unit 1", "ctl/basics", "hosts faults", "small-member"].filter(reads), []);
+});
+
+test("a failure outweighs other passes until --retry, which the report mentions", () => {
+  const dir = mergeJobs([CODE, FAILED], [CODE, PASSED], [LONGER, PASSED], [MANUAL, PASSED]);
+  assert.equal(findObstacle(PARTS, open(dir)), "failed: code");
+  assert.equal(open(dir).get(LONGER)?.failed, 1);
   assert.deepEqual(
-    [next(), next({ retry: true })].map((run) => run.needsRun("a", true)),
+    [open(dir).needsRun(CODE, false), open(dir).needsRun(CODE, true)],
     [false, true],
   );
-  next().record("a", PASSED, 1);
-  assert.match(formatReport(PARTS, next()), /^a: retried after a failure$/m);
-});
-
-test("a result from uncommitted changes allows no release, even if it is kept", () => {
-  const next = afterRun({ a: PASSED });
-  next({ source: "c1+ab" }).record("b", PASSED, 1);
-  assert.equal(findObstacle(PARTS, next({ keep: true })), "uncommitted changes");
+  open(dir).record(CODE, FAILED, 1);
+  assert.equal(findObstacle(PARTS, open(dir)), "failed: code");
+  open(dir).record(CODE, PASSED, 1);
+  assert.equal(findObstacle(PARTS, open(dir)), undefined);
+  assert.match(formatReport(PARTS, open(dir)), /^code: retried after a failure$/m);
 });
 
 test("a script fails through an unlisted skip, its exit status, or a run without tests", () => {
@@ -156,23 +202,37 @@ test("a script fails through an unlisted skip, its exit status, or a run without
   assert.deepEqual(problems("hosts", "  61s skipped: round 2"), ["skipped round 2"]);
   assert.deepEqual(problems("sim", "3 passed, 0 failed", 1), ["1 failed"]);
   assert.deepEqual(problems("sim", "0 passed, 0 failed"), ["ran no test"]);
-  const listed = "--- SKIP: TestX (0s)\nskipped: TestAuthority: why\n9 passed, 0 failed, 2 skipped";
+  const listed =
+    "--- SKIP: TestSnapshotWithNoAuth (0s)\nskipped: TestAuthority: why\n9 passed, 0 failed, 2 skipped";
   assert.deepEqual(problems("etcd --suite common", listed), []);
+  assert.equal(problems("etcd --suite e2e", listed).length, 2);
+  for (const name of ["TestKVPut", "TestSnapshotWithNoAuthX", "TestKVGetStream/NoTLS"]) {
+    assert.equal(problems("etcd --suite common", `    --- SKIP: ${name} (0s)`).length, 1, name);
+  }
   assert.equal(problems("deploy", listed).length, 2);
 });
 
-test("each edit of a tracked or a new file gives another source", {
+test("an edit changes the hash of the code or of the prose, and a commit changes neither", {
   skip: spawnSync("git", ["--version"]).status !== 0 && "git is not installed",
 }, () => {
   const cwd = makeTempDir("source");
-  writeFileSync(join(cwd, "old"), "");
-  for (const args of ["init", "add .", "-c user.name=t -c user.email=t@t commit -m first"]) {
-    execFileSync("git", args.split(" "), { cwd, env: minimalEnv(), stdio: "pipe" });
-  }
-  const sources = [readSource(cwd)];
-  for (const [index, file] of ["new", "new", "old"].entries()) {
-    writeFileSync(join(cwd, file), String(index));
-    sources.push(readSource(cwd));
-  }
-  assert.deepEqual([...new Set(sources)].map(isCommitted), [true, false, false, false]);
+  const commit = (): void => {
+    for (const args of ["init", "add .", "-c user.name=t -c user.email=t@t commit -m change"]) {
+      execFileSync("git", args.split(" "), { cwd, env: minimalEnv(), stdio: "pipe" });
+    }
+  };
+  const write = (file: string, text: string) => () => writeFileSync(join(cwd, file), text);
+  const changedBy = (change: () => void): string => {
+    const before = readSource(cwd);
+    change();
+    const after = readSource(cwd);
+    assert.equal(after.isCommitted, change === commit);
+    assert.equal(defaultSeed(before) === defaultSeed(after), before.code === after.code);
+    return (["code", "prose"] as const).filter((key) => before[key] !== after[key]).join();
+  };
+  write("old", "1")();
+  commit();
+  const remove = (): void => rmSync(join(cwd, "old"));
+  const changes = [write("new", "1"), write("old", "2"), write("page.md", "1"), remove, commit];
+  assert.deepEqual(changes.map(changedBy), ["code", "code", "prose", "code", ""]);
 });

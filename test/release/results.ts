@@ -1,32 +1,30 @@
-/** Keeps the result of each step in a file, and decides which ones still count. */
-import { randomInt } from "node:crypto";
-import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import type { Counts } from "../harness/suite-process.ts";
+/**
+ * Keeps each result in a file of its own, and decides which ones count. Copying the directories of several jobs into one
+ * therefore merges their results.
+ */
+import { randomUUID } from "node:crypto";
+import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Counts, Suite } from "../harness/suite-process.ts";
 import { isAllowedSkip } from "./allowed-skips.ts";
+import { readsProse } from "./reads-prose.ts";
+import type { Source } from "./source.ts";
 
 export interface Result extends Counts {
-  readonly source: string;
-  readonly seed: number;
+  readonly id: string;
+  readonly name: string;
+  /** Includes the seed and the size, so that a short run does not pass for a long one. */
+  readonly command: string;
+  readonly code: string;
+  /** Set only if the step reads prose. */
+  readonly prose: string | undefined;
   readonly seconds: number;
-  /** Set if the step has failed before on the same source. */
-  readonly isRetried?: boolean;
+  /** The IDs of the failures that this run has retried. */
+  readonly retried: readonly string[];
 }
 
-export interface ResultsOptions {
-  readonly source: string;
-  readonly seed?: number | undefined;
-  /** Discards all results. */
-  readonly fresh?: boolean;
-  /** Counts the results of other commits, and continues with their seed. */
-  readonly keep?: boolean;
-  /** Runs the failed steps again. */
-  readonly retry?: boolean;
-}
-
-interface Saved {
-  readonly source: string;
-  readonly seed: number;
-  readonly steps: Record<string, Result>;
+export function formatCommand({ env = {}, script }: Suite): string {
+  return [...Object.entries(env).map((entry) => entry.join("=")), ...script].join(" ");
 }
 
 /** Returns why a step has not passed, or nothing if it has. */
@@ -37,52 +35,61 @@ export function findProblems(step: string, { passed, failed, skipped }: Counts):
 }
 
 export class Results {
-  readonly source: string;
-  readonly seed: number;
-  readonly #file: string;
-  readonly #options: ResultsOptions;
-  readonly #steps: Saved["steps"];
+  readonly source: Source;
+  readonly #dir: string;
+  readonly #valid: Result[];
 
-  constructor(file: string, options: ResultsOptions) {
-    const isResumed = !options.fresh && existsSync(file);
-    const saved = isResumed ? (JSON.parse(readFileSync(file, "utf8")) as Saved) : undefined;
-    const savedSeed = options.keep || saved?.source === options.source ? saved?.seed : undefined;
-    this.source = options.source;
-    this.seed = options.seed ?? savedSeed ?? randomInt(1_000, 1_000_000);
-    this.#file = file;
-    this.#options = options;
-    this.#steps = saved?.steps ?? {};
+  constructor(dir: string, source: Source) {
+    mkdirSync(dir, { recursive: true });
+    this.source = source;
+    this.#dir = dir;
+    this.#valid = readdirSync(dir)
+      .filter((file) => file.endsWith(".json"))
+      .map((file) => JSON.parse(readFileSync(join(dir, file), "utf8")) as Result)
+      .filter(({ code, prose = source.prose }) => code === source.code && prose === source.prose);
   }
 
-  /** Returns the result that counts for the verdict. */
-  get(step: string): Result | undefined {
-    const result = this.#steps[step];
-    return this.#options.keep || result?.source === this.source ? result : undefined;
+  /** Returns the result that counts for the verdict. Until it is retried, a failure outweighs any pass. */
+  get(step: Suite): Result | undefined {
+    const runs = this.#valid.filter(({ name }) => name === step.name);
+    const retried = new Set(runs.flatMap((run) => run.retried));
+    const standing = runs.filter(({ id }) => !retried.has(id));
+    const matching = standing.filter(({ command }) => command === formatCommand(step));
+    return (
+      standing.find(({ failed }) => failed > 0) ??
+      matching.find((run) => findProblems(step.name, run).length === 0) ??
+      matching[0]
+    );
   }
 
-  /** `isNamed` is set for a step that the command line selects, which must then pass on this source and seed. */
-  needsRun(step: string, isNamed: boolean): boolean {
+  /** Returns the step's failures with any seed or size, including those that were retried. */
+  failuresOf(step: Suite): Result[] {
+    return this.#valid.filter(({ name, failed }) => name === step.name && failed > 0);
+  }
+
+  needsRun(step: Suite, retriesFailures: boolean): boolean {
     const result = this.get(step);
     if (result === undefined) return true;
-    const isCurrent = result.source === this.source;
     // Otherwise, resuming often enough would hide a flaky test.
-    if (isCurrent && result.failed > 0) return this.#options.retry === true;
-    if (isNamed && (!isCurrent || result.seed !== this.seed)) return true;
-    return findProblems(step, result).length > 0;
+    if (result.failed > 0) return retriesFailures;
+    return findProblems(step.name, result).length > 0;
   }
 
-  record(step: string, counts: Counts, seconds: number): void {
-    const { source, seed } = this;
-    const last = this.#steps[step];
-    const isRetried = last?.source === source && (last.failed > 0 || last.isRetried === true);
-    this.#steps[step] = { ...counts, source, seed, seconds, isRetried };
-    this.save();
-  }
-
-  /** An interruption leaves either the old file or the new one. */
-  save(): void {
-    const saved: Saved = { source: this.source, seed: this.seed, steps: this.#steps };
-    writeFileSync(`${this.#file}.new`, JSON.stringify(saved, undefined, 2), { flush: true });
-    renameSync(`${this.#file}.new`, this.#file);
+  record(step: Suite, counts: Counts, seconds: number): void {
+    const result: Result = {
+      ...counts,
+      id: randomUUID(),
+      name: step.name,
+      command: formatCommand(step),
+      code: this.source.code,
+      prose: readsProse(step) ? this.source.prose : undefined,
+      seconds,
+      retried: this.failuresOf(step).map(({ id }) => id),
+    };
+    this.#valid.push(result);
+    // An interruption must not leave half a result.
+    const path = join(this.#dir, result.id);
+    writeFileSync(path, JSON.stringify(result, undefined, 2), { flush: true });
+    renameSync(path, `${path}.json`);
   }
 }

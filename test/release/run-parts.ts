@@ -8,10 +8,12 @@ import { forEachSuite, type Outcome, runSuite } from "../harness/suite-process.t
 import { transpileSources } from "../harness/transpiled-sources.ts";
 import { unpackArchive, type UnpackedArchive } from "../harness/unpacked-archive.ts";
 import { buildArchive, buildPackage } from "../package/artifacts.ts";
-import { type Part, type Step, VM_ARTIFACTS } from "./parts.ts";
-import { findProblems, type Results } from "./results.ts";
+import { readsProse } from "./reads-prose.ts";
+import { findProblems, formatCommand, type Results } from "./results.ts";
 import { readSource } from "./source.ts";
 import { stepCounts } from "./step-counts.ts";
+import type { Part, Step } from "./step.ts";
+import { VM_ARTIFACTS } from "./task-parts.ts";
 
 const root = join(import.meta.dirname, "../..");
 
@@ -34,7 +36,7 @@ async function runStep(
   if ("skip" in node) {
     return { suite: step, passed: 0, failed: 0, skipped: [node.skip], seconds: 0, output: "" };
   }
-  const env = { ...archive.env, KVORUM_TEST_LONG: "1", ...step.env };
+  const env = { ...archive.env, ...step.env };
   return runSuite({ ...step, node: node.path, env }, loaderFlags);
 }
 
@@ -43,21 +45,23 @@ export async function runParts(
   results: Results,
   logDir: string,
 ): Promise<void> {
+  process.env["KVORUM_TEST_LONG"] = "1";
   const [archive, transpiled] = await Promise.all([unpackArchive(), transpileSources()]);
   const version = (await runTool(archive.node, ["--version"])).trim();
   console.log(`built ${basename(archive.file)} with Node.js ${version}`);
   const run = async (step: Step): Promise<void> => {
-    const command = step.script.join(" ");
+    const command = formatCommand(step);
     if (step.isScript) console.log(`       ${command}`);
     // Scripts pass their loader flags into namespaces, from which the transpiled files may be hidden.
     const outcome = await runStep(step, archive, step.isScript ? ["--import", "tsx"] : transpiled);
     const log = join(logDir, `${step.name.replaceAll(/\W+/g, "-")}.log`);
     writeFileSync(log, `${command}\n${outcome.output}`);
-    if (readSource(root) !== results.source) {
+    const { code, prose } = readSource(root);
+    if (code !== results.source.code || (prose !== results.source.prose && readsProse(step))) {
       throw new Error(`the checkout changed during ${step.name}; see "git status"`);
     }
     const counts = stepCounts(outcome);
-    results.record(step.name, counts, outcome.seconds);
+    results.record(step, counts, outcome.seconds);
     const problems = findProblems(step.name, counts);
     const line = `${step.name}, ${outcome.seconds.toFixed(0)} s`;
     console.log(
@@ -66,7 +70,7 @@ export async function runParts(
   };
   for (const { name, steps, isConcurrent } of parts) {
     console.log(`${name}:`);
-    await prebuildTools(steps, name === "extended" || name === "long");
+    await prebuildTools(steps, ["extended", "long", "differential"].includes(name));
     if (name === "vm") await buildVmArtifacts(archive);
     await forEachSuite(steps, run, isConcurrent ? undefined : 1);
   }

@@ -1,18 +1,23 @@
 name: Set up
 description: Installs Node.js, pnpm and the dependencies, and the tools that the test suites build and fetch programs with.
 
+inputs:
+  node-version:
+    description: The release of Node.js. The default is the one that ships.
+    default: "24"
+
 runs:
   using: composite
   steps:
-    - uses: actions/setup-node@v6
+    - uses: actions/setup-node@v7
       with:
-        node-version: 20
+        node-version: ${{ inputs.node-version }}
         package-manager-cache: false
-    - uses: actions/setup-go@v6
+    - uses: actions/setup-go@v7
       with:
         go-version-file: test/clients/go/go.mod
         cache-dependency-path: test/clients/*/go.sum
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
     - shell: bash
       run: |
         npm install --global pnpm@10

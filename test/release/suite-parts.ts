@@ -1,0 +1,80 @@
+/** The parts that consist of the suites of the three tiers. */
+import { ROTATIONS } from "../failover/rotation.ts";
+import { NODE_MAJORS, SHIPPED_MAJOR } from "../harness/node-releases.ts";
+import { allSuites, onRocksdb, type TieredSuite, UNIT } from "../suites.ts";
+import { draw, type Part, type Scope, type Step } from "./step.ts";
+
+/** These suites are short versions of a task, which runs in their place. */
+export const REPLACED_BY_TASK: Readonly<Record<string, string>> = {
+  "test/corruption/corruption.slow.test.ts": "corruption",
+  "test/diff/json-bodies.slow.test.ts": "diff --json",
+  "test/diff/short.slow.test.ts": "diff",
+  "test/e2e/kill.slow.test.ts": "kill",
+  "test/e2e/undo.slow.test.ts": "undo",
+  "simulation, more seeds": "sim",
+  "simulation, recovery": "sim-recovery",
+  "simulation, self-replacement": "sim-self-replacement",
+};
+
+/** Of the long suites in each directory, one in this many runs. */
+export const LONG_PERIOD = 8;
+
+const FAILOVER_MATRIX = "test/failover/matrix.long.test.ts";
+/** These test the files that a release publishes, so they always run. */
+const ARTIFACT_SUITES = /^test\/package\/(archive|system-package)\./;
+/** These run on RocksDB in addition to the suites that CI repeats on it. */
+const FAULT_SUITES =
+  /^test\/(failover\/(?!etcd|matrix)|linearizability\/|soak\/soak\.|e2e\/(failover|leader-step-down|paused-member|split-brain)\.)/;
+
+function longSteps(suites: readonly Step[], scope: Scope): Step[] {
+  const directoryOf = ({ name }: Step): string | undefined => name.split("/")[1];
+  const isDrawn = (suite: Step): boolean => {
+    const siblings = suites.filter((other) => directoryOf(other) === directoryOf(suite));
+    return ARTIFACT_SUITES.test(suite.name) || draw(scope, siblings, LONG_PERIOD).includes(suite);
+  };
+  const matrix = suites.find(({ name }) => name === FAILOVER_MATRIX)!;
+  // The matrix takes the longest, so it starts first.
+  return [
+    ...draw(scope, [...Array(ROTATIONS).keys()]).map((rotation) => ({
+      ...matrix,
+      name: `${matrix.name} (rotation ${rotation})`,
+      env: { SEED: String(rotation) },
+    })),
+    ...suites.filter((suite) => suite !== matrix && isDrawn(suite)),
+  ];
+}
+
+function runtimeSteps(suites: readonly TieredSuite[], scope: Scope): Step[] {
+  const everywhere = suites.filter(({ repeats }) => repeats?.includes("every-node"));
+  const others = suites.filter(({ repeats }) => repeats?.includes("newest-node"));
+  return NODE_MAJORS.filter((major) => major !== SHIPPED_MAJOR).flatMap((nodeMajor) => {
+    const isOutermost = nodeMajor === NODE_MAJORS[0] || nodeMajor === NODE_MAJORS.at(-1);
+    const unit = scope.isFull && isOutermost ? UNIT : [];
+    const drawn = draw({ ...scope, seed: scope.seed + nodeMajor }, others);
+    return [...unit, ...drawn, ...everywhere].map((suite) => ({
+      ...suite,
+      name: `${suite.name} (Node ${nodeMajor})`,
+      nodeMajor,
+    }));
+  });
+}
+
+export function suiteParts(scope: Scope): Part[] {
+  const suites = allSuites()
+    .filter(({ name }) => !(name in REPLACED_BY_TASK))
+    .map((suite) =>
+      suite.script[0] === "test/unit.ts"
+        ? { ...suite, script: [...suite.script, `--seed=${scope.seed}`] }
+        : suite,
+    );
+  const inTier = (name: string): Step[] => suites.filter(({ tier }) => tier === name);
+  const storage = suites.filter(({ repeats }) => repeats?.includes("rocksdb"));
+  const faults = suites.filter(({ name }) => FAULT_SUITES.test(name));
+  return [
+    { name: "core", steps: inTier("core") },
+    { name: "extended", steps: inTier("extended") },
+    { name: "long", steps: longSteps(inTier("long"), scope) },
+    { name: "rocksdb", steps: [...draw(scope, faults), ...storage].map(onRocksdb) },
+    { name: "runtimes", steps: runtimeSteps(suites, scope) },
+  ].map((part) => ({ ...part, isConcurrent: true }));
+}
