@@ -44,6 +44,7 @@ jobs:
             deploy,
             soak,
             growth,
+            safeguards,
             vm,
           ]
         exclude:

@@ -145,6 +145,10 @@ export function taskParts(scope: Scope): Part[] {
     deploy: deploy(scope),
     soak: soak(scope),
     growth: onEngines(scope, growth(512), ...(isFull ? [growth(2048)] : [])),
+    safeguards: [
+      seeded(scope, "safeguards"),
+      ...(isFull ? [seeded(scope, "safeguards --filled")] : []),
+    ],
     ...(isFull && { vm }),
   };
   return [
