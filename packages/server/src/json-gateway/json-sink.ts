@@ -1,5 +1,10 @@
 import type { ApiMethod } from "@kvorum/proto";
-import type { LongMessage } from "../lib/long-message.ts";
+import {
+  getRetainedBytes,
+  isLazy,
+  type LazyMessage,
+  type LongMessage,
+} from "../lib/long-message.ts";
 import type { Slicer } from "../lib/steps.ts";
 import { slicedText, waitForDrain } from "../lib/sliced-text.ts";
 import { type ResponseWriter, sendResponse } from "../rpc/http1-response.ts";
@@ -7,7 +12,7 @@ import { Http1Delivery } from "../rpc/http1-delivery.ts";
 import type { ResponseSink } from "../rpc/service.ts";
 import type { RpcError } from "../rpc/status.ts";
 import { errorBody, toHttpStatus } from "./http-status.ts";
-import { wireToJson } from "./wire-to-json.ts";
+import { READ_BYTES, wireToJson } from "./wire-to-json.ts";
 
 export const JSON_TYPE = { "content-type": "application/json" };
 
@@ -37,6 +42,7 @@ export class JsonSink implements ResponseSink<unknown> {
   #drainListener: (() => void) | undefined = undefined;
   /** The messages of a stream that are not fully written yet, oldest first. */
   readonly #queue: (Uint8Array | LongMessage)[] = [];
+  #queuedBytes = 0;
   /** Set once the call has ended: the text that follows the queued messages. */
   #lastLine: string | undefined = undefined;
 
@@ -49,13 +55,13 @@ export class JsonSink implements ResponseSink<unknown> {
   }
 
   get bufferedBytes(): number {
-    return this.#response.writableLength + this.delivery.queuedBytes;
+    return this.#response.writableLength + this.#queuedBytes;
   }
 
   get isWritable(): boolean {
     if (this.#hasEnded) return false;
     if (this.#queue.length === 0) return !this.#response.writableNeedDrain;
-    return this.delivery.queuedBytes < QUEUED_BYTES_MAX;
+    return this.#queuedBytes < QUEUED_BYTES_MAX;
   }
 
   write(message: unknown): boolean {
@@ -66,10 +72,11 @@ export class JsonSink implements ResponseSink<unknown> {
     if (this.#hasEnded) return false;
     this.#options.onMessage(message.length, content);
     if (!this.#response.headersSent) this.#response.writeHead(200, JSON_TYPE);
-    if (this.#queue.length === 0 && message.length <= INLINE_BYTES_MAX) {
+    if (this.#queue.length === 0 && message.length <= INLINE_BYTES_MAX && !isLazy(message)) {
       return this.delivery.write([...this.#line(message)].join(""));
     }
-    this.delivery.queuedBytes += message.length;
+    this.#queuedBytes += message.length;
+    this.delivery.queuedBytes += getRetainedBytes(message);
     if (this.#queue.push(message) === 1) this.#writeQueue().catch((error) => this.#fail(error));
     return this.isWritable;
   }
@@ -131,13 +138,33 @@ export class JsonSink implements ResponseSink<unknown> {
   async #writeQueue(): Promise<void> {
     const slicer = this.#options.getSlicer();
     for (let message = this.#queue[0]; message !== undefined; message = this.#queue[0]) {
-      await this.#writeSliced(this.#line(message), slicer);
+      const retainedBytes = getRetainedBytes(message);
+      if (isLazy(message)) await this.#writeLazy(message, slicer);
+      else await this.#writeSliced(this.#line(message), slicer);
       if (this.#response.destroyed) return;
       this.#queue.shift();
-      this.delivery.queuedBytes -= message.length;
+      this.#queuedBytes -= message.length;
+      this.delivery.queuedBytes -= retainedBytes;
     }
     if (this.#hasEnded) this.#endStream();
     else this.#notifyIfWritable();
+  }
+
+  async #writeLazy(message: LazyMessage, slicer: Slicer): Promise<void> {
+    const line = this.#line(message);
+    let loading: Promise<unknown> | undefined;
+    const destroy = (): unknown => this.#response.destroy();
+    function* whileLoaded(): Generator<string> {
+      while ((loading = message.load(READ_BYTES)?.catch(destroy)) === undefined) {
+        const piece = line.next();
+        if (piece.done === true) return;
+        yield piece.value;
+      }
+    }
+    do {
+      await this.#writeSliced(whileLoaded(), slicer);
+      await loading;
+    } while (loading !== undefined && !this.#response.destroyed);
   }
 
   async #writeSliced(chunks: Iterable<string>, slicer: Slicer): Promise<void> {

@@ -155,6 +155,7 @@ export class WebSocketChannel extends EventEmitter implements ResponseWriter {
 
   destroy(): void {
     this.#webSocket.terminate();
+    this.#onClose();
   }
 
   #onMessage(message: Buffer): void {

@@ -6,7 +6,8 @@ import { getSchema, toJson } from "./json-message.ts";
 
 /** A message up to this size is decoded at once. */
 const WHOLE_BYTES_MAX = 8 * 1024;
-const READ_BYTES = 64 * 1024;
+/** Producing one piece takes at most this much from the message. */
+export const READ_BYTES: number = 64 * 1024;
 /** A multiple of three, so that only the last piece of a value has padding. */
 const BASE64_BYTES = 48 * 1024;
 const VARINT_BYTES_MAX = 10;

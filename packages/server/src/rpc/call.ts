@@ -1,5 +1,5 @@
 /** A gRPC call over HTTP/2: the parts that unary and streaming calls share. */
-import { toBytes, type LongMessage } from "../lib/long-message.ts";
+import { isLazy, toBytes, type LongMessage } from "../lib/long-message.ts";
 import { BaseCall, type BaseCallContext } from "./base-call.ts";
 import { gzipMessage, shouldGzip } from "./compression.ts";
 import type { Deadlines, Expiring } from "./deadlines.ts";
@@ -159,7 +159,7 @@ export abstract class ServerCall extends BaseCall implements Expiring {
     this.meter?.sent(message.length, content);
     this.counts.responses += 1;
     this.counts.responseBytes += message.length;
-    const mayGzip = this.request.isGzip && shouldGzip(message);
+    const mayGzip = this.request.isGzip && shouldGzip(message) && !isLazy(message);
     if (mayGzip && this.connection.scheduler.tryCompress(message.length)) {
       this.stream.host.sendBody(this.stream, gzipMessage(toBytes(message)));
     } else {

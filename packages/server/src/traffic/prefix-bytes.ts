@@ -54,12 +54,7 @@ export function responseBytesUnder(prefix: Uint8Array, response: unknown): numbe
   if (response === undefined) return 0;
   if (response instanceof LargeRangeResponse) return largeRangeBytes(prefix, response);
   if (response instanceof LargeDeleteResponse) return largeRangeBytes(prefix, response.previous);
-  if (response instanceof EventsResponse) {
-    const start = bytesToKey(prefix);
-    return sum(response.changes, (change) =>
-      change.key.startsWith(start) ? change.eventBytes(response.withPrevious) : 0,
-    );
-  }
+  if (response instanceof EventsResponse) return response.bytesUnder(bytesToKey(prefix));
   const { kv, prevKv, kvs, prevKvs, responses, changes, node, prevNode } = response as KeyFields;
   if (node !== undefined) return treeBytes(Buffer.from(prefix).toString(), [node, prevNode ?? {}]);
   const versionBytes = (version: KeyValue | undefined): number =>

@@ -5,7 +5,7 @@
  */
 import type { Clock } from "../../env/env.ts";
 import { FifoQueue } from "../../lib/fifo-queue.ts";
-import type { LongMessage } from "../../lib/long-message.ts";
+import { getRetainedBytes, isLazy, type LongMessage } from "../../lib/long-message.ts";
 import { ConnectionError, Http2Code } from "./error-codes.ts";
 import { Flag, FRAME_HEADER_BYTES, FrameType, putFrameHeader, WINDOW_BYTES_MAX } from "./frames.ts";
 import { HpackEncoder, type OutgoingField } from "./hpack/encoder.ts";
@@ -31,10 +31,6 @@ function messagePrefix(length: number): Buffer {
   prefix[0] = 0;
   prefix.writeUInt32BE(length, 1);
   return prefix;
-}
-
-function getRetainedBytes(message: Uint8Array | LongMessage): number {
-  return message instanceof Uint8Array ? message.length : message.retainedBytes;
 }
 
 export interface SenderOptions {
@@ -220,7 +216,8 @@ export class Sender {
   }
 
   #makeReady(stream: Http2Stream): void {
-    if (stream.isReady || stream.queuedBytes === 0 || stream.sendWindow <= 0) return;
+    if (stream.isReady || stream.isLoading || stream.queuedBytes === 0 || stream.sendWindow <= 0)
+      return;
     stream.isReady = true;
     this.#ready.push(stream);
   }
@@ -263,7 +260,10 @@ export class Sender {
 
   #sendQueued(stream: Http2Stream): void {
     const windows = Math.min(stream.sendWindow, this.#window);
-    const length = Math.min(stream.queuedBytes, windows, FRAME_BYTES_MAX);
+    const length = this.#countLoaded(
+      stream,
+      Math.min(stream.queuedBytes, windows, FRAME_BYTES_MAX),
+    );
     if (length <= 0) return;
     const { output } = this.#writer;
     output.used = this.#startData(stream, length, 0);
@@ -280,6 +280,38 @@ export class Sender {
       this.#writer.afterWrite(this.#iterationBytesMax / 2);
     }
     if (stream.isTracked) this.#track(stream, length);
+  }
+
+  /** Returns how many of the next `length` bytes can be sent now. A lazy message gets frames of its own. */
+  #countLoaded(stream: Http2Stream, length: number): number {
+    for (let i = 0, start = -stream.queueOffset; Math.max(start, 0) < length; i++) {
+      const message = stream.queue![i]!;
+      if (isLazy(message)) {
+        if (i > 0) return start;
+        const loading = message.load(length);
+        if (loading === undefined) return Math.min(length, start + message.length);
+        void this.#resumeAfter(stream, loading);
+        return 0;
+      }
+      start += message.length;
+    }
+    return length;
+  }
+
+  async #resumeAfter(stream: Http2Stream, loading: Promise<void>): Promise<void> {
+    stream.isLoading = true;
+    try {
+      await loading;
+    } catch {
+      if (stream.isClosed) return;
+      // A status cannot follow half a message. etcd's client resumes its watches after this code.
+      stream.host.reset(stream, Http2Code.INTERNAL_ERROR);
+      stream.owner?.onCanceled();
+      return;
+    }
+    stream.isLoading = false;
+    this.#makeReady(stream);
+    this.pump();
   }
 
   #moveQueued(stream: Http2Stream, length: number): void {

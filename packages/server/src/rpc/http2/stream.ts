@@ -75,6 +75,8 @@ export class Http2Stream implements QueueItem {
   /** True while the stream is in the sender's ready queue, at position `queueIndex`. */
   isReady = false;
   queueIndex = 0;
+  /** True while the first queued message loads its next bytes. */
+  isLoading = false;
   /** True for a "tracked" stream: one whose owner needs `onSent` callbacks. */
   isTracked = false;
   /** For tracked streams: bytes written that the socket has not accepted yet. */
