@@ -112,6 +112,14 @@ export class ReplaceableBackend implements Backend {
     return this.#live.get(bucket, key);
   }
 
+  estimateRecordBytes(key: Uint8Array): number {
+    return this.#live.estimateRecordBytes(key);
+  }
+
+  get recordBlocks(): number {
+    return this.#inner.recordBlocks;
+  }
+
   locateRecord(key: Uint8Array): FileExtent | undefined {
     return this.#live.locateRecord(key);
   }

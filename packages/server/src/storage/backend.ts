@@ -102,6 +102,10 @@ export interface Backend {
     keys: readonly Uint8Array[],
     memory?: SlabArena,
   ): Promise<(Uint8Array | undefined)[]>;
+  /** Estimates the size of a `keyValue` record without reading it. A small one may count as 0. */
+  estimateRecordBytes(key: Uint8Array): number;
+  /** The number of blocks of `keyValue` records, whose keys are in memory. */
+  readonly recordBlocks: number;
   /** Locates the block of a durable `keyValue` record, if that block is in a blob file and has no other record. */
   locateRecord(key: Uint8Array): FileExtent | undefined;
   /**

@@ -67,6 +67,13 @@ export class AppendedBlocks implements EngineBatch {
     return record === undefined ? undefined : recordValue(this.#slab(record), this.#offset(record));
   }
 
+  /** Returns the stored size of a record, or undefined if it is absent. */
+  findBytes(key: Uint8Array): number | undefined {
+    const record = this.#findRecord(key);
+    if (record === undefined) return undefined;
+    return recordEnd(this.#slab(record), this.#offset(record)) - this.#offset(record);
+  }
+
   /** Returns the block's engine key. No records may be added afterward. */
   keyAt(block: number): Uint8Array {
     const first = this.#blocks[block]!;

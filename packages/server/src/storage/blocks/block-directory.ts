@@ -35,6 +35,12 @@ export class BlockDirectory {
   #pages: Page[] = [];
   /** The keys of `#pages`, in the form that `countUpTo` searches. */
   #pageKeys: Page = createPage("", []);
+  #size = 0;
+
+  /** The number of blocks. */
+  get size(): number {
+    return this.#size;
+  }
 
   /** Adds a page read from the engine. Pages must arrive in order. */
   load(key: Uint8Array, bytes: Uint8Array): void {
@@ -57,6 +63,7 @@ export class BlockDirectory {
     if (startsPage) this.#addPage(createPage(block, []));
     const { blocks, prefixes } = this.#pages.at(-1)!;
     blocks.push(block);
+    this.#size++;
     prefixes.push(bytesPrefix(key));
   }
 
@@ -92,6 +99,7 @@ export class BlockDirectory {
         continue;
       }
       const blocks = page.blocks.filter((block) => !removed.has(block));
+      this.#size -= page.blocks.length - blocks.length;
       const previous = pages.at(-1);
       if (previous !== undefined && previous.blocks.length + blocks.length <= PAGE_BLOCKS_MAX) {
         previous.blocks.push(...blocks);
@@ -112,6 +120,7 @@ export class BlockDirectory {
 
   #addPage(page: Page): void {
     this.#pages.push(page);
+    this.#size += page.blocks.length;
     this.#pageKeys.blocks.push(page.key);
     this.#pageKeys.prefixes.push(stringPrefix(page.key));
   }

@@ -3,7 +3,7 @@
  * locates a record's block and computes the writes needed to delete records.
  */
 import { useNativeChecksums } from "../../env/native-checksums.ts";
-import { copyBytes, keyToBytes } from "../../lib/bytes.ts";
+import { bytesToKey, copyBytes, keyToBytes } from "../../lib/bytes.ts";
 import type { SlabArena } from "../../lib/slab-arena.ts";
 import { engineKey, iterateBucket } from "../bucket-iterator.ts";
 import { buckets } from "../buckets.ts";
@@ -31,6 +31,8 @@ const RANGES_PER_SLICE = 1024;
 const NO_BLOCK = Buffer.alloc(0);
 /** The shared view is closed after this many checkpoints, because it pins deleted data on disk. */
 const VIEW_CHECKPOINTS_MAX = 16;
+/** Assumed for a block outside the blob files, whose size is known only once it is read. */
+const UNKNOWN_BLOCK_BYTES = 128 * 1024;
 
 type Values = (Uint8Array | undefined)[];
 
@@ -123,6 +125,17 @@ export class BlockStore {
   /** Returns the keys of the blocks that can contain a key from `first` up to and including `last`. */
   findBlocks(first: Uint8Array, last: Uint8Array): string[] {
     return this.#directory.findBlocks(first, last);
+  }
+
+  get size(): number {
+    return this.#directory.size;
+  }
+
+  /** Only the first record of a block can be large, so it stands for the whole block. */
+  estimateRecordBytes(key: Uint8Array): number {
+    const block = this.#directory.findBlock(key);
+    if (block !== bytesToKey(key)) return 0;
+    return this.#engine.locate?.(blockEngineKey(block))?.length ?? UNKNOWN_BLOCK_BYTES;
   }
 
   /** Locates the block of a record if it is known, without reading it, to hold no other record. */

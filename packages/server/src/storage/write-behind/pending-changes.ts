@@ -77,6 +77,10 @@ export class PendingChanges {
     return bucket === buckets.keyValue ? this.#blocks.find(key) : this.#buckets[bucket]!.find(key);
   }
 
+  findRecordBytes(key: Uint8Array): number | undefined {
+    return this.#blocks.findBytes(key);
+  }
+
   /** Returns the new blocks, and all other changes except `deletedRecords`. No changes may be added afterward. */
   batches(): { readonly blocks: EngineBatch; readonly others: readonly EngineBatch[] } {
     const others = this.#buckets.flatMap((bucket) => bucket.batches());
@@ -136,6 +140,10 @@ class PendingBlocks {
     if (this.#isDeleted(key)) return DELETED;
     const value = this.#appended.find(key);
     return value === undefined ? undefined : { value };
+  }
+
+  findBytes(key: Uint8Array): number | undefined {
+    return this.#appended.findBytes(key);
   }
 
   /** Returns the new blocks. No records may be added afterward. */

@@ -146,6 +146,18 @@ export class WriteBehindBackend implements Backend {
     return values;
   }
 
+  estimateRecordBytes(key: Uint8Array): number {
+    return (
+      this.#current.findRecordBytes(key) ??
+      this.#frozen?.findRecordBytes(key) ??
+      this.#blocks.estimateRecordBytes(key)
+    );
+  }
+
+  get recordBlocks(): number {
+    return this.#blocks.size;
+  }
+
   locateRecord(key: Uint8Array): FileExtent | undefined {
     return this.#blocks.locateRecord(bytesToKey(key));
   }
