@@ -33,6 +33,7 @@ export function memberSettings(config: Config, walDirectory: string): MemberSett
     catchupEntries: flags["snapshot-catchup-entries"],
     logBytesMax: budgets.raftLog,
     cacheBytesMax: budgets.cache,
+    eventBytesMax: budgets.reads,
     walSegmentBytes: budgets.walSegment,
     quotaBytes: flags["quota-backend-bytes"],
     txnOpsMax: flags["max-txn-ops"],

@@ -44,10 +44,11 @@ export function createV2Service(member: KvorumMember, options: V2ServiceOptions)
   const history = member.features.history.service;
   const counts = new StoreCounts();
   const sequenceNumbers = new SequenceNumbers();
+  const budget = { usedBytes: 0, bytesMax: options.limits.budgets.reads };
   const keys = createKeysRoute({
     getTree: (caller, slicer) => new KeyTree(caller, env.clock, sequenceNumbers, slicer),
     wait: (caller, request, slicer) =>
-      waitForEvents({ member: caller, history }, env.clock, request, slicer),
+      waitForEvents({ member: caller, history, budget }, env.clock, request, slicer),
     raftIndex: () => member.core.driver.basicStatus().commit,
     counts,
   });

@@ -228,6 +228,16 @@ function watchMetrics({ watches }: MetricSources): MetricFamily[] {
       slowWatchers,
     ),
     counter("etcd_debugging_mvcc_events_total", "Events sent to watchers.", watches.eventsTotal),
+    gauge(
+      "kvorum_watch_cached_bytes",
+      "Memory of the events of large revisions that wait to be sent.",
+      watches.cachedBytes,
+    ),
+    counter(
+      "kvorum_watchers_oversized_total",
+      "Watchers canceled because the events of one revision did not fit in a message.",
+      watches.oversizedTotal,
+    ),
   ];
 }
 

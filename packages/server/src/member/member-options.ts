@@ -32,6 +32,8 @@ export interface MemberSettings {
   readonly logBytesMax?: number;
   /** Maximum size of the record cache. Default 24 MiB. */
   readonly cacheBytesMax?: number;
+  /** The memory for events that are read from the store for watchers. Default 256 MiB. */
+  readonly eventBytesMax?: number;
   /** 0 disables the quota. */
   readonly quotaBytes: number;
   readonly txnOpsMax: number;

@@ -140,6 +140,7 @@ export function createWatches(
     scheduler: state.scheduler,
     headerFields,
     fragmentBytes: settings.requestBytesMax + FRAGMENT_OVERHEAD_BYTES,
+    budgetBytes: settings.eventBytesMax,
     progressIntervalMs: settings.watchProgressIntervalMs,
     onFatal,
   });

@@ -19,9 +19,10 @@ export class Change {
   corruption: CorruptRecordError | undefined = undefined;
   /** Set if the previous version is corrupt, in which case the change cannot be sent to prevKv watchers. */
   previousCorruption: CorruptRecordError | undefined = undefined;
+  /** The record that the change replaced, if there is one and it has been loaded. */
+  previous: Uint8Array | undefined = undefined;
   readonly #stored: Uint8Array | undefined;
   #record: Uint8Array | undefined = undefined;
-  #previous: Uint8Array | undefined | null = null;
 
   /** For a put, `stored` is the encoded `mvccpb.KeyValue`. */
   constructor(
@@ -52,13 +53,16 @@ export class Change {
     return this.#stored?.length ?? this.key.length;
   }
 
-  get isPreviousLoaded(): boolean {
-    return this.#previous !== null;
+  get retainedBytes(): number {
+    return this.recordBytes + (this.previous?.length ?? 0);
   }
 
-  /** Sets the previous version's record; undefined if there was none or it has been compacted. */
-  setPrevious(record: Uint8Array | undefined): void {
-    this.#previous = record;
+  get lacksPrevious(): boolean {
+    return !this.isCreate && this.previous === undefined;
+  }
+
+  withoutPrevious(): Change {
+    return new Change(this.key, this.main, this.sub, this.#stored, this.isCreate);
   }
 
   /** Returns the corruption error, if any, that prevents sending the change to a watcher. */
@@ -68,7 +72,7 @@ export class Change {
 
   /** Returns the size of the change encoded as an `mvccpb.Event`. */
   eventBytes(withPrevious: boolean): number {
-    const previous = withPrevious ? this.#previous : undefined;
+    const previous = withPrevious ? this.previous : undefined;
     const typeBytes = this.type === "delete" ? 2 : 0;
     const previousBytes = previous ? lengthDelimitedBytes(previous.length) : 0;
     return typeBytes + lengthDelimitedBytes(this.record.length) + previousBytes;
@@ -76,7 +80,7 @@ export class Change {
 
   /** Writes the `mvccpb.Event` and returns the end offset. */
   writeEvent(bytes: Uint8Array, start: number, withPrevious: boolean): number {
-    const previous = withPrevious ? this.#previous : undefined;
+    const previous = withPrevious ? this.previous : undefined;
     let offset = start;
     if (this.type === "delete") {
       bytes[offset++] = TYPE_TAG;
@@ -87,7 +91,7 @@ export class Change {
   }
 
   toEvent(withPrevious: boolean): Event {
-    const previous = withPrevious ? this.#previous : undefined;
+    const previous = withPrevious ? this.previous : undefined;
     return Event.create({
       type: this.type === "put" ? Event_EventType.PUT : Event_EventType.DELETE,
       kv: KeyValue.decode(this.record),

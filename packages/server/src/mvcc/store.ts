@@ -13,7 +13,7 @@ import { CorruptionError } from "../lib/corruption-error.ts";
 import { toError } from "../lib/error-code.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
 import type { Backend, FrozenView } from "../storage/backend.ts";
-import type { Change } from "./change.ts";
+import type { ChangeSet } from "./txn/change-set.ts";
 import {
   finishedCompactKey,
   readCompactRevision,
@@ -69,7 +69,7 @@ export interface StoreOptions {
 }
 
 /** Receives the changes of each write transaction when it ends, in order. */
-export type ChangeListener = (revision: number, changes: readonly Change[]) => void;
+export type ChangeListener = (revision: number, changes: ChangeSet) => void;
 
 export interface RangeOptions {
   /** The client whose share of the scheduler the read uses. */
@@ -348,10 +348,10 @@ export class Store {
 
   #endWrite(txn: WriteTxn): void {
     this.#guard.end(txn);
-    if (txn.changes.length > 0) {
+    if (txn.changes !== undefined) {
       this.#state.currentRevision = txn.revision;
       this.#onChange?.(txn.revision, txn.changes);
-      if (this.#images?.isDueAfter(txn.changes.length) === true) void this.#writeImage();
+      if (this.#images?.isDueAfter(txn.changeCount) === true) void this.#writeImage();
     }
   }
 

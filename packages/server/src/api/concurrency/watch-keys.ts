@@ -1,5 +1,7 @@
 import { WatchCreateRequest, type WatchResponse } from "@kvorum/proto";
 import { createDeferred } from "../../lib/deferred.ts";
+import { isLazy, type LongMessage } from "../../lib/long-message.ts";
+import { readEvents } from "../../lib/read-events.ts";
 import type { WatchInterface } from "../../member/interfaces.ts";
 
 /**
@@ -11,12 +13,12 @@ export async function* watchKeys(
   member: WatchInterface,
   watchers: readonly Partial<WatchCreateRequest>[],
   signal: AbortSignal,
-): AsyncGenerator<WatchResponse, void, void> {
-  let next = createDeferred<WatchResponse | undefined>();
-  const stop = (): void => next.resolve(undefined);
+): AsyncGenerator<Pick<WatchResponse, "header" | "events">, void, void> {
+  let next = createDeferred<[WatchResponse?, (Uint8Array | LongMessage | undefined)?]>();
+  const stop = (): void => next.resolve([]);
   const stream = member.openWatchStream({
-    send(response) {
-      next.resolve(response);
+    send(response, encoded) {
+      next.resolve([response, encoded]);
       return false;
     },
   });
@@ -26,10 +28,20 @@ export async function* watchKeys(
       stream.create(WatchCreateRequest.create(watcher), () => undefined);
     }
     while (!signal.aborted) {
-      const response = await next.promise;
+      const [response, encoded] = await next.promise;
       if (response === undefined || response.canceled) return;
       next = createDeferred();
-      yield response;
+      if (isLazy(encoded)) {
+        try {
+          for await (const event of readEvents(encoded))
+            yield { header: response.header, events: [event] };
+        } catch {
+          // As after a compaction, the caller reads the keys again.
+          return;
+        }
+      } else {
+        yield response;
+      }
       stream.resume();
     }
   } finally {

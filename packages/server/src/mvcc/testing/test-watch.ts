@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import type { Clock } from "../../env/env.ts";
 import { nodeClock, nodeRandom } from "../../env/node-env.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
-import { type LongMessage, toBytes } from "../../lib/long-message.ts";
+import { isLazy, type LazyMessage, type LongMessage, toBytes } from "../../lib/long-message.ts";
 import { WatchableStore } from "../watch/watchable-store.ts";
 import type { WatchStream } from "../watch/watch-stream.ts";
 import { TestStore, type TestStoreOptions } from "./test-store.ts";
@@ -20,6 +20,8 @@ export interface TestWatchOptions extends TestStoreOptions {
   readonly fragmentBytes?: number;
   readonly progressIntervalMs?: number;
   readonly responseMs?: number;
+  readonly budgetBytes?: number | undefined;
+  readonly messageBytesMax?: number;
 }
 
 export class TestWatch {
@@ -34,6 +36,8 @@ export class TestWatch {
       random: { ...nodeRandom, nextInt: () => 0 },
       headerFields: () => memberHeader,
       fragmentBytes: options.fragmentBytes ?? 2 * 1024 * 1024,
+      budgetBytes: options.budgetBytes,
+      messageBytesMax: options.messageBytesMax,
       onFatal: (error) => {
         t.errors.push(error);
       },
@@ -75,6 +79,10 @@ export class TestClient {
   readonly responses: WatchResponse[] = [];
   /** Number of responses that the client accepts before it is full. */
   capacity: number;
+  /** Resolves once all responses so far have their events. */
+  loaded: Promise<void> = Promise.resolve();
+  /** The position of the first response that could not be read, at which a transport would reset the stream. */
+  resetIndex: number | undefined = undefined;
 
   constructor(watchable: WatchableStore, capacity: number) {
     this.capacity = capacity;
@@ -111,6 +119,15 @@ export class TestClient {
   }
 
   #receive(response: WatchResponse, encoded: Uint8Array | LongMessage | undefined): void {
+    if (isLazy(encoded)) {
+      const index = this.responses.push(WatchResponse.create({ ...response, events: [] })) - 1;
+      this.loaded = this.loaded.then(async () => {
+        const bytes = await loadAll(encoded).catch(() => undefined);
+        if (bytes === undefined) this.resetIndex ??= index;
+        if (this.resetIndex === undefined) this.responses[index] = WatchResponse.decode(bytes!);
+      });
+      return;
+    }
     const copy = WatchResponse.create({ ...response, events: response.events });
     if (encoded !== undefined) {
       assert.deepEqual(
@@ -121,6 +138,17 @@ export class TestClient {
     }
     this.responses.push(WatchResponse.decode(WatchResponse.encode(copy)));
   }
+}
+
+export async function loadAll(message: LazyMessage): Promise<Buffer> {
+  const bytes = Buffer.alloc(message.length);
+  for (let start = 0; start < bytes.length; ) {
+    const end = Math.min(2 * start + 7, bytes.length);
+    await message.load(end - start);
+    message.take(bytes, start, end);
+    start = end;
+  }
+  return bytes;
 }
 
 export function formatEvent({ type, kv, prevKv }: Event): string {

@@ -182,7 +182,7 @@ class Execution {
     response.header = this.#header();
     txn.checkResponse(response);
     if (!this.#options.needsResponse || !this.#reads.isNeeded) return response;
-    const appliedAt = txn.changes.length > 0 ? txn.revision : undefined;
+    const appliedAt = txn.changeCount > 0 ? txn.revision : undefined;
     return new PendingResponse(this.#store.state, response, this.#reads, appliedAt);
   }
 
@@ -223,7 +223,7 @@ class Execution {
       });
     }
     const range = toKeyInterval(key, rangeEnd);
-    const before = txn.changes.length;
+    const before = txn.changeCount;
     if (range.isPoint) {
       txn.deleteRange(range);
     } else {
@@ -236,7 +236,7 @@ class Execution {
         next = txn.deleteSlice(next, range.end, stepKeys);
       }
     }
-    response.deleted = txn.changes.length - before;
+    response.deleted = txn.changeCount - before;
     response.header = this.#header();
     meter.count(Math.min(response.deleted, STEP_KEYS) * WRITE_KEYS);
   }

@@ -13,6 +13,7 @@ import { createDeferred, type Deferred } from "../../lib/deferred.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { Change } from "../change.ts";
 import { CorruptRecordError, ResponseUnavailableError } from "../records/corrupt-records.ts";
+import { ChangeSet } from "./change-set.ts";
 import type { WriteBuffer } from "./write-buffer.ts";
 import type { KeyIndex } from "../index/key-index.ts";
 import { encodePutMeta, encodeTombstoneMeta } from "../records/key-meta.ts";
@@ -38,13 +39,11 @@ export interface TxnOwner {
   readonly onEnd: (txn: WriteTxn) => void;
 }
 
-const NO_CHANGES: readonly Change[] = [];
 const LARGE_VALUE_BYTES = 2 * 1024;
 
 export class WriteTxn {
   readonly beginRevision: number;
-  /** Allocated with the first change, because most transactions make only one and a growing array over-allocates. */
-  #changes: Change[] | undefined = undefined;
+  #changes: ChangeSet | undefined = undefined;
   readonly #state: StoreState;
   readonly #owner: TxnOwner;
   readonly #buffer: WriteBuffer | undefined;
@@ -59,14 +58,18 @@ export class WriteTxn {
     this.#buffer = buffer;
   }
 
-  /** The changes made so far, ordered by sub revision. */
-  get changes(): readonly Change[] {
-    return this.#changes ?? NO_CHANGES;
+  /** The changes made so far, if any. */
+  get changes(): ChangeSet | undefined {
+    return this.#changes;
+  }
+
+  get changeCount(): number {
+    return this.#changes?.size ?? 0;
   }
 
   /** The store's revision after this transaction. The transaction's own ranges treat it as current. */
   get revision(): number {
-    return this.changes.length > 0 ? this.beginRevision + 1 : this.beginRevision;
+    return this.changeCount > 0 ? this.beginRevision + 1 : this.beginRevision;
   }
 
   get isIncremental(): boolean {
@@ -80,7 +83,7 @@ export class WriteTxn {
     counts.putBytes += key.length + value.length;
     const state = this.#state;
     const main = this.beginRevision + 1;
-    const sub = this.changes.length;
+    const sub = this.changeCount;
     const keyString = bytesToKey(key);
     const keyIndex = state.index.getOrCreate(keyString);
     const isCreate = keyIndex.isDeleted;
@@ -108,7 +111,7 @@ export class WriteTxn {
     state.keysTotal += isCreate ? 1 : 0;
     const copy = shouldCache ? state.cache.put(keyIndex, record) : this.#copyForWatchers(record);
     const change = new Change(keyString, main, sub, copy, isCreate);
-    if (replaced !== undefined) change.setPrevious(replaced);
+    change.previous = replaced;
     this.#add(change);
     this.#moveLease(keyIndex, keyString, lease);
   }
@@ -116,14 +119,14 @@ export class WriteTxn {
   /** Returns the number of keys deleted. */
   deleteRange(range: KeyInterval): number {
     this.#owner.counts.deletes += 1;
-    const before = this.changes.length;
+    const before = this.changeCount;
     if (range.isPoint) {
       const keyIndex = this.#state.index.get(range.start);
       if (keyIndex?.isDeleted === false) this.#delete(range.start, keyIndex);
     } else {
       this.deleteSlice(range.start, range.end, Infinity);
     }
-    return this.changes.length - before;
+    return this.changeCount - before;
   }
 
   /** Deletes up to `limit` keys from [start, end). Returns the key to resume from, or undefined when done. */
@@ -145,9 +148,7 @@ export class WriteTxn {
   planRange(request: RangeRequest): RangePlan {
     this.#owner.counts.ranges += 1;
     const plan = planRange(this.#state, request, this.revision, true);
-    return plan.atRevision > this.beginRevision
-      ? { ...plan, beforeSub: this.changes.length }
-      : plan;
+    return plan.atRevision > this.beginRevision ? { ...plan, beforeSub: this.changeCount } : plan;
   }
 
   /** Like `get`, for the response's `prevKv`. Corruption is deferred to `checkResponse` instead of thrown. */
@@ -169,7 +170,7 @@ export class WriteTxn {
   /** Returns `response`, or throws if a record that it needs was corrupt. Call this after `end`. */
   checkResponse<T>(response: T): T {
     if (this.#corruption === undefined) return response;
-    throw this.changes.length === 0
+    throw this.changeCount === 0
       ? this.#corruption
       : new ResponseUnavailableError(this.revision, this.#corruption);
   }
@@ -194,7 +195,7 @@ export class WriteTxn {
   #delete(key: string, keyIndex: KeyIndex): void {
     const state = this.#state;
     const main = this.beginRevision + 1;
-    const sub = this.changes.length;
+    const sub = this.changeCount;
     const replaced = this.#getReplacedRecord(keyIndex);
     keyIndex.tombstone(main, sub);
     const meta = encodeTombstoneMeta(main, sub, keyToBytes(key));
@@ -205,14 +206,18 @@ export class WriteTxn {
     }
     state.keysTotal--;
     const change = new Change(key, main, sub, undefined, false);
-    if (replaced !== undefined) change.setPrevious(replaced);
+    change.previous = replaced;
     this.#add(change);
     this.#moveLease(keyIndex, key, 0n);
   }
 
+  get #isLarge(): boolean {
+    return this.#changes !== undefined && this.#changes.list === undefined;
+  }
+
   #add(change: Change): void {
-    if (this.#changes === undefined) this.#changes = [change];
-    else this.#changes.push(change);
+    if (this.#changes === undefined) this.#changes = new ChangeSet(change);
+    else this.#changes.add(change);
   }
 
   /**
@@ -220,13 +225,15 @@ export class WriteTxn {
    * version that it replaces is cached, or watchers will need it as a previous version.
    */
   #shouldCache(keyIndex: KeyIndex, value: Uint8Array): boolean {
-    if (value.length < LARGE_VALUE_BYTES || this.#owner.capturesPrevious) return true;
+    if (value.length < LARGE_VALUE_BYTES) return true;
+    if (this.#isLarge) return false;
+    if (this.#owner.capturesPrevious) return true;
     return this.#state.cache.get(keyIndex) !== undefined;
   }
 
   /** The copy outlives minor collections. From Node's shared pool, it would keep short-lived buffers alive as well. */
   #copyForWatchers(record: Uint8Array): Uint8Array {
-    if (!this.#owner.capturesRecords) return EMPTY;
+    if (!this.#owner.capturesRecords || this.#isLarge) return EMPTY;
     const copy = Buffer.allocUnsafeSlow(record.length);
     copy.set(record);
     return copy;

@@ -1,7 +1,7 @@
 import { RingBuffer } from "../../lib/ring-buffer.ts";
 import type { Change } from "../change.ts";
 
-/** Memory used by a change, excluding its record. */
+/** Memory used by a change, excluding its records. */
 const OVERHEAD_BYTES = 200;
 /** The part of the size limit that applies while no watcher lags. It serves watches that resume after a reconnect. */
 const SYNCED_FRACTION = 1 / 8;
@@ -37,7 +37,7 @@ export class ChangeWindow {
   add(changes: readonly Change[], hasSlowWatchers: boolean): void {
     let bytes = OVERHEAD_BYTES;
     for (const change of changes) {
-      bytes += change.recordBytes + OVERHEAD_BYTES;
+      bytes += change.retainedBytes + OVERHEAD_BYTES;
     }
     this.#entries.push({ changes, bytes });
     this.#bytes += bytes;

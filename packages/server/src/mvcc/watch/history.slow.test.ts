@@ -6,6 +6,7 @@ import { TimeSlicer } from "../time-slicer.ts";
 import { readHistory } from "./history.ts";
 
 const range = { start: "a", end: "z", isPoint: false };
+const limits = { previousAbove: Infinity, scanBytes: 7_000_000, batchBytes: 2 ** 20 };
 
 test("a long history is read in several scans that end at revision boundaries", async () => {
   const t = await TestStore.open();
@@ -24,17 +25,17 @@ test("a long history is read in several scans that end at revision boundaries", 
     let through = 0;
     for await (const batch of readHistory(t.store.state, range, from, {
       slicer: new TimeSlicer(nodeClock),
-      withPrevious: false,
+      ...limits,
     })) {
       assert.ok(batch.changes.every(({ main }) => main > through && main <= batch.throughRevision));
-      changes += batch.changes.length;
+      changes += batch.changes.length + (batch.runs?.length ?? 0);
       through = batch.throughRevision;
     }
     scans.push([through, changes]);
     from = through + 1;
   }
   assert.deepEqual(scans, [
-    [3, 2 * txnKeys],
-    [5, 2 * txnKeys],
+    [2, txnKeys],
+    [5, 3 * txnKeys],
   ]);
 });

@@ -6,6 +6,7 @@ import { TimeSlicer } from "../time-slicer.ts";
 import { readHistory } from "./history.ts";
 
 const range = { start: "a", end: "z", isPoint: false };
+const limits = { previousAbove: Infinity, scanBytes: 7_000_000, batchBytes: 2 ** 20 };
 
 test("a compaction waits for a read in progress", async () => {
   const t = await TestStore.open();
@@ -14,7 +15,7 @@ test("a compaction waits for a read in progress", async () => {
   }
   const batches = readHistory(t.store.state, range, 100, {
     slicer: new TimeSlicer(alwaysYieldClock()),
-    withPrevious: false,
+    ...limits,
   });
   const mains: number[] = [];
   const first = await batches.next();
@@ -45,7 +46,7 @@ test("recent changes are found while groups of older keys are skipped", async ()
   for (const key of ["k77", "k2999", "l"]) t.put(key, "newer");
   const keysFrom = async (from: number): Promise<string[]> => {
     const keys: string[] = [];
-    const options = { slicer: new TimeSlicer(alwaysYieldClock()), withPrevious: false };
+    const options = { slicer: new TimeSlicer(alwaysYieldClock()), ...limits };
     for await (const { changes } of readHistory(t.store.state, range, from, options)) {
       keys.push(...changes.map(({ key }) => key));
     }

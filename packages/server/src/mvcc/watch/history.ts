@@ -2,44 +2,40 @@
  * Reads the changes to a key range starting at a revision, oldest first, for watchers that lag far behind.
  *
  * One index scan over the range finds the revisions, and their records are then read in order, in batches. A
- * scan retains only about `CHANGES_MAX` of the lowest revisions, so a longer history takes several scans. A
- * batch never splits a revision.
+ * scan retains only the lowest revisions, so a longer history takes several scans. A
+ * batch never splits a revision, and a revision that is too large for one is only located.
  */
-import { EMPTY } from "../../lib/bytes.ts";
 import { partitionPoint } from "../../lib/partition-point.ts";
 import { type Meter, sortInSteps, type Steps, runSliced, type Slicer } from "../../lib/steps.ts";
-import { Change } from "../change.ts";
+import type { Change } from "../change.ts";
 import type { KeyIndex } from "../index/key-index.ts";
 import type { KeyGroup } from "../index/packed-leaf.ts";
 import type { StoreState } from "../store-state.ts";
+import { type ChangeRun, findRuns } from "./change-runs.ts";
+import { type IndexedChange, readChanges } from "./read-changes.ts";
+import { INDEXED_CHANGE_BYTES } from "./watch-limits.ts";
 import type { WatchedRange } from "./watcher.ts";
 
 const KEYS_PER_SLICE = 256;
-const CHANGES_MAX = 50_000;
 /** A scan takes this many versions of one key. */
 const VERSIONS_MAX = 10_000;
-/** Records are read in steps of about `READ_BYTES`. Their sizes are unknown in advance, so the steps start small. */
-const READ_CHANGES_MIN = 8;
-const READ_CHANGES_MAX = 500;
-const READ_BYTES = 1024 * 1024;
+const BATCH_CHANGES_MAX = 500;
 
 export interface HistoryBatch {
   /** Oldest first. */
   readonly changes: readonly Change[];
   /** All changes up to this revision are in this batch or an earlier one. */
   readonly throughRevision: number;
-  /** The size of the records. */
-  readonly bytes: number;
-  /** True if the batch is one revision that fills a batch by itself. */
-  readonly isLarge: boolean;
+  /** Replaces `changes` if the batch is one large revision, which is `throughRevision`. */
+  readonly runs?: readonly ChangeRun[];
 }
 
-interface IndexedChange {
-  readonly key: string;
-  readonly main: number;
-  readonly sub: number;
-  /** 0 for a deletion. */
-  readonly version: number;
+export interface HistoryOptions {
+  readonly slicer: Slicer;
+  /** Changes above this revision get their previous versions. It must not have been removed by a compaction. */
+  readonly previousAbove: number;
+  readonly scanBytes: number;
+  readonly batchBytes: number;
 }
 
 /**
@@ -50,81 +46,83 @@ export async function* readHistory(
   state: StoreState,
   range: WatchedRange,
   fromRevision: number,
-  { slicer, withPrevious }: { readonly slicer: Slicer; readonly withPrevious: boolean },
+  options: HistoryOptions,
 ): AsyncGenerator<HistoryBatch> {
-  state.pins.pin(fromRevision);
+  const { slicer } = options;
+  const pinned = fromRevision > options.previousAbove ? fromRevision - 1 : fromRevision;
+  state.pins.pin(pinned);
   try {
-    const scan = new ChangeScan(fromRevision, state.currentRevision, slicer);
+    const scan = new ChangeScan(fromRevision, state.currentRevision, options);
     await scanIndex(state, range, scan, slicer);
     const indexed = await runSliced(scan.sorted(), slicer);
-    let batch: HistoryBatch | undefined;
-    for await (const part of readParts(state, indexed, withPrevious, slicer)) {
-      if (batch === undefined || part.isLarge || isFull(batch)) {
-        if (batch !== undefined) yield batch;
-        batch = part;
-      } else {
-        const changes = [...batch.changes, ...part.changes];
-        batch = { ...part, changes, bytes: batch.bytes + part.bytes };
-      }
+    yield* readBatches(state, indexed, options);
+    yield { changes: [], throughRevision: scan.throughRevision };
+    if (indexed.length === 0 && scan.isTrimmed) {
+      const revision = scan.throughRevision + 1;
+      const runs = await runSliced(findRuns({ state, revision, meter: slicer }, range), slicer);
+      yield { changes: [], throughRevision: revision, runs };
     }
-    if (batch !== undefined) yield batch;
-    yield { changes: [], throughRevision: scan.throughRevision, bytes: 0, isLarge: false };
   } finally {
-    state.pins.unpin(fromRevision);
+    state.pins.unpin(pinned);
   }
 }
 
-function isFull({ changes, bytes }: Pick<HistoryBatch, "changes" | "bytes">): boolean {
-  return changes.length >= READ_CHANGES_MAX || bytes >= READ_BYTES;
-}
-
-/** Yields the whole revisions that one step reads, or one revision that takes several steps. */
-async function* readParts(
+async function* readBatches(
   state: StoreState,
   indexed: readonly IndexedChange[],
-  withPrevious: boolean,
-  slicer: Slicer,
+  { slicer, previousAbove, batchBytes }: HistoryOptions,
 ): AsyncGenerator<HistoryBatch> {
-  let stepChanges = READ_CHANGES_MIN;
+  const sizeOf = (changes: readonly Change[]): number =>
+    changes.reduce((sum, change) => sum + change.retainedBytes, 0);
+  /** The changes from `start` on that have been read. */
+  const read: Change[] = [];
   for (let start = 0; start < indexed.length; ) {
-    const end = findBatchEnd(indexed, start, stepChanges);
-    const isSingleRevision = indexed[start]!.main === indexed[end - 1]!.main;
-    const changes: Change[] = [];
-    let bytes = 0;
-    while (start < end) {
-      const step = indexed.slice(start, Math.min(end, start + stepChanges));
-      const read = await readChanges(state, step, withPrevious);
-      const stepBytes = read.reduce((sum, change) => sum + change.eventBytes(withPrevious), 0);
-      changes.push(...read);
-      bytes += stepBytes;
-      start += step.length;
-      const fitting = Math.ceil((step.length * READ_BYTES) / stepBytes);
-      stepChanges = Math.min(fitting, 8 * stepChanges, READ_CHANGES_MAX);
-      slicer.count(step.length, stepBytes);
+    const end = Math.min(start + BATCH_CHANGES_MAX, indexed.length);
+    while (start + read.length < end && sizeOf(read) < batchBytes) {
+      const options = { previousAbove, bytesMax: batchBytes - sizeOf(read) };
+      const step = await readChanges(state, indexed.slice(start + read.length, end), options);
+      read.push(...step);
+      slicer.count(step.length, sizeOf(step));
       await slicer.pause();
     }
-    const isLarge = isSingleRevision && isFull({ changes, bytes });
-    yield { changes, throughRevision: changes.at(-1)!.main, bytes, isLarge };
+    let bytes = 0;
+    const overflow = read.find((change) => (bytes += change.retainedBytes) > batchBytes);
+    const cut = (overflow ?? indexed[start + read.length])?.main ?? Infinity;
+    const first = indexed[start]!.main;
+    const below = Math.max(cut, first + 1);
+    const next = partitionPoint(indexed.length, (at) => indexed[at]!.main < below);
+    if (cut > first) {
+      yield { changes: read.splice(0, next - start), throughRevision: indexed[next - 1]!.main };
+    } else {
+      read.splice(0, next - start);
+      const runs = indexed.slice(start, next).map(({ key, sub }) => ({ key, sub, count: 1 }));
+      yield { changes: [], throughRevision: first, runs };
+    }
+    start = next;
   }
 }
 
 /** Collects the changes from `#fromRevision` to `throughRevision`. Lowers `throughRevision` if there are too many. */
 class ChangeScan {
   throughRevision: number;
+  /** True if the changes of later revisions were dropped for lack of memory. */
+  isTrimmed = false;
   readonly #fromRevision: number;
   readonly #meter: Meter;
   #changes: IndexedChange[] = [];
-  #lengthMax = 2 * CHANGES_MAX;
+  readonly #bytesMax: number;
+  #bytes = 0;
 
-  constructor(fromRevision: number, throughRevision: number, meter: Meter) {
-    this.#meter = meter;
+  constructor(fromRevision: number, throughRevision: number, options: HistoryOptions) {
+    this.#meter = options.slicer;
+    this.#bytesMax = options.scanBytes;
     this.#fromRevision = fromRevision;
     this.throughRevision = throughRevision;
   }
 
   /** True if the group has no changes to collect. */
   trySkip({ maxRevision }: KeyGroup): boolean {
-    return maxRevision < this.#fromRevision;
+    return maxRevision < this.#fromRevision || this.throughRevision < this.#fromRevision;
   }
 
   visit(key: string, keyIndex: KeyIndex): void {
@@ -141,15 +139,23 @@ class ChangeScan {
       this.#changes.push({ key, main, sub, version: keyIndex.versionAt(position) });
     }
     this.#meter.count(position - first);
+    this.#bytes += (position - first) * (INDEXED_CHANGE_BYTES + key.length);
   }
 
   /** Drops the highest revisions if there are too many changes. Never splits a revision. */
   *trim(): Steps<void> {
-    if (this.#changes.length <= this.#lengthMax) return;
+    if (this.#bytes <= 2 * this.#bytesMax) return;
     const sorted = yield* this.sorted();
-    this.throughRevision = sorted[CHANGES_MAX - 1]?.main ?? this.throughRevision;
+    this.#bytes = 0;
+    for (const { key, main } of sorted) {
+      this.#bytes += INDEXED_CHANGE_BYTES + key.length;
+      if (this.#bytes <= this.#bytesMax) continue;
+      this.#bytes = this.#bytesMax;
+      this.throughRevision = main - 1;
+      this.isTrimmed = true;
+      break;
+    }
     this.#changes = this.#truncate(sorted);
-    this.#lengthMax = 2 * Math.max(CHANGES_MAX, this.#changes.length);
   }
 
   *sorted(): Steps<IndexedChange[]> {
@@ -184,58 +190,4 @@ async function scanIndex(
     await runSliced(scan.trim(), slicer);
     await slicer.pause();
   }
-}
-
-/** Returns the end of a batch of whole revisions: those that fit in `count` changes, or else the first one. */
-function findBatchEnd(indexed: readonly IndexedChange[], start: number, count: number): number {
-  const cut = indexed[start + count]?.main ?? Infinity;
-  const below = Math.max(cut, indexed[start]!.main + 1);
-  return partitionPoint(indexed.length, (at) => indexed[at]!.main < below);
-}
-
-async function readChanges(
-  state: StoreState,
-  indexed: readonly IndexedChange[],
-  withPrevious: boolean,
-): Promise<Change[]> {
-  const puts = indexed.filter(({ version }) => version > 0);
-  const toRead: { main: number; sub: number }[] = puts.map(({ main, sub }) => ({ main, sub }));
-  const previous = withPrevious ? indexed.map((change) => findPreviousVersion(state, change)) : [];
-  for (const revision of previous) {
-    if (revision !== undefined) toRead.push(revision);
-  }
-  const records = await state.readRecords(
-    toRead.map(({ main }) => main),
-    toRead.map(({ sub }) => sub),
-  );
-  let nextPut = 0;
-  let nextPrevious = puts.length;
-  return indexed.map(({ key, main, sub, version }, i) => {
-    const record = version > 0 ? records[nextPut++] : undefined;
-    const isCorrupt = version > 0 && record === undefined;
-    const change = new Change(key, main, sub, isCorrupt ? EMPTY : record, version === 1);
-    if (isCorrupt) change.corruption = state.corruptRecords.report({ key, main, sub });
-    const prevRevision = previous[i];
-    if (withPrevious) {
-      const previousRecord = prevRevision === undefined ? undefined : records[nextPrevious++];
-      change.setPrevious(previousRecord);
-      if (prevRevision !== undefined && previousRecord === undefined) {
-        change.previousCorruption = state.corruptRecords.report({ key, ...prevRevision });
-      }
-    }
-    return change;
-  });
-}
-
-/** Returns the version before a change, unless it is compacted. */
-function findPreviousVersion(
-  state: StoreState,
-  { key, main, version }: IndexedChange,
-): { main: number; sub: number } | undefined {
-  const keyIndex = state.index.get(key);
-  if (version === 1 || keyIndex === undefined || main - 1 < state.compactRevision) return undefined;
-  const position = keyIndex.livePositionAt(main - 1);
-  return position < 0
-    ? undefined
-    : { main: keyIndex.mainAt(position), sub: keyIndex.subAt(position) };
 }

@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { WatchCreateRequest, WatchCreateRequest_FilterType, WatchResponse } from "@kvorum/proto";
 import { runEventLoop } from "../../env/testing/manual-clock.ts";
-import { type LongMessage, toBytes } from "../../lib/long-message.ts";
+import type { LazyMessage } from "../../lib/long-message.ts";
 import { alwaysYieldClock } from "../testing/test-store.ts";
-import { TestWatch } from "../testing/test-watch.ts";
+import { loadAll, TestWatch } from "../testing/test-watch.ts";
 
 const KEYS = 1500;
 
 async function setUp(): Promise<TestWatch> {
-  const w = await TestWatch.open({ clock: alwaysYieldClock(), fragmentBytes: 20_000 });
+  const w = await TestWatch.open({ clock: alwaysYieldClock(), fragmentBytes: 30_000 });
   const txn = w.t.store.beginWrite();
   for (let i = 0; i < KEYS; i++) txn.put(Buffer.from(`k${1000 + i}`), Buffer.from("v"), 0n);
   txn.end();
@@ -34,13 +34,14 @@ test("a large revision is delivered later and whole, without delaying watchers o
   assert.equal(whole.responses.length, 0);
   assert.deepEqual(other.formatEvents(), ["PUT z=1@4"]);
   await waitUntilSynced(w);
+  await Promise.all([whole.loaded, split.loaded]);
   const deletions = Array.from({ length: KEYS }, (_none, i) => `DELETE k${1000 + i}@3<-v`);
   assert.deepEqual(whole.formatEvents(), [...deletions, "PUT k=2@5"]);
   assert.equal(whole.responses[0]!.events.length, KEYS);
   assert.deepEqual(split.formatEvents(), whole.formatEvents());
   assert.deepEqual(
     split.responses.map(({ fragment }) => fragment),
-    [true, true, false, false],
+    [true, false, false],
   );
   assert.deepEqual(filtered.formatEvents(), ["PUT k=2@5"]);
 });
@@ -58,12 +59,12 @@ test("one client's watchers from old revisions do not delay another's catching u
   await waitUntilSynced(w);
 });
 
-test("large events are not copied for each watcher", async (t) => {
+test("large events are not copied for each watcher", async () => {
   const w = await TestWatch.open();
-  const sent: (Uint8Array | LongMessage)[] = [];
+  const sent: LazyMessage[] = [];
   for (let watchId = 1; watchId <= 50; watchId++) {
     const stream = w.watchable.openStream({
-      send: (_response, encoded) => sent.push(encoded!) > 0,
+      send: (_response, encoded) => sent.push(encoded as LazyMessage) > 0,
     });
     const range = { key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
     stream.create(WatchCreateRequest.create({ ...range, watchId }), () => undefined);
@@ -71,11 +72,14 @@ test("large events are not copied for each watcher", async (t) => {
   const value = Buffer.alloc(600_000, "v");
   const txn = w.t.store.beginWrite();
   for (const key of ["k1", "k2"]) txn.put(Buffer.from(key), value, 0n);
-  const { mock } = t.mock.method(Buffer, "allocUnsafe");
   txn.end();
   await waitUntilSynced(w);
-  assert.equal(mock.calls.filter((call) => call.arguments[0] > value.length).length, 1);
-  const responses = sent.map((message) => WatchResponse.decode(toBytes(message)));
+  assert.equal(Math.round(w.watchable.cachedBytes / value.length), 2);
+  assert.ok(sent.every(({ retainedBytes }) => retainedBytes < 1000));
+  const responses = (await Promise.all(sent.map(loadAll))).map((bytes) =>
+    WatchResponse.decode(bytes),
+  );
+  assert.equal(w.watchable.cachedBytes, 0);
   assert.equal(new Set(responses.map(({ watchId }) => watchId)).size, 50);
   for (const { events } of responses) assert.ok(value.equals(events[1]!.kv!.value));
 });

@@ -1,60 +1,227 @@
-/** Prepares the responses for a revision that is too large to filter and encode in one event-loop iteration. */
-import type { Meter, Steps } from "../../lib/steps.ts";
-import type { Change } from "../change.ts";
-import {
-  encodeEvents,
-  eventBytes,
-  type Fragment,
-  RESPONSE_OVERHEAD_BYTES,
-} from "./watch-response.ts";
-import type { Watcher } from "./watcher.ts";
+/**
+ * The events of a revision that may not fit in memory. A message starts with its length, so a first pass measures the
+ * events and divides them into chunks. Each chunk is read again when a client is ready for it, unless it is cached.
+ */
+import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import type { Clock, Timer } from "../../env/env.ts";
+import { getShare, type Requester } from "../../lib/client-share.ts";
+import type { FairLimiter } from "../../lib/fair-limiter.ts";
+import { runSliced, type Slicer } from "../../lib/steps.ts";
+import { type Change, lengthDelimitedBytes } from "../change.ts";
+import type { Scheduler } from "../scheduler.ts";
+import type { StoreState } from "../store-state.ts";
+import { type ChangeRun, listRun, RUN_CHANGES_MAX, RUN_KEY_BYTES_MAX } from "./change-runs.ts";
+import type { ChunkCache } from "./chunk-cache.ts";
+import { type IndexedChange, readChanges } from "./read-changes.ts";
+import { encodeEvents, RESPONSE_OVERHEAD_BYTES } from "./watch-response.ts";
 
-const STEP_CHANGES = 256;
-const STEP_BYTES = 256 * 1024;
+/** A compaction waits for clients that read the revision, but not for stalled ones, and not indefinitely. */
+const CHECK_MS = 1000;
+const STALLED_CHECKS = 5;
+const COMPACTED_CHECKS_MAX = 60;
+/** A chunk that starts at a longer key is found from the start of its run, so that it need not retain the key. */
+const RETAINED_KEY_BYTES_MAX = 1024;
+const RUN_BYTES = 80;
 
-export interface EncodedRevision {
-  /** Empty if the watcher's filters reject every change. */
-  readonly fragments: readonly Fragment[];
+export interface LargeRevisionOptions {
+  readonly state: StoreState;
+  readonly revision: number;
+  readonly withPrevious: boolean;
+  readonly noPut: boolean;
+  readonly noDelete: boolean;
+  readonly requester: Requester;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly cache: ChunkCache;
+  readonly loads: FairLimiter;
+  readonly chunkBytes: number;
+  readonly fragmentBytes: number;
+}
+
+export interface Chunk {
+  readonly runs: readonly ChangeRun[];
+  readonly bytes: number;
+  readonly events: number;
+  /** The readers that have yet to pass the chunk. */
+  readers: number;
+  loading: Promise<Uint8Array> | undefined;
+}
+
+interface ListedChange extends IndexedChange {
+  readonly run: ChangeRun;
+}
+
+export class LargeRevision {
+  readonly chunks: Chunk[] = [];
+  /** The sizes into which the events are split for a watcher that allows fragments. */
+  readonly fragments: number[] = [];
+  bytes = 0;
+  events = 0;
   /** A change that cannot be sent, in which case none is. */
-  readonly corrupt?: Change;
-}
+  corrupt: Change | undefined = undefined;
+  readonly #options: LargeRevisionOptions;
+  #runBytes = 0;
+  #readers = 1;
+  /** Set while the revision is pinned. */
+  #timer: Timer | undefined = undefined;
+  #idleChecks = 0;
+  #compactedChecks = 0;
 
-/** Watchers with the same key get the same events from a revision that they have not passed. */
-export function getEncodingKey({ withPrevious, fragment, filters }: Watcher): string {
-  return [withPrevious, fragment, filters?.noPut, filters?.noDelete].join();
-}
-
-export function* encodeRevision(
-  changes: readonly Change[],
-  { withPrevious, fragment: mayFragment, filters }: Watcher,
-  { fragmentBytes, meter }: { readonly fragmentBytes: number; readonly meter: Meter },
-): Steps<EncodedRevision> {
-  const fragments: Fragment[] = [];
-  let step: Change[] = [];
-  let [visited, stepBytes, responseBytes] = [0, 0, 0];
-  const endStep = (): void => {
-    if (step.length > 0) fragments.at(-1)!.chunks.push(encodeEvents(step, withPrevious));
-    meter.count(visited, stepBytes);
-    [step, visited, stepBytes] = [[], 0, 0];
-  };
-  for (const change of changes) {
-    if (++visited > STEP_CHANGES || stepBytes >= STEP_BYTES) {
-      endStep();
-      yield;
-    }
-    if ((change.type === "put" ? filters?.noPut : filters?.noDelete) === true) continue;
-    if (change.corruptionFor(withPrevious) !== undefined) return { fragments: [], corrupt: change };
-    const bytes = eventBytes(change, withPrevious);
-    if (fragments.length === 0 || (mayFragment && responseBytes + bytes >= fragmentBytes)) {
-      endStep();
-      fragments.push({ changes: [], chunks: [] });
-      responseBytes = RESPONSE_OVERHEAD_BYTES;
-    }
-    fragments.at(-1)!.changes.push(change);
-    step.push(change);
-    stepBytes += bytes;
-    responseBytes += bytes;
+  /** The caller has pinned the revision. It counts as a reader until it calls `release(0)`. */
+  constructor(options: LargeRevisionOptions) {
+    this.#options = options;
   }
-  endStep();
-  return { fragments };
+
+  /** The memory to charge to the newest reader. Cached chunks have their own limit. */
+  get retainedBytes(): number {
+    return this.#readers > 2 ? 0 : this.#runBytes;
+  }
+
+  async measure(runs: readonly ChangeRun[], slicer: Slicer): Promise<void> {
+    const listed: ListedChange[] = [];
+    for (let next = 0; next < runs.length || listed.length > 0; ) {
+      let keyBytes = listed.reduce((sum, { key }) => sum + key.length, 0);
+      while (
+        next < runs.length &&
+        listed.length < RUN_CHANGES_MAX &&
+        keyBytes < RUN_KEY_BYTES_MAX
+      ) {
+        const run = runs[next++]!;
+        for (const { key, main, sub, version } of await this.#list(run, slicer)) {
+          listed.push({ key, main, sub, version, run });
+          keyBytes += key.length;
+        }
+      }
+      const changes = await this.#read(listed, this.#options.chunkBytes, slicer);
+      this.corrupt = changes.find((change) => change.corruptionFor(true) !== undefined);
+      if (this.corrupt !== undefined) return;
+      if (changes.length > 0) this.#addChunk(toRuns(listed.splice(0, changes.length)), changes);
+      await slicer.pause();
+    }
+  }
+
+  /** Estimates the size of the events under a prefix from the first key of each run. */
+  bytesUnder(prefix: string): number {
+    let total = 0;
+    for (const { runs, bytes, events } of this.chunks) {
+      for (const { key, count } of runs)
+        if (key.startsWith(prefix)) total += (bytes * count) / events;
+    }
+    return total;
+  }
+
+  /** Adds a reader. Only the creator may do that. */
+  retain(): void {
+    this.#readers++;
+    for (const chunk of this.chunks) chunk.readers++;
+    if (this.#timer !== undefined) return;
+    this.#options.state.pins.pin(this.#pinnedRevision);
+    this.#scheduleCheck();
+  }
+
+  /** Removes a reader that has passed the chunks before `next`. */
+  release(next: number): void {
+    for (const chunk of this.chunks.slice(next)) this.pass(chunk);
+    if (--this.#readers === 0) this.#unpin();
+  }
+
+  pass(chunk: Chunk): void {
+    if (--chunk.readers === 0) this.#options.cache.delete(chunk);
+  }
+
+  /** Rejects if the chunk has been compacted or corrupted, or the store replaced, since it was measured. */
+  get(chunk: Chunk): Uint8Array | Promise<Uint8Array> {
+    const { cache, loads, requester } = this.#options;
+    this.#idleChecks = 0;
+    const cached = cache.get(chunk);
+    if (cached !== undefined) return cached;
+    chunk.loading ??= loads
+      .run(getShare(requester), () => this.#load(chunk))
+      .finally(() => (chunk.loading = undefined));
+    return chunk.loading;
+  }
+
+  get #pinnedRevision(): number {
+    return this.#options.revision - Number(this.#options.withPrevious);
+  }
+
+  #addChunk(runs: readonly ChangeRun[], changes: readonly Change[]): void {
+    const { cache, fragmentBytes } = this.#options;
+    const { fragments } = this;
+    let bytes = 0;
+    for (const change of changes) {
+      const length = lengthDelimitedBytes(change.eventBytes(true));
+      const grown = (fragments.at(-1) ?? Infinity) + length;
+      if (grown + RESPONSE_OVERHEAD_BYTES >= fragmentBytes) fragments.push(length);
+      else fragments[fragments.length - 1] = grown;
+      bytes += length;
+    }
+    const chunk = { runs, bytes, events: changes.length, readers: 1, loading: undefined };
+    this.chunks.push(chunk);
+    this.bytes += bytes;
+    this.events += changes.length;
+    for (const { key } of runs)
+      this.#runBytes += RUN_BYTES + Math.min(key.length, RETAINED_KEY_BYTES_MAX);
+    if (cache.hasRoom(bytes)) cache.add(chunk, encodeEvents(changes, true));
+  }
+
+  async #load(chunk: Chunk): Promise<Uint8Array> {
+    const { state, scheduler, requester, cache } = this.#options;
+    if (this.#timer === undefined) throw EtcdError.from(EtcdErrors.compacted);
+    const slicer = scheduler.slicerFor(requester);
+    const changes = await state.pins.hold(this.#pinnedRevision, async () => {
+      const indexed: IndexedChange[] = [];
+      for (const run of chunk.runs) indexed.push(...(await this.#list(run, slicer)));
+      return this.#read(indexed, Infinity, slicer);
+    });
+    const encoded = encodeEvents(changes, true);
+    if (encoded.length !== chunk.bytes) throw new Error("a record has become unreadable");
+    if (chunk.readers > 0) cache.add(chunk, encoded);
+    return encoded;
+  }
+
+  async #list(run: ChangeRun, meter: Slicer): Promise<IndexedChange[]> {
+    const { state, revision, noPut, noDelete } = this.#options;
+    const changes = await runSliced(listRun({ state, revision, meter }, run), meter);
+    return changes.filter(({ version }) => !(version > 0 ? noPut : noDelete));
+  }
+
+  async #read(
+    indexed: readonly IndexedChange[],
+    bytesMax: number,
+    slicer: Slicer,
+  ): Promise<Change[]> {
+    const previousAbove = this.#pinnedRevision;
+    const changes = await readChanges(this.#options.state, indexed, { previousAbove, bytesMax });
+    for (const change of changes) slicer.count(1, change.retainedBytes);
+    return changes;
+  }
+
+  #scheduleCheck(): void {
+    const { clock, state } = this.#options;
+    this.#timer = clock.setTimer(CHECK_MS, () => {
+      const isStalled = ++this.#idleChecks >= STALLED_CHECKS;
+      const isCompacted = state.compactRevision > this.#pinnedRevision;
+      if (isCompacted && (isStalled || ++this.#compactedChecks >= COMPACTED_CHECKS_MAX))
+        this.#unpin();
+      else this.#scheduleCheck();
+    });
+  }
+
+  #unpin(): void {
+    if (this.#timer === undefined) return;
+    this.#timer.cancel();
+    this.#timer = undefined;
+    this.#options.state.pins.unpin(this.#pinnedRevision);
+  }
+}
+
+function toRuns(listed: readonly ListedChange[]): ChangeRun[] {
+  const runs: ChangeRun[] = [];
+  for (const [i, { key, sub, run }] of listed.entries()) {
+    const previous = listed[i - 1];
+    if (previous?.run === run && previous.sub === sub - 1) runs.at(-1)!.count++;
+    else runs.push({ key: key.length > RETAINED_KEY_BYTES_MAX ? run.key : key, sub, count: 1 });
+  }
+  return runs;
 }

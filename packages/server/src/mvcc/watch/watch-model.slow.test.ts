@@ -180,6 +180,10 @@ class WatchHarness {
     for (let left = 2000; left > 0 && this.#w.watchable.counts.slowWatchers > 0; left--) {
       await this.runEventLoop(1);
     }
+    for (const client of this.#clients) {
+      await client.loaded;
+      assert.equal(client.resetIndex, undefined);
+    }
     assert.deepEqual([...this.#w.t.errors, ...this.#leader.errors], []);
     assert.equal(this.#w.watchable.counts.slowWatchers, 0);
     for (const watcher of this.#watchers) {
@@ -327,12 +331,13 @@ function parseRevision(formatted: string): number {
   return Number(/@(\d+)/.exec(formatted)?.[1]);
 }
 
-/** A clock that advances on every read, and whose timers fire in the next event-loop iteration. */
+/** A clock that advances on every read, and whose short timers fire in the next event-loop iteration. */
 function fastClock(): Clock {
   const clock = alwaysYieldClock();
   return {
     ...clock,
-    setTimer(_delayMs, callback) {
+    setTimer(delayMs, callback) {
+      if (delayMs >= 1000) return { cancel: () => undefined };
       let isCanceled = false;
       clock.defer(() => {
         if (!isCanceled) callback();
@@ -359,10 +364,12 @@ test("watchers receive all events in order or are canceled", async () => {
       fc.constantFrom(0, 2000, 100_000),
       // Response costs that cause throttling never, occasionally and after every response.
       fc.constantFrom(0, 6, 30),
+      // Budgets with which every revision is large, some are, and none is.
+      fc.constantFrom(1, 600, 3000, undefined),
       fc.tuple(stepsArb, stepsArb, stepsArb),
-      async (windowBytesMax, responseMs, [before, partition, after]) => {
+      async (windowBytesMax, responseMs, budgetBytes, [before, partition, after]) => {
         const harness = new WatchHarness(
-          await TestWatch.open({ windowBytesMax, responseMs, clock: fastClock() }),
+          await TestWatch.open({ windowBytesMax, responseMs, budgetBytes, clock: fastClock() }),
           await TestStore.open(),
         );
         for (const step of before) {

@@ -4,7 +4,7 @@
  * same ID too, and then share the whole response.
  */
 import { type Event, ResponseHeader, type WatchResponse, writeVarint } from "@kvorum/proto";
-import { ConcatenatedMessage, type LongMessage, toBytes } from "../../lib/long-message.ts";
+import { ConcatenatedMessage, type LongMessage } from "../../lib/long-message.ts";
 import { type Change, writeLengthDelimited } from "../change.ts";
 
 /** The member-specific header fields. */
@@ -29,12 +29,6 @@ const SHARED_BYTES_MAX = 1024 * 1024;
 const SHARED_ID_MAX = 1023;
 /** Beyond the cache, larger events are not copied for each watcher, because all copies would exist at once. */
 const COPIED_BYTES_MAX = 16 * 1024;
-
-/** The events of one response, and their wire format. */
-export interface Fragment {
-  readonly changes: Change[];
-  readonly chunks: Uint8Array[];
-}
 
 /** Events are decoded only on access, because a gRPC stream sends the encoded bytes. */
 export class EventsResponse implements WatchResponse {
@@ -72,6 +66,25 @@ export class EventsResponse implements WatchResponse {
       if (change.key.startsWith(prefix)) bytes += change.eventBytes(this.withPrevious);
     }
     return bytes;
+  }
+}
+
+/** A response whose events exist only in its encoded message, which reads them from the store. See `readEvents`. */
+export class LazyResponse extends EventsResponse {
+  override readonly bytesUnder: (prefix: string) => number;
+
+  constructor(
+    header: ResponseHeader,
+    id: number,
+    fragment: boolean,
+    bytesUnder: (prefix: string) => number,
+  ) {
+    super(header, { id, withPrevious: false }, [], fragment);
+    this.bytesUnder = bytesUnder;
+  }
+
+  override get events(): Event[] {
+    throw new Error("the events of a large revision are not in memory");
   }
 }
 
@@ -141,7 +154,7 @@ export class ResponseEncoder {
     if (bytes === undefined) {
       const { length } = this.#lastEvents;
       if (length > COPIED_BYTES_MAX && this.#sharedBytes + length > SHARED_BYTES_MAX) {
-        return this.#concatenate(response, [this.#lastEvents]);
+        return new ConcatenatedMessage([this.encodeHead(response), this.#lastEvents]);
       }
       bytes = this.#encode(response, this.#lastEvents);
       this.#sharedBytes += bytes.length;
@@ -150,14 +163,9 @@ export class ResponseEncoder {
     return bytes;
   }
 
-  /** Like `encode`, for events that are already encoded. A long response shares them instead of copying them. */
-  encodeWith(response: EventsResponse, events: readonly Uint8Array[]): Uint8Array | LongMessage {
-    const message = this.#concatenate(response, events);
-    return events.length > 1 || message.length > COPIED_BYTES_MAX ? message : toBytes(message);
-  }
-
-  #concatenate(response: EventsResponse, events: readonly Uint8Array[]): LongMessage {
-    return new ConcatenatedMessage([this.#encode(response, new Uint8Array(0)), ...events]);
+  /** Encodes the fields that precede the events. */
+  encodeHead(response: EventsResponse): Uint8Array {
+    return this.#encode(response, new Uint8Array(0));
   }
 
   #matchesLast(response: EventsResponse): boolean {

@@ -14,11 +14,13 @@ import type { LongMessage } from "../../lib/long-message.ts";
 import type { Change } from "../change.ts";
 import type { CorruptRecordError } from "../records/corrupt-records.ts";
 import { type Requester, UNKNOWN_REQUESTER } from "../../lib/client-share.ts";
+import type { LargeRevision } from "./large-revision.ts";
+import { RevisionReader } from "./revision-reader.ts";
 import type { Throttled, WatchThrottle } from "./watch-throttle.ts";
 import {
   eventBytes,
   EventsResponse,
-  type Fragment,
+  LazyResponse,
   RESPONSE_OVERHEAD_BYTES,
   type ResponseEncoder,
 } from "./watch-response.ts";
@@ -38,7 +40,8 @@ function estimateBytes({ start, end }: Watcher): number {
 export interface WatchSink {
   /**
    * Sends one response. `encoded`, if given, is its wire format and must not be modified. Returns false if
-   * the sink is full, in which case no more events are sent until `WatchStream.resume()`.
+   * the sink is full, in which case no more events are sent until `WatchStream.resume()`. If `encoded` is lazy, only it
+   * has the events, and it can be read until the stream is closed.
    */
   send(response: WatchResponse, encoded?: Uint8Array | LongMessage): boolean;
 }
@@ -77,6 +80,8 @@ export class WatchStream implements WatcherStream, Throttled {
   readonly #sink: WatchSink;
   readonly #progressIntervalMs: number;
   readonly #watchers = new Map<number, Watcher>();
+  /** The readers of the large revisions that the sink has not consumed yet. */
+  #readers: Set<RevisionReader> | undefined = undefined;
   #nextId = 0;
   #isPaused = false;
   #isThrottled = false;
@@ -201,6 +206,7 @@ export class WatchStream implements WatcherStream, Throttled {
     // The timer would retain the stream, its call and its connection.
     this.#progressTimer?.cancel();
     this.#isClosed = true;
+    for (const reader of this.#readers ?? []) reader.close();
     this.#store.removeStream(this);
   }
 
@@ -211,26 +217,35 @@ export class WatchStream implements WatcherStream, Throttled {
     while (watcher.fragment && start < changes.length) {
       const end = findFragmentEnd(changes, start, watcher.withPrevious, fragmentBytes);
       if (start === 0 && end === changes.length) break;
-      this.#sendFragment(
-        watcher,
-        revision,
-        { changes: changes.slice(start, end) },
-        end < changes.length,
-      );
+      this.#sendFragment(watcher, revision, changes.slice(start, end), end < changes.length);
       start = end;
     }
-    if (start === 0) this.#sendFragment(watcher, revision, { changes }, false);
+    if (start === 0) this.#sendFragment(watcher, revision, changes, false);
   }
 
-  sendEncoded(watcher: Watcher, revision: number, fragments: readonly Fragment[]): void {
-    for (const fragment of fragments) {
-      watcher.wasActive = true;
-      this.#sendFragment(watcher, revision, fragment, fragment !== fragments.at(-1));
+  /** Queues all fragments at once, because etcd's client loses events if another response comes between them. */
+  sendLarge(watcher: Watcher, revision: number, large: LargeRevision): void {
+    if (large.events === 0) return;
+    watcher.wasActive = true;
+    this.#countSent(large.events);
+    const readers = (this.#readers ??= new Set());
+    const reader: RevisionReader = new RevisionReader(large, () => readers.delete(reader));
+    readers.add(reader);
+    const { encoder } = this.#store;
+    const sizes = watcher.fragment ? large.fragments : [large.bytes];
+    for (const [i, bytes] of sizes.entries()) {
+      const response = new LazyResponse(
+        encoder.header(revision),
+        watcher.id,
+        i < sizes.length - 1,
+        (prefix) => (i === 0 ? Math.round(large.bytesUnder(prefix)) : 0),
+      );
+      this.#send(response, reader.createMessage(encoder.encodeHead(response), bytes));
     }
   }
 
-  sendCompacted(watcher: Watcher, compactRevision: number): void {
-    this.#sendCancel(watcher, { compactRevision });
+  sendCompacted(watcher: Watcher, compactRevision: number, cancelReason = ""): void {
+    this.#sendCancel(watcher, { compactRevision, cancelReason });
   }
 
   sendCorrupt(watcher: Watcher, error: CorruptRecordError): void {
@@ -334,16 +349,20 @@ export class WatchStream implements WatcherStream, Throttled {
   #sendFragment(
     watcher: Watcher,
     revision: number,
-    { changes, chunks }: { changes: readonly Change[]; chunks?: readonly Uint8Array[] },
+    changes: readonly Change[],
     fragment: boolean,
   ): void {
-    const { encoder, throttle } = this.#store;
+    const { encoder } = this.#store;
+    this.#countSent(changes.length);
+    const response = new EventsResponse(encoder.header(revision), watcher, changes, fragment);
+    this.#send(response, encoder.encode(response));
+  }
+
+  #countSent(events: number): void {
+    const { throttle } = this.#store;
     throttle.charge();
-    this.#store.eventsTotal += changes.length;
+    this.#store.eventsTotal += events;
     this.#lastSentMs = throttle.nowMs;
-    const header = encoder.header(revision);
-    const response = new EventsResponse(header, watcher, changes, fragment);
-    this.#send(response, chunks ? encoder.encodeWith(response, chunks) : encoder.encode(response));
   }
 
   #sendProgress(watchId: number, revision: number): void {

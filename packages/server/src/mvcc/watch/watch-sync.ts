@@ -3,32 +3,38 @@
  * history otherwise. The loop serves a few hundred watchers per round, taking them from each client in turn. Reads of
  * the history run beside the loop, in their clients' slices, so that they delay no watcher within the window.
  */
-import type { Clock } from "../../env/env.ts";
+import type { Clock, Log } from "../../env/env.ts";
 import { yieldToEventLoop } from "../../env/sleep.ts";
 import { getShare } from "../../lib/client-share.ts";
 import { toError } from "../../lib/error-code.ts";
 import { FairLimiter } from "../../lib/fair-limiter.ts";
 import { FairQueue } from "../../lib/fair-queue.ts";
 import type { Change } from "../change.ts";
-import { CorruptRecordError } from "../records/corrupt-records.ts";
 import { StoreReplacedError } from "../replaceable-backend.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { Store } from "../store.ts";
-import { runSliced, type Slicer } from "../../lib/steps.ts";
+import type { Slicer } from "../../lib/steps.ts";
 import { TimeSlicer } from "../time-slicer.ts";
 import type { ChangeWindow } from "./change-window.ts";
-import { type HistoryBatch, readHistory } from "./history.ts";
-import { type EncodedRevision, encodeRevision, getEncodingKey } from "./large-revision.ts";
-import { RangeMap } from "./watcher-group.ts";
-import { eventBytes } from "./watch-response.ts";
+import { type HistoryBatch, type HistoryOptions, readHistory } from "./history.ts";
+import { ChunkCache } from "./chunk-cache.ts";
+import { type Cohort, Cohorts } from "./cohorts.ts";
+import { LargeRevision } from "./large-revision.ts";
+import { PreviousVersions } from "./previous-versions.ts";
+import {
+  getFanOutShare,
+  getScanShare,
+  HISTORY_READS_MAX,
+  type WatchLimits,
+} from "./watch-limits.ts";
+import { eventBytes, RESPONSE_OVERHEAD_BYTES } from "./watch-response.ts";
 import type { WatchThrottle } from "./watch-throttle.ts";
 import type { Watcher } from "./watcher.ts";
 
 const WATCHERS_PER_ROUND = 256;
 /** The responses to one connection in a round share a write, which costs more than all the rest of a small response. */
 const WATCHERS_PER_TURN = 32;
-/** Concurrent reads of the history. Each holds the positions of many changes, and one batch of records. */
-const HISTORY_READS_MAX = 8;
+const CHUNK_LOADS_MAX = 4;
 /** A response that spans several revisions ends when it reaches either limit. */
 const RESPONSE_REVISIONS_MAX = 1000;
 const RESPONSE_BYTES_MAX = 1024 * 1024;
@@ -43,6 +49,9 @@ export interface WatchSyncOptions {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly fragmentBytes: number;
+  readonly messageBytesMax: number;
+  readonly limits: WatchLimits;
+  readonly log: Log | undefined;
   readonly throttle: WatchThrottle;
   readonly onFatal: (error: Error) => void;
   /** Called when a watcher has caught up to the store's revision and has left the sync loop. */
@@ -50,15 +59,20 @@ export interface WatchSyncOptions {
 }
 
 export class WatchSync {
+  readonly cache: ChunkCache;
+  oversizedTotal = 0;
   readonly #options: WatchSyncOptions;
   readonly #unsynced = new FairQueue<Watcher>(0);
   /** Watchers that will share a read of the history that has not started yet, by user and range. */
   readonly #waitingReaders = new Map<string, Watcher[]>();
   readonly #historyReads = new FairLimiter(HISTORY_READS_MAX, Infinity);
+  readonly #chunkLoads = new FairLimiter(CHUNK_LOADS_MAX, Infinity);
+  #pendingReads = 0;
   #isRunning = false;
 
   constructor(options: WatchSyncOptions) {
     this.#options = options;
+    this.cache = new ChunkCache(options.limits.cacheBytes);
   }
 
   add(watcher: Watcher): void {
@@ -71,32 +85,6 @@ export class WatchSync {
       this.#options.clock.defer(() => {
         void this.#run();
       });
-    }
-  }
-
-  /**
-   * Looks up the previous versions of changes for prevKv watchers. A compacted version is omitted even if an
-   * earlier lookup found it, so that a response does not depend on other watchers.
-   */
-  findPrevious(changes: readonly Change[]): void {
-    const { store } = this.#options;
-    for (const change of changes) {
-      if (change.isCreate || change.main - 1 < store.compactRevision) {
-        change.setPrevious(undefined);
-        change.previousCorruption = undefined;
-      } else if (!change.isPreviousLoaded) {
-        this.#findPrevious(change);
-      }
-    }
-  }
-
-  #findPrevious(change: Change): void {
-    try {
-      change.setPrevious(this.#options.store.recordAt(change.key, change.main - 1));
-    } catch (error) {
-      if (!(error instanceof CorruptRecordError)) throw error;
-      change.setPrevious(undefined);
-      change.previousCorruption = error;
     }
   }
 
@@ -127,7 +115,9 @@ export class WatchSync {
       else this.#queueForHistory(watcher);
     }
     if (inWindow.length > 0) this.#catchUpFromWindow(inWindow);
-    for (const watcher of inWindow) if (watcher.isUnsynced) this.add(watcher);
+    for (const watcher of inWindow) {
+      if (watcher.isUnsynced && watcher.readers === undefined) this.add(watcher);
+    }
   }
 
   #queueForHistory(watcher: Watcher): void {
@@ -149,9 +139,12 @@ export class WatchSync {
       } catch (error) {
         // The watchers have kept their positions, from which the next round reads the new store.
         if (!(error instanceof StoreReplacedError)) throw error;
+      } finally {
+        this.#pendingReads--;
       }
       for (const reader of readers) if (isReading(reader, readers)) this.add(reader);
     };
+    this.#pendingReads++;
     this.#historyReads.run(share, read).catch((error: unknown) => this.#fail(error));
   }
 
@@ -163,7 +156,7 @@ export class WatchSync {
       this.#block(watcher);
       return false;
     }
-    if (watcher.nextRevision < store.compactRevision) {
+    if (watcher.nextRevision < watcher.getCompactRevision(store.state)) {
       watcher.stream.sendCompacted(watcher, store.compactRevision);
       return false;
     }
@@ -183,9 +176,53 @@ export class WatchSync {
       cohorts.add(watcher);
     }
     const throughRevision = this.#collect(cohorts, slicer);
-    for (const { watchers: cohortWatchers, changes } of cohorts.all) {
-      this.#deliver(cohortWatchers, changes, throughRevision, slicer);
+    const previous = new PreviousVersions(this.#options.store);
+    const bytesMax = getFanOutShare(this.#options.limits, watchers.length);
+    for (const cohort of cohorts.all) {
+      const changes = this.#selectSendable(cohort, { previous, bytesMax, slicer });
+      const next = cohort.changes[changes.length];
+      if (next !== undefined && changes.length === 0) {
+        for (const watcher of cohort.watchers) this.#queueForHistory(watcher);
+      } else {
+        this.#deliver(cohort.watchers, changes, next ? next.main - 1 : throughRevision, slicer);
+      }
     }
+  }
+
+  /**
+   * Returns the cohort's first revisions, with previous versions if it needs them. It stops at a revision that exceeds
+   * `bytesMax`, and when the round has read enough from the store.
+   */
+  #selectSendable(
+    { watchers, changes }: Cohort,
+    {
+      previous,
+      bytesMax,
+      slicer,
+    }: { previous: PreviousVersions; bytesMax: number; slicer: TimeSlicer },
+  ): Change[] {
+    const { limits } = this.#options;
+    const { withPrevious } = watchers[0]!;
+    const compactRevision = this.#getCompactRevision(watchers);
+    const selected: Change[] = [];
+    let [revisionStart, bytes] = [0, 0];
+    for (const change of changes) {
+      if (change.main !== selected.at(-1)?.main) [revisionStart, bytes] = [selected.length, 0];
+      if (withPrevious && change.lacksPrevious) {
+        const isLate = revisionStart >= WINDOW_STEP && slicer.shouldYield;
+        if (isLate || previous.bytes > limits.batchBytes) return selected.slice(0, revisionStart);
+      }
+      const complete = withPrevious ? previous.addTo(change, compactRevision) : change;
+      bytes += withPrevious ? complete.retainedBytes : complete.recordBytes;
+      if (bytes > bytesMax) return selected.slice(0, revisionStart);
+      selected.push(complete);
+    }
+    return selected;
+  }
+
+  #getCompactRevision(watchers: readonly Watcher[]): number {
+    const { state } = this.#options.store;
+    return Math.min(...watchers.map((watcher) => watcher.getCompactRevision(state)));
   }
 
   /** Collects changes from the window and returns the revision up to which they are complete. */
@@ -199,8 +236,6 @@ export class WatchSync {
       for (const change of changes) {
         collected += cohorts.collect(change);
       }
-      // This may read the disk, so it happens here, where the slice can end.
-      if (cohorts.needPrevious.length > 0) this.findPrevious(cohorts.needPrevious.splice(0));
       steps += changes.length;
       if (collected >= WINDOW_CHANGES_MAX || (steps >= WINDOW_STEP && slicer.shouldYield)) {
         return revision;
@@ -211,7 +246,7 @@ export class WatchSync {
   }
 
   async #catchUpFromHistory(readers: readonly Watcher[], slicer: Slicer): Promise<void> {
-    const { store, throttle } = this.#options;
+    const { store, limits } = this.#options;
     slicer.count(readers.length);
     await slicer.pause();
     if (store.isClosed) return;
@@ -224,23 +259,20 @@ export class WatchSync {
     const from = Math.min(...remaining.map(({ nextRevision }) => nextRevision));
     const withPrevious = remaining.some((watcher) => watcher.withPrevious);
     const { state } = store;
-    for await (const batch of readHistory(state, first, from, { slicer, withPrevious })) {
-      const { changes, throughRevision } = batch;
-      const encoded = await this.#encodeIfLarge(batch, remaining, slicer);
-      for (const watcher of remaining) {
-        // The header and the previous versions would come from the new store.
-        if (state !== store.state) return;
-        if (!isReading(watcher, readers)) continue;
-        throttle.updateTime();
-        if (encoded === undefined) {
-          const accepted = changes.filter((change) => watcher.accepts(change));
-          this.#deliver([watcher], accepted, throughRevision);
-          slicer.count(changes.length, batch.bytes);
-        } else {
-          this.#deliverEncoded(watcher, encoded.get(getEncodingKey(watcher))!, throughRevision);
-        }
-        await slicer.pause();
-      }
+    const options = {
+      slicer,
+      previousAbove: withPrevious ? this.#getCompactRevision(remaining) : Infinity,
+      scanBytes: getScanShare(limits, this.#pendingReads),
+      batchBytes: Math.min(limits.batchBytes, getFanOutShare(limits, remaining.length)),
+    };
+    for await (const batch of readHistory(state, first, from, options)) {
+      const { throughRevision } = batch;
+      // After a restore, the header would come from the new store.
+      const isServed = (watcher: Watcher): boolean =>
+        state === store.state &&
+        isReading(watcher, readers) &&
+        watcher.nextRevision <= throughRevision;
+      await this.#deliverBatch(batch, remaining, isServed, options);
       // Drop watchers that missed part of this batch, since later batches would leave a gap. They resume next round.
       remaining = remaining.filter(
         (watcher) => isReading(watcher, readers) && watcher.nextRevision > throughRevision,
@@ -249,31 +281,85 @@ export class WatchSync {
     }
   }
 
-  /** Encodes a large revision once for each kind of watcher. */
-  async #encodeIfLarge(
-    { changes, isLarge }: HistoryBatch,
+  async #deliverBatch(
+    { changes, runs, throughRevision: revision }: HistoryBatch,
     watchers: readonly Watcher[],
-    meter: Slicer,
-  ): Promise<Map<string, EncodedRevision> | undefined> {
-    if (!isLarge) return undefined;
-    const options = { fragmentBytes: this.#options.fragmentBytes, meter };
-    const encoded = new Map<string, EncodedRevision>();
-    for (const watcher of watchers) {
-      const key = getEncodingKey(watcher);
-      if (encoded.has(key)) continue;
-      encoded.set(key, await runSliced(encodeRevision(changes, watcher, options), meter));
+    isServed: (watcher: Watcher) => boolean,
+    { slicer, previousAbove }: HistoryOptions,
+  ): Promise<void> {
+    const { store, throttle, clock, scheduler, fragmentBytes, limits } = this.#options;
+    const bytes = changes.reduce((sum, change) => sum + change.retainedBytes, 0);
+    /** Watchers that get the same events share a large revision. */
+    const measured = new Map<string, LargeRevision>();
+    try {
+      for (const watcher of watchers) {
+        if (!isServed(watcher)) continue;
+        throttle.updateTime();
+        if (runs === undefined) {
+          this.#deliver(
+            [watcher],
+            changes.filter((change) => watcher.accepts(change)),
+            revision,
+          );
+        } else if (this.#advanceToLarge(watcher, revision)) {
+          const withPrevious = watcher.withPrevious && revision > previousAbove;
+          const kind = { withPrevious, noPut: false, noDelete: false, ...watcher.filters };
+          let large = measured.get(JSON.stringify(kind));
+          if (large === undefined) {
+            large = new LargeRevision({
+              ...kind,
+              state: store.state,
+              revision,
+              requester: watcher.stream.requester,
+              clock,
+              scheduler,
+              cache: this.cache,
+              loads: this.#chunkLoads,
+              chunkBytes: limits.chunkBytes,
+              fragmentBytes,
+            });
+            measured.set(JSON.stringify(kind), large);
+            await large.measure(runs, slicer);
+          }
+          if (isServed(watcher)) this.#deliverLarge(watcher, large, revision);
+        }
+        slicer.count(changes.length + 1, bytes);
+        await slicer.pause();
+      }
+    } finally {
+      for (const large of measured.values()) large.release(0);
     }
-    return encoded;
   }
 
-  #deliverEncoded(watcher: Watcher, encoded: EncodedRevision, revision: number): void {
-    if (watcher.nextRevision > revision) return;
+  /** Returns false, and blocks the watcher, if its stream is full. */
+  #advanceToLarge(watcher: Watcher, revision: number): boolean {
     watcher.advanceTo(revision);
-    if (watcher.stream.isPaused) return this.#block(watcher);
-    if (encoded.corrupt !== undefined) return this.#cancelAt(watcher, encoded.corrupt, revision);
+    if (watcher.stream.isPaused) this.#block(watcher);
+    return watcher.isUnsynced;
+  }
+
+  #deliverLarge(watcher: Watcher, large: LargeRevision, revision: number): void {
+    const { store, messageBytesMax } = this.#options;
+    if (!this.#advanceToLarge(watcher, revision)) return;
+    if (large.corrupt !== undefined) return this.#cancelAt(watcher, large.corrupt, revision);
+    if (!watcher.fragment && large.bytes + RESPONSE_OVERHEAD_BYTES > messageBytesMax) {
+      return this.#cancelOversized(watcher, revision, large.bytes);
+    }
     watcher.advanceTo(revision + 1);
-    watcher.stream.sendEncoded(watcher, this.#options.store.currentRevision, encoded.fragments);
+    watcher.stream.sendLarge(watcher, store.currentRevision, large);
     this.#advance(watcher, revision, revision);
+  }
+
+  /** Clients list again after a compaction, whereas after any other error they would ask for the same revision. */
+  #cancelOversized(watcher: Watcher, revision: number, bytes: number): void {
+    this.oversizedTotal++;
+    this.#options.log?.warn("canceled a watcher whose events do not fit in one message", {
+      revision,
+      bytes,
+      user: watcher.stream.requester.user,
+    });
+    const reason = `kvorum: the events of revision ${revision} take ${bytes} bytes, which is too much for one message; list the keys again, or watch with fragments`;
+    watcher.stream.sendCompacted(watcher, revision + 1, reason);
   }
 
   /**
@@ -288,7 +374,6 @@ export class WatchSync {
     slicer?: TimeSlicer,
   ): void {
     const { withPrevious } = watchers[0]!;
-    if (withPrevious) this.findPrevious(changes);
     const corrupt = changes.find((change) => change.corruptionFor(withPrevious) !== undefined);
     const intactEnd =
       corrupt === undefined
@@ -368,62 +453,4 @@ function findResponseEnd(changes: readonly Change[], start: number, withPrevious
     end++;
   }
   return end;
-}
-
-/** Watchers that receive the same events, so that their responses differ only in the watch ID. */
-interface Cohort {
-  readonly watchers: Watcher[];
-  readonly changes: Change[];
-}
-
-/** Collects changes for many watchers. Watchers with the same range, next revision and options share one list. */
-class Cohorts {
-  readonly all: Cohort[] = [];
-  /** The collected changes that a prevKv watcher will receive. */
-  readonly needPrevious: Change[] = [];
-  readonly #byRange = new RangeMap<Cohort[]>();
-  /** The lowest next revision of any watcher. */
-  nextRevision: number = Infinity;
-
-  add(watcher: Watcher): void {
-    this.nextRevision = Math.min(this.nextRevision, watcher.nextRevision);
-    const rangeCohorts = this.#byRange.get(watcher);
-    const cohort = rangeCohorts?.find(({ watchers }) => isSameCohort(watchers[0]!, watcher));
-    if (cohort !== undefined) {
-      cohort.watchers.push(watcher);
-      return;
-    }
-    const added: Cohort = { watchers: [watcher], changes: [] };
-    this.all.push(added);
-    if (rangeCohorts === undefined) {
-      this.#byRange.set(watcher, [added]);
-    } else {
-      rangeCohorts.push(added);
-    }
-  }
-
-  /** Adds a change to the cohorts that accept it. Returns the number of those cohorts. */
-  collect(change: Change): number {
-    let added = 0;
-    this.#byRange.visit(change.key, (cohorts) => {
-      for (const { watchers, changes } of cohorts) {
-        if (watchers[0]!.accepts(change)) {
-          changes.push(change);
-          added++;
-          const isNew = watchers[0]!.withPrevious && this.needPrevious.at(-1) !== change;
-          if (isNew) this.needPrevious.push(change);
-        }
-      }
-    });
-    return added;
-  }
-}
-
-function isSameCohort(a: Watcher, b: Watcher): boolean {
-  return (
-    a.nextRevision === b.nextRevision &&
-    a.withPrevious === b.withPrevious &&
-    a.filters?.noPut === b.filters?.noPut &&
-    a.filters?.noDelete === b.filters?.noDelete
-  );
 }

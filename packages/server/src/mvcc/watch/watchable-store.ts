@@ -6,7 +6,7 @@
  * revision and catches up from history when the stream resumes, like a watcher that starts at an old revision. If that
  * history has been compacted, the watcher is canceled with that reason. Events are never skipped.
  */
-import type { Clock, Random, Timer } from "../../env/env.ts";
+import type { Clock, Log, Random, Timer } from "../../env/env.ts";
 import { assert } from "../../lib/assert.ts";
 import type { FifoQueue } from "../../lib/fifo-queue.ts";
 import { WATCH_STREAM_BYTES } from "../../lib/memory-sizes.ts";
@@ -15,6 +15,8 @@ import type { Requester } from "../../lib/client-share.ts";
 import { Scheduler } from "../scheduler.ts";
 import type { Store } from "../store.ts";
 import { TimeSlicer } from "../time-slicer.ts";
+import type { ChangeSet } from "../txn/change-set.ts";
+import { getWatchLimits, type WatchLimits } from "./watch-limits.ts";
 import { ChangeWindow } from "./change-window.ts";
 import { type HeaderFields, ResponseEncoder } from "./watch-response.ts";
 import { type StreamOwner, type WatchSink, WatchStream } from "./watch-stream.ts";
@@ -24,13 +26,13 @@ import { WatcherGroup } from "./watcher-group.ts";
 import type { Watcher } from "./watcher.ts";
 
 const WINDOW_BYTES_MAX = 8 * 1024 * 1024;
+/** The limit of protobuf, and of etcd's client. */
+const MESSAGE_BYTES_MAX = 2 ** 31 - 1;
 const PROGRESS_INTERVAL_MS = 10 * 60 * 1000;
 /** A revision with more matching watchers is delivered in time slices by the sync loop, as if they were unsynced. */
 const LIVE_WATCHERS_MAX = 2000;
-/** So is a revision with more changes, or one whose events for all watchers together exceed a limit. */
-const LIVE_CHANGES_MAX = 1024;
+/** So is a revision with more events for all watchers together. */
 const LIVE_EVENTS_MAX = 16_384;
-const LIVE_BYTES_MAX = 8 * 1024 * 1024;
 
 export interface WatchableOptions {
   readonly store: Store;
@@ -43,6 +45,11 @@ export interface WatchableOptions {
   readonly fragmentBytes: number;
   /** Called when background work fails. The process must exit. */
   readonly onFatal: (error: Error) => void;
+  readonly log?: Log;
+  /** The memory for events that are read from the store. */
+  readonly budgetBytes?: number | undefined;
+  /** The size of the largest response that clients can receive. */
+  readonly messageBytesMax?: number | undefined;
   readonly progressIntervalMs?: number;
   /** Bytes of recent changes kept in memory for slightly lagging watchers. */
   readonly windowBytesMax?: number;
@@ -65,6 +72,7 @@ export class WatchableStore implements StreamOwner {
   readonly #options: WatchableOptions;
   readonly #store: Store;
   readonly #synced = new WatcherGroup();
+  readonly #limits: WatchLimits;
   readonly #window: ChangeWindow;
   readonly #sync: WatchSync;
   readonly #reaper: Reaper;
@@ -86,7 +94,11 @@ export class WatchableStore implements StreamOwner {
     this.#notifiedRevision = this.#store.currentRevision;
     const windowBytesMax = options.windowBytesMax ?? WINDOW_BYTES_MAX;
     this.#window = new ChangeWindow(windowBytesMax, this.#notifiedRevision);
+    this.#limits = getWatchLimits(options.budgetBytes);
     this.#sync = new WatchSync({
+      limits: this.#limits,
+      log: options.log,
+      messageBytesMax: options.messageBytesMax ?? MESSAGE_BYTES_MAX,
       store: this.#store,
       window: this.#window,
       clock: options.clock,
@@ -108,6 +120,16 @@ export class WatchableStore implements StreamOwner {
 
   get currentRevision(): number {
     return this.#store.currentRevision;
+  }
+
+  /** The memory of the cached events of large revisions. */
+  get cachedBytes(): number {
+    return this.#sync.cache.bytes;
+  }
+
+  /** The number of watchers that were canceled because a revision did not fit in one message. */
+  get oversizedTotal(): number {
+    return this.#sync.oversizedTotal;
   }
 
   get counts(): WatchCounts {
@@ -184,22 +206,21 @@ export class WatchableStore implements StreamOwner {
     this.#reaper.add(stream.watchers[Symbol.iterator]());
   }
 
-  #notify(revision: number, changes: readonly Change[]): void {
+  #notify(revision: number, changeSet: ChangeSet): void {
+    const changes = changeSet.list;
     if (this.#streams.size === 0) {
       this.#window.clear(revision);
       this.#store.capturesRecords = false;
-    } else if (changes.length > LIVE_CHANGES_MAX) {
+    } else if (changes === undefined) {
       this.#window.clear(revision);
     } else {
       this.#window.add(changes, this.#synced.size < this.#watcherCount);
     }
     if (this.#synced.size > 0) {
-      if (changes.length === 1) {
+      if (changes?.length === 1) {
         this.#notifyOne(revision, changes);
-      } else if (changes.length > LIVE_CHANGES_MAX) {
-        this.#notifyLater(revision, changes);
-      } else {
-        this.#notifyMany(revision, changes);
+      } else if (changes === undefined || !this.#notifyMany(revision, changes)) {
+        this.#notifyLater(revision, changeSet);
       }
     }
     this.#notifiedRevision = revision;
@@ -213,11 +234,12 @@ export class WatchableStore implements StreamOwner {
     if (matched.length > 0) this.throttle.updateTime();
     const isLive =
       matched.length <= LIVE_WATCHERS_MAX &&
-      matched.length * changes[0]!.recordBytes <= LIVE_BYTES_MAX;
+      matched.length * changes[0]!.retainedBytes <= this.#limits.fanOutBytes;
     for (const watcher of matched) this.#deliver(watcher, revision, isLive ? changes : undefined);
   }
 
-  #notifyMany(revision: number, changes: readonly Change[]): void {
+  /** Returns false, without having sent anything, if there is too much to send. */
+  #notifyMany(revision: number, changes: readonly Change[]): boolean {
     const matched = new Map<Watcher, Change[]>();
     let events = 0;
     let bytes = 0;
@@ -225,7 +247,7 @@ export class WatchableStore implements StreamOwner {
       this.#synced.visit(change.key, (watcher) => {
         if (watcher.accepts(change)) {
           events++;
-          bytes += change.recordBytes;
+          bytes += change.retainedBytes;
           const accepted = matched.get(watcher);
           if (accepted === undefined) {
             matched.set(watcher, [change]);
@@ -234,24 +256,17 @@ export class WatchableStore implements StreamOwner {
           }
         }
       });
-      if (events > LIVE_EVENTS_MAX || bytes > LIVE_BYTES_MAX) {
-        return this.#notifyLater(revision, changes);
-      }
+      if (events > LIVE_EVENTS_MAX || bytes > this.#limits.fanOutBytes) return false;
     }
     if (matched.size > 0) this.throttle.updateTime();
     for (const [watcher, accepted] of matched) {
       this.#deliver(watcher, revision, matched.size > LIVE_WATCHERS_MAX ? undefined : accepted);
     }
+    return true;
   }
 
   /** Leaves the revision to the sync loop, for each watcher between its lowest and its highest key. */
-  #notifyLater(revision: number, changes: readonly Change[]): void {
-    let first = changes[0]!.key;
-    let last = first;
-    for (const { key } of changes) {
-      if (key > last) last = key;
-      else if (key < first) first = key;
-    }
+  #notifyLater(revision: number, { lowestKey: first, highestKey: last }: ChangeSet): void {
     this.throttle.updateTime();
     for (const { watchers } of this.#streams) {
       for (const watcher of watchers) {
@@ -270,18 +285,14 @@ export class WatchableStore implements StreamOwner {
       this.#leaveSynced(watcher, revision);
       watcher.setState("blocked");
       stream.blocked.push(watcher);
-    } else if (changes === undefined) {
+    } else if (
+      changes === undefined ||
+      (watcher.withPrevious && changes.some((change) => change.lacksPrevious))
+    ) {
       this.#leaveSynced(watcher, revision);
       this.#sync.add(watcher);
+      watcher.pin(this.#store.state);
     } else {
-      if (watcher.withPrevious) {
-        this.#sync.findPrevious(changes);
-        if (changes.some(({ previousCorruption }) => previousCorruption !== undefined)) {
-          this.#leaveSynced(watcher, revision);
-          this.#sync.add(watcher);
-          return;
-        }
-      }
       watcher.advanceTo(revision + 1);
       stream.sendEvents(watcher, revision, changes);
     }

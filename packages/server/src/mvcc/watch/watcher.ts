@@ -2,7 +2,8 @@ import type { FifoQueue, QueueItem } from "../../lib/fifo-queue.ts";
 import type { Change } from "../change.ts";
 import type { CorruptRecordError } from "../records/corrupt-records.ts";
 import type { Requester } from "../../lib/client-share.ts";
-import type { Fragment } from "./watch-response.ts";
+import type { StoreState } from "../store-state.ts";
+import type { LargeRevision } from "./large-revision.ts";
 
 /**
  * The states of a watcher.
@@ -38,10 +39,10 @@ export interface WatcherStream {
   canSendLive(revision: number): boolean;
   /** Sends changes at or above the watcher's next revision. */
   sendEvents(watcher: Watcher, revision: number, changes: readonly Change[]): void;
-  /** Like `sendEvents`, for one revision that is already encoded. */
-  sendEncoded(watcher: Watcher, revision: number, fragments: readonly Fragment[]): void;
+  /** Like `sendEvents`, for one revision that is read as it is sent. */
+  sendLarge(watcher: Watcher, revision: number, large: LargeRevision): void;
   /** Cancels a watcher whose next revision is compacted. */
-  sendCompacted(watcher: Watcher, compactRevision: number): void;
+  sendCompacted(watcher: Watcher, compactRevision: number, cancelReason?: string): void;
   /** Cancels a watcher whose next change is corrupt. */
   sendCorrupt(watcher: Watcher, error: CorruptRecordError): void;
   /** Responds to a pending progress request if all watchers are synced. */
@@ -77,6 +78,7 @@ export class Watcher implements WatchedRange, QueueItem {
   readers: readonly Watcher[] | undefined = undefined;
   /** The watcher's position in the `FifoQueue` that holds it. */
   queueIndex = 0;
+  #pin: { readonly state: StoreState; readonly revision: number } | undefined = undefined;
 
   constructor(stream: WatcherStream, id: number, spec: WatcherSpec) {
     this.stream = stream;
@@ -109,6 +111,28 @@ export class Watcher implements WatchedRange, QueueItem {
     this.stream.unsyncedCount += Number(isLagging(state)) - Number(isLagging(this.#state));
     this.#state = state;
     this.readers = undefined;
+    const pin = this.#pin;
+    if (pin === undefined) return;
+    this.#pin = undefined;
+    if (state === "unsynced") this.pin(pin.state);
+    pin.state.pins.unpin(pin.revision);
+  }
+
+  /**
+   * Keeps the unsent events readable while the watcher is unsynced. It is for a watcher that lags only because the
+   * member has put off a delivery, which a compaction in the next entry must not cancel.
+   */
+  pin(state: StoreState): void {
+    this.#pin = { state, revision: this.nextRevision - 1 };
+    state.pins.pin(this.#pin.revision);
+  }
+
+  /** Returns the lowest revision that can be read for this watcher. */
+  getCompactRevision(state: StoreState): number {
+    return Math.min(
+      state.compactRevision,
+      this.#pin?.state === state ? this.#pin.revision : Infinity,
+    );
   }
 
   /** True if the watcher should receive a change to a key in its range. */

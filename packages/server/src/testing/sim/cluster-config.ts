@@ -39,6 +39,8 @@ export function randomSettings(prng: Prng): MemberSettings {
     corruptionCheckMs: prng.chance(0.5) ? 300 : 0,
     compactionHashCheckMs: prng.chance(0.5) ? 300 : 0,
     initialCorruptCheck: prng.chance(0.3),
+    // With the small budget, a revision of two or three changes is read as it is sent.
+    eventBytesMax: prng.chance(0.5) ? 1024 : 2 ** 24,
   };
 }
 

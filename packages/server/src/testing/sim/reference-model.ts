@@ -202,7 +202,7 @@ export class ReferenceModel {
     const state = await StateMachine.load(options);
     this.#states.push(state);
     state.store.setChangeListener((_revision, changes) => {
-      for (const change of changes) {
+      for (const change of changes.list!) {
         const { kv, type } = change.toEvent(false);
         this.events.push({
           revision: change.main,

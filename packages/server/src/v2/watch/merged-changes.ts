@@ -29,12 +29,12 @@ export class MergedChanges {
   }
 
   /**
-   * Resolves once the first change has arrived or all ranges have reached `revision`. Rejects with a `TreeError` if the
-   * oldest requested changes have been removed from the history.
+   * Resolves once the first revision has arrived or all ranges have reached `revision`. Rejects with a `TreeError` if the
+   * oldest requested changes have been removed from the history, or do not fit in memory.
    */
   async waitForStart(revision: number): Promise<void> {
     await this.#waitFor(
-      () => this.#isCaughtUp(revision) || this.#nextRevision() !== Infinity || undefined,
+      () => this.#isCaughtUp(Math.min(revision, this.#nextRevision())) || undefined,
     );
   }
 

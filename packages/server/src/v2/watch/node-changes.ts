@@ -1,9 +1,10 @@
 /** Converts the key changes of a revision into changes of the nodes that a client watches. */
-import { EtcdError, Event_EventType, type KeyValue, RangeRequest } from "@kvorum/proto";
+import { Event_EventType, type KeyValue } from "@kvorum/proto";
 import type { Slicer } from "../../lib/steps.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import { isTtlChange, isLeaseOnlyChange } from "../keys/lease-id.ts";
-import { rangeUnder, parentPath, directoryPrefixes } from "../keys/paths.ts";
+import { parentPath } from "../keys/paths.ts";
+import { DirectorySnapshot } from "./directory-snapshot.ts";
 import type { KeyChange } from "./range-changes.ts";
 import { keyToNode, type WatchedPath } from "./watched-path.ts";
 
@@ -79,7 +80,7 @@ function isDeletedWith({ path }: NodeChange, { event }: KeyChange): boolean {
  * other keys.
  */
 async function toNodeChange(
-  { event, isExpiry }: KeyChange,
+  { event, isExpiry, removedPath }: KeyChange,
   directories: DirectorySnapshot,
 ): Promise<NodeChange | undefined> {
   const kv = event.kv!;
@@ -87,10 +88,12 @@ async function toNodeChange(
   const { path, isMarker } = keyToNode(kv);
   if (isLeaseOnlyChange(kv, event.prevKv, isMarker)) return undefined;
   const isDeletion = event.type === Event_EventType.DELETE;
-  if (isMarker && isDeletion && (await directories.count(path)) > 0) return undefined;
+  if (isMarker && isDeletion && removedPath === undefined && (await directories.count(path)) > 0)
+    return undefined;
   const isNewMarker = isMarker && kv.version === 1 && !isTtlChange(kv);
   if (isNewMarker && (await directories.count(path)) > 1) return undefined;
-  const topmostPath = isDeletion ? await directories.findTopmostRemoved(path) : path;
+  const topmostPath =
+    removedPath ?? (isDeletion ? await directories.findTopmostRemoved(path) : path);
   const isDirectory = isMarker || topmostPath !== path;
   const before = event.prevKv && { kv: event.prevKv, isDirectory };
   const after = isDeletion ? undefined : kv;
@@ -106,58 +109,4 @@ function mergeChanges(first: NodeChange | undefined, second: NodeChange): NodeCh
   const [primary, secondary] =
     first.after === undefined && second.after !== undefined ? [second, first] : [first, second];
   return { ...primary, before: primary.before ?? secondary.before };
-}
-
-/** The state of the directories at one revision. A directory ceases to exist when its last key is deleted. */
-class DirectorySnapshot {
-  readonly #member: Pick<MemberInterface, "range">;
-  readonly #revision: number;
-  readonly #counts = new Map<string, Promise<number>>();
-
-  constructor(member: Pick<MemberInterface, "range">, revision: number) {
-    this.#member = member;
-    this.#revision = revision;
-  }
-
-  /**
-   * Counts the keys in a directory, including its marker. The count is capped at 2, and is also 2 if the directory
-   * cannot be read.
-   */
-  count(path: string): Promise<number> {
-    let count = this.#counts.get(path);
-    if (count === undefined) {
-      count = this.#read(path);
-      this.#counts.set(path, count);
-    }
-    return count;
-  }
-
-  /** Returns the topmost node that was removed together with the deleted node at `path`. */
-  async findTopmostRemoved(path: string): Promise<string> {
-    let top = path;
-    for (
-      let ancestor = parentPath(path);
-      ancestor !== "" && (await this.count(ancestor)) === 0;
-      ancestor = parentPath(ancestor)
-    ) {
-      top = ancestor;
-    }
-    return top;
-  }
-
-  async #read(path: string): Promise<number> {
-    const options = { revision: this.#revision, limit: 2, keysOnly: true, serializable: true };
-    let count = 0;
-    try {
-      for (const prefix of directoryPrefixes(path)) {
-        const request = RangeRequest.create({ ...rangeUnder(prefix), ...options });
-        count += (await this.#member.range(request)).kvs.length;
-      }
-      return Math.min(count, 2);
-    } catch (error) {
-      // The revision may be compacted, or the client may lack permission to read the directory.
-      if (error instanceof EtcdError) return 2;
-      throw error;
-    }
-  }
 }

@@ -3,11 +3,10 @@
  * history, and later ones from a watch. A slow reader applies backpressure to both and misses nothing.
  */
 import {
-  BinaryReader,
   ChangesRequest,
   EtcdError,
   EtcdErrors,
-  Event,
+  type Event,
   Event_EventType,
   type Origin,
   WatchCreateRequest,
@@ -16,11 +15,13 @@ import {
 } from "@kvorum/proto";
 import { createDeferred, type Deferred } from "../../lib/deferred.ts";
 import { toError } from "../../lib/error-code.ts";
-import { type LongMessage, toBytes } from "../../lib/long-message.ts";
+import { isLazy, type LongMessage } from "../../lib/long-message.ts";
+import { readEvents } from "../../lib/read-events.ts";
 import type { Slicer } from "../../lib/steps.ts";
 import type { MemberInterface, WatchStreamInterface } from "../../member/interfaces.ts";
 import { TreeError } from "../tree-error.ts";
-import type { WatchedRange } from "./watched-path.ts";
+import { DirectorySnapshot } from "./directory-snapshot.ts";
+import { keyToNode, type WatchedRange } from "./watched-path.ts";
 import type { HistoryService } from "../../history/service/history-service.ts";
 
 /** Limits on the changes buffered for the reader. The buffer may exceed them to complete a revision. */
@@ -29,25 +30,32 @@ const BUFFERED_BYTES_MAX = 1024 * 1024;
 
 /** A larger watch response is decoded in slices. */
 const INLINE_BYTES_MAX = 64 * 1024;
-const EVENTS_TAG = 0x5a;
-const EVENTS_PER_STEP = 256;
+/** The heap of a decoded event, and of the node that it becomes. */
+const EVENT_BYTES = 800;
+/** A watch that buffers less is never ended for lack of memory. It fits an overwrite of the largest value. */
+const EXEMPT_BYTES = 4 * 1024 * 1024;
 
 export interface KeyChange {
   readonly event: Event;
   /** True if the key was deleted because its lease expired. */
   readonly isExpiry: boolean;
+  /** Set if the deletion stands for all those of this directory, which the revision removed. */
+  readonly removedPath?: string | undefined;
 }
 
 /** Only changes read from the history have revision metadata. */
 interface Change {
   readonly event: Event;
   readonly origin?: Origin;
+  readonly removedPath?: string;
 }
 
 /** The member, scoped to the client, and the history for revisions that it has compacted. */
 export interface ChangeSource {
   readonly member: MemberInterface;
   readonly history: Pick<HistoryService, "changes" | "isExpiry">;
+  /** The changes that all watches of the member buffer. */
+  readonly budget?: { usedBytes: number; readonly bytesMax: number };
 }
 
 export interface RangeChangesOptions extends ChangeSource {
@@ -69,6 +77,7 @@ export class RangeChanges {
   /** Set while responses are being decoded in slices. Later ones queue behind it. */
   #decoding: Promise<void> | undefined;
   #failure: Error | undefined;
+  #removal: { revision: number; directories: DirectorySnapshot; path?: string } | undefined;
 
   /** Throws an `EtcdError` if the client may not read the range. */
   constructor(options: RangeChangesOptions) {
@@ -109,20 +118,23 @@ export class RangeChanges {
   take(revision: number): KeyChange[] {
     const end = this.#buffered.findIndex(({ event }) => event.kv!.modRevision > revision);
     const changes = this.#buffered.splice(0, end < 0 ? Infinity : end);
-    for (const { event } of changes) this.#bufferedBytes -= eventSize(event);
+    for (const { event } of changes) this.#count(-eventSize(event));
     if (!this.#isFull) {
       this.#drained?.resolve();
       if (this.#decoding === undefined) this.#stream.resume();
     }
     const hasDeletions = changes.some(({ event }) => event.type === Event_EventType.DELETE);
     const isExpiry = hasDeletions && this.#isExpiry(revision);
-    return changes.map(({ event, origin }) => ({
+    return changes.map(({ event, origin, removedPath }) => ({
       event,
+      removedPath,
       isExpiry: origin?.leaseExpired ?? (isExpiry && event.type === Event_EventType.DELETE),
     }));
   }
 
   close(): void {
+    this.#count(-this.#bufferedBytes);
+    this.#buffered.length = 0;
     this.#isClosed = true;
     this.#stream.close();
     this.#drained?.resolve();
@@ -138,8 +150,40 @@ export class RangeChanges {
   }
 
   #add(change: Change): void {
+    if (this.#isClosed) return;
     this.#buffered.push(change);
-    this.#bufferedBytes += eventSize(change.event);
+    this.#count(eventSize(change.event));
+  }
+
+  #count(bytes: number): void {
+    this.#bufferedBytes += bytes;
+    if (this.#options.budget !== undefined) this.#options.budget.usedBytes += bytes;
+  }
+
+  /**
+   * Adds a change of a revision that may be large. A removed directory is reported as one node, so one of its deletions
+   * is enough. If the rest does not fit, the client gets the error after which it reads the nodes again.
+   */
+  async #addWithinBudget(change: Change): Promise<void> {
+    const { member, budget } = this.#options;
+    if (this.#bufferedBytes < BUFFERED_BYTES_MAX) return this.#add(change);
+    const { type, kv } = change.event;
+    const revision = kv!.modRevision;
+    if (budget && budget.usedBytes > budget.bytesMax && this.#bufferedBytes > EXEMPT_BYTES) {
+      const cause = `the changes at index ${revision} do not fit in the member's memory`;
+      throw new TreeError("eventIndexCleared", cause, member.currentRevision);
+    }
+    if (type !== Event_EventType.DELETE) return this.#add(change);
+    if (this.#removal?.revision !== revision) {
+      this.#removal = { revision, directories: new DirectorySnapshot(member, revision) };
+    }
+    const removal = this.#removal;
+    const { path } = keyToNode(kv!);
+    if (removal.path !== undefined && path.startsWith(`${removal.path}/`)) return;
+    const removedPath = await removal.directories.findTopmostRemoved(path);
+    if (removedPath === path) return this.#add(change);
+    removal.path = removedPath;
+    this.#add({ ...change, removedPath });
   }
 
   /**
@@ -163,10 +207,10 @@ export class RangeChanges {
   }
 
   #onResponse(response: WatchResponse, encoded: Uint8Array | LongMessage | undefined): boolean {
-    const isLarge = encoded !== undefined && encoded.length > INLINE_BYTES_MAX;
+    const isLarge = encoded !== undefined && (encoded.length > INLINE_BYTES_MAX || isLazy(encoded));
     if (!isLarge && this.#decoding === undefined) return this.#receive(response);
     const decoding = (this.#decoding ?? Promise.resolve())
-      .then(() => (isLarge ? this.#decode(toBytes(encoded)) : void this.#receive(response)))
+      .then(() => (isLarge ? this.#decode(encoded) : void this.#receive(response)))
       .then(() => {
         if (this.#decoding !== decoding) return;
         this.#decoding = undefined;
@@ -177,21 +221,14 @@ export class RangeChanges {
     return false;
   }
 
-  async #decode(bytes: Uint8Array): Promise<void> {
+  async #decode(encoded: Uint8Array | LongMessage): Promise<void> {
     const { slicer, onUpdate } = this.#options;
-    const reader = new BinaryReader(bytes);
     let revision = this.#syncedRevision;
-    for (let count = 0; reader.pos < bytes.length && !this.#isClosed; count++) {
-      if (count % EVENTS_PER_STEP === 0) await slicer.pause();
-      const tag = reader.tag();
-      if (tag !== EVENTS_TAG) {
-        reader.skip(tag);
-        continue;
-      }
-      const event = Event.read(reader, reader.enter());
-      reader.leave();
+    for await (const event of readEvents(encoded)) {
+      if (slicer.shouldYield) await slicer.pause();
+      if (this.#isClosed) return;
       slicer.count(1, eventSize(event));
-      this.#add({ event });
+      await this.#addWithinBudget({ event });
       revision = event.kv!.modRevision;
     }
     this.#syncedRevision = revision;
@@ -234,7 +271,7 @@ export class RangeChanges {
       }
       for (const { event, origin } of changes) {
         const isIncluded = !deletionsOnly || event!.type === Event_EventType.DELETE;
-        if (isIncluded) this.#add({ event: event!, origin: origin! });
+        if (isIncluded) await this.#addWithinBudget({ event: event!, origin: origin! });
         // More changes of the same revision may follow.
         this.#syncedRevision = event!.kv!.modRevision - 1;
       }
@@ -249,7 +286,8 @@ export class RangeChanges {
   }
 
   #fail(error: unknown): void {
-    this.#failure = toError(error);
+    this.#failure ??= toError(error);
+    this.close();
     this.#options.onUpdate();
   }
 }
@@ -259,5 +297,5 @@ function isCompacted(error: unknown): boolean {
 }
 
 function eventSize({ kv, prevKv }: Event): number {
-  return kv!.key.length + kv!.value.length + (prevKv?.value.length ?? 0);
+  return EVENT_BYTES + kv!.key.length + kv!.value.length + (prevKv?.value.length ?? 0);
 }

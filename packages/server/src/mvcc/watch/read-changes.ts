@@ -1,0 +1,73 @@
+/** Reads the records of changes that were found in the index, a bounded amount at a time. */
+import { EMPTY } from "../../lib/bytes.ts";
+import { Change } from "../change.ts";
+import { encodeRevision } from "../revision.ts";
+import type { StoreState } from "../store-state.ts";
+
+interface Version {
+  readonly main: number;
+  readonly sub: number;
+}
+
+export interface IndexedChange extends Version {
+  readonly key: string;
+  /** 0 for a deletion. */
+  readonly version: number;
+}
+
+export interface ReadOptions {
+  /** Changes above this revision get their previous versions, which must be pinned. */
+  readonly previousAbove: number;
+  /** The read ends with the change at which its estimated size reaches this. */
+  readonly bytesMax: number;
+}
+
+/** Reads a prefix of `indexed`, which is empty only if `indexed` is. */
+export async function readChanges(
+  state: StoreState,
+  indexed: readonly IndexedChange[],
+  { previousAbove, bytesMax }: ReadOptions,
+): Promise<Change[]> {
+  const estimate = ({ main, sub }: Version): number =>
+    state.backend.estimateRecordBytes(encodeRevision(main, sub));
+  const puts: Version[] = [];
+  const replaced: (Version | undefined)[] = [];
+  let bytes = 0;
+  for (const change of indexed) {
+    const previous = change.main > previousAbove ? findPrevious(state, change) : undefined;
+    replaced.push(previous);
+    if (change.version > 0) puts.push(change);
+    bytes += change.version > 0 ? estimate(change) : change.key.length;
+    if (previous !== undefined) bytes += estimate(previous);
+    if (bytes >= bytesMax) break;
+  }
+  const versions = [...puts, ...replaced.filter((previous) => previous !== undefined)];
+  const records = await state.readRecords(
+    versions.map(({ main }) => main),
+    versions.map(({ sub }) => sub),
+  );
+  let [nextPut, nextPrevious] = [0, puts.length];
+  return replaced.map((previous, i) => {
+    const { key, main, sub, version } = indexed[i]!;
+    const record = version > 0 ? records[nextPut++] : undefined;
+    const isCorrupt = version > 0 && record === undefined;
+    const change = new Change(key, main, sub, isCorrupt ? EMPTY : record, version === 1);
+    if (isCorrupt) change.corruption = state.corruptRecords.report({ key, main, sub });
+    if (previous === undefined) return change;
+    change.previous = records[nextPrevious++];
+    if (change.previous === undefined) {
+      change.previousCorruption = state.corruptRecords.report({ key, ...previous });
+    }
+    return change;
+  });
+}
+
+function findPrevious(
+  state: StoreState,
+  { key, main, version }: IndexedChange,
+): Version | undefined {
+  const keyIndex = version === 1 ? undefined : state.index.peek(key);
+  const position = keyIndex?.livePositionAt(main - 1) ?? -1;
+  if (keyIndex === undefined || position < 0) return undefined;
+  return { main: keyIndex.mainAt(position), sub: keyIndex.subAt(position) };
+}
