@@ -2,11 +2,12 @@ import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { test } from "node:test";
-import { Watch } from "@kvorum/proto";
-import { ManualClock } from "../env/testing/manual-clock.ts";
+import { Event, KeyValue, Watch, WatchResponse } from "@kvorum/proto";
+import { ManualClock, runEventLoop } from "../env/testing/manual-clock.ts";
 import { UNSLICED } from "../lib/sliced-text.ts";
 import { bidi } from "../rpc/service.ts";
 import type { RpcError } from "../rpc/status.ts";
+import { toLazyMessage } from "../rpc/testing/lazy-message.ts";
 import { HttpCall } from "./http-call.ts";
 import { JsonSink } from "./json-sink.ts";
 
@@ -14,6 +15,7 @@ class FakeResponse extends EventEmitter {
   readonly socket = null;
   writableEnded = false;
   headersSent = false;
+  destroyed = false;
   text = "";
   writeHead(): this {
     this.headersSent = true;
@@ -22,6 +24,9 @@ class FakeResponse extends EventEmitter {
   write(text: string): boolean {
     this.text += text;
     return false;
+  }
+  destroy(): void {
+    this.destroyed = true;
   }
   end(): void {
     this.writableEnded = true;
@@ -62,6 +67,23 @@ test("an expired deadline notifies both the handler and the client", () => {
   assert.deepEqual([canceled, signal.aborted, call.isCanceled], [1, true, true]);
   assert.match(response.text, /"code":4,"message":"context deadline exceeded"/);
   assert.deepEqual([response.writableEnded, ended], [true, [4]]);
+});
+
+test("a lazy message is converted as it loads, and closes the connection if it cannot", async () => {
+  const { sink, response } = setUp({});
+  const events = [200_000, 1, 70_000].map((bytes) =>
+    Event.create({ kv: KeyValue.create({ value: Buffer.alloc(bytes, "v") }) }),
+  );
+  const bytes = WatchResponse.encode(WatchResponse.create({ events }));
+  for (const message of [bytes, toLazyMessage(bytes), toLazyMessage(bytes, 100_000)])
+    sink.writeEncoded(message);
+  while (!response.destroyed) {
+    response.emit("drain");
+    await runEventLoop(1);
+  }
+  const [eager, lazy, broken] = response.text.split("\n");
+  assert.equal(lazy, eager);
+  assert.ok(broken!.length < eager!.length);
 });
 
 test("a sink registers only one drain listener, no matter how often the handler waits", () => {

@@ -20,6 +20,7 @@ import {
 } from "./service.ts";
 import { ListenError } from "./listener.ts";
 import { RpcError } from "./status.ts";
+import { toLazyMessage } from "./testing/lazy-message.ts";
 import { GRPC_HEADERS, grpcMessage, RawClient } from "./testing/raw-client.ts";
 import { callUnary, openChat, openCount, startToyServer, Toy } from "./testing/toy-service.ts";
 import { closeAfterTest } from "../testing/close-after-test.ts";
@@ -173,6 +174,24 @@ test("a server stream delivers messages in order, including pre-encoded ones, an
   const [error] = (await once(stream, "error")) as [{ code: number; details: string }];
   assert.deepEqual(got, ["n1", "n2", "n3"]);
   assert.deepEqual([error.code, error.details], [11, "compacted"]);
+});
+
+test("lazy messages keep their order, and one that cannot be loaded resets the stream with Internal", async () => {
+  const texts = ["a".repeat(100_000), "b", "c"];
+  const received = createDeferred<void>();
+  const toy = await startToyServer([
+    serverStream(Toy.count, async (_request, _call, sink) => {
+      for (const text of texts) sink.writeEncoded(toLazyMessage(Buffer.from(text)));
+      sink.write("last");
+      await received.promise;
+      sink.writeEncoded(toLazyMessage(Buffer.alloc(100_000), 50_000));
+    }),
+  ]);
+  const stream = openCount(toy.client, Toy.count.path, "n");
+  const got: string[] = [];
+  stream.on("data", (text: string) => got.push(text) > texts.length && received.resolve());
+  const [error] = (await once(stream, "error")) as [{ code: number }];
+  assert.deepEqual([got, error.code], [[...texts, "last"], GrpcCode.Internal]);
 });
 
 test("a server stream fails with its handler's error", async () => {

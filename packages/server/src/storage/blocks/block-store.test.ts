@@ -246,3 +246,15 @@ test("rewriting a block leaves a corrupt record corrupt and the others intact", 
     await backend.close();
   }
 });
+
+test("the number of blocks follows appends, deletions and a restart", async () => {
+  const { memory, engine, backend } = await setUp();
+  append(backend, 0, 500);
+  await checkpoint(backend);
+  backend.deleteRecords(keyAt(100), keyAt(300));
+  await checkpoint(backend);
+  const { length } = await listEngineKeys(engine, keyValue);
+  assert.equal(backend.recordBlocks, length);
+  await backend.close();
+  assert.equal((await open(memory)).backend.recordBlocks, length);
+});

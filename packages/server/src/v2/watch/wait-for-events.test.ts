@@ -282,3 +282,24 @@ test("a watch skips ranges that the client may not read, and is rejected if it m
   await assert.rejects(wait(fixture, "/b", { recursive: true }), /permission denied/);
   assert.equal(watch.watchable.counts.streams, 0);
 });
+
+test("a removed directory is reported whatever its size, and other changes that do not fit clear the index", async () => {
+  const budget = { usedBytes: 0, bytesMax: 1_000_000 };
+  const fixture = { ...(await open()), budget };
+  const { t } = fixture.watch;
+  for (let i = 0; i < 60; i++) {
+    for (const prefix of ["/dir/sub/", "/dir/file"]) t.put(`${prefix}${i}`, "v".repeat(100_000));
+  }
+  t.put("/dir/kept", "v");
+  t.delete("/dir/sub/", "/dir/sub0");
+  const waitIndex = t.store.currentRevision;
+  const events = await (await wait(fixture, "/dir", { recursive: true, waitIndex })).read();
+  assert.match(events.join(), /^delete \/dir\/sub\/?@\d+$/);
+  t.delete("/dir/f", "/dir/g");
+  const index = waitIndex + 1;
+  await assert.rejects(wait(fixture, "/dir", { recursive: true, waitIndex: index }), {
+    code: 401,
+    index,
+  });
+  assert.equal(budget.usedBytes, 0);
+});
