@@ -18,7 +18,7 @@ import { ReconfigurationGuard } from "./services/reconfiguration-guard.ts";
 import { SimpleTokenProvider } from "./services/simple-token-provider.ts";
 import type { MemberParts } from "./feature.ts";
 import { type HeaderFields } from "./interfaces.ts";
-import { CHANGE_BYTES } from "../mvcc/txn/deletion-size.ts";
+import { sizeExpiry } from "../mvcc/txn/deletion-size.ts";
 import { WatchableStore } from "../mvcc/watch/watchable-store.ts";
 import { NONE } from "../raft/messages.ts";
 import { DivergenceMonitor } from "./divergence/divergence-monitor.ts";
@@ -190,9 +190,9 @@ export function createMemoryGuard(
 
 function measureData({ store, lessor }: MemberParts["state"]): MemorySizes {
   const { dataBytes, heapBytes } = store.state.index.memory;
+  const heap = heapBytes + lessor.heapBytes;
   // A lease can expire at any time, which deletes all of its keys in one revision.
-  const heap = heapBytes + lessor.heapBytes + lessor.largestKeys.size * CHANGE_BYTES;
-  return { heap, process: heap + dataBytes };
+  return { heap, process: heap + dataBytes + sizeExpiry(lessor.largestKeys) };
 }
 
 export function createDivergenceMonitor(

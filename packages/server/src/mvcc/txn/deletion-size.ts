@@ -1,4 +1,4 @@
-/** Estimates the memory of a deletion. Its revision is atomic, so apply holds all of its changes until it commits. */
+/** Estimates the memory of a deletion. Its revision is atomic, so apply holds all of its tombstones until it commits. */
 import type { TxnRequest } from "@kvorum/proto";
 import type { Steps } from "../../lib/steps.ts";
 import { scan, type Visitor } from "../index/scan.ts";
@@ -7,11 +7,11 @@ import type { ReadView } from "./compare.ts";
 
 /** The keys of every this many-th group are measured. */
 const SAMPLE_INTERVAL = 16;
-/** The heap of a `Change` without its key. */
-export const CHANGE_BYTES = 150;
 const META_BYTES = 12;
-/** The tombstones are copied into pages, into the engine's batch, and into its memtable. */
-const META_COPIES = 5;
+/** The tombstones are in the write buffer, in pages, in the engine's batch, and in its memtable. */
+const META_COPIES = 4;
+/** The objects that describe those buffers take this much heap for each byte of tombstones. */
+const HEAP_FRACTION = 1 / 4;
 
 export interface DeletionSize {
   readonly keys: number;
@@ -50,6 +50,17 @@ export function* sizeDeletion(
   }
   const keys = samples + skipped;
   const keyBytes = sampleBytes / Math.max(samples, 1);
-  const heapBytes = keys * (CHANGE_BYTES + keyBytes);
-  return { keys, heapBytes, totalBytes: heapBytes + keys * META_COPIES * (META_BYTES + keyBytes) };
+  const bytes = keys * (META_BYTES + keyBytes);
+  return { keys, heapBytes: bytes * HEAP_FRACTION, totalBytes: bytes * META_COPIES };
+}
+
+/** Returns the memory to keep free for a lease's expiry. One copy fits in the room that any entry may use. */
+export function sizeExpiry({
+  size,
+  keyBytes,
+}: {
+  readonly size: number;
+  readonly keyBytes: number;
+}): number {
+  return (size * META_BYTES + keyBytes) * (META_COPIES - 1);
 }

@@ -54,7 +54,7 @@ test("an incremental delete is invisible until it finishes, then removes all key
   const before = t.range("", "\0");
   const revision = t.store.currentRevision;
   let changes = 0;
-  t.store.setChangeListener((_revision, batch) => (changes += batch.length));
+  t.store.setChangeListener((_revision, batch) => (changes += batch.size));
   const incremental = begin(t);
   let checkpoint: Promise<void> | undefined;
   const iterations = await pollUntilDone(incremental.run(), (iteration) => {
