@@ -13,6 +13,7 @@ import {
   TxnRequest,
   WatchCreateRequest,
 } from "@kvorum/proto";
+import { receiveEvents } from "../../../packages/server/src/testing/sim/receive-events.ts";
 import { WaitQueue } from "../../../packages/server/src/api/concurrency/wait-queue.ts";
 import { ALL_KEYS } from "../../../packages/server/src/testing/sim/reference-model.ts";
 import { toText } from "./trace.ts";
@@ -170,12 +171,15 @@ export class Clients {
     const events: { revision: number; key: string; value: string | undefined }[] = [];
     const readiness = world.pick([0.3, 1])!;
     const stream = await world.request((api) => {
+      const receive = receiveEvents((received) => {
+        for (const { kv, type } of received) {
+          const value = type === 0 ? toText(kv!.value) : undefined;
+          events.push({ revision: kv!.modRevision, key: toText(kv!.key), value });
+        }
+      });
       const opened = api.openWatchStream({
-        send: (response) => {
-          for (const { kv, type } of response.events) {
-            const value = type === 0 ? toText(kv!.value) : undefined;
-            events.push({ revision: kv!.modRevision, key: toText(kv!.key), value });
-          }
+        send: (response, encoded) => {
+          receive(response, encoded);
           // A long deletion ends after the hook that traces its entry.
           world.clock.defer(() => world.machines.forEach((machine) => machine.observe()));
           return prng.chance(readiness);

@@ -19,10 +19,8 @@ import {
   type ResponseHeader,
   TxnRequest,
   WatchCreateRequest,
-  type WatchResponse,
 } from "@kvorum/proto";
-import { isLazy, type LongMessage } from "../../lib/long-message.ts";
-import { readEvents } from "../../lib/read-events.ts";
+import { receiveEvents } from "./receive-events.ts";
 import { ANONYMOUS } from "../../auth/caller.ts";
 import type { Prng } from "../../lib/testing/prng.ts";
 import type { AsyncResult } from "../../lib/reply.ts";
@@ -232,19 +230,7 @@ export class Workload {
       events: [],
       compactRevision: undefined,
     };
-    // After a failed read, as after a reset, the client receives nothing more.
-    let isOpen = Promise.resolve(true);
-    const receive = async (
-      response: WatchResponse,
-      encoded?: Uint8Array | LongMessage,
-    ): Promise<boolean> => {
-      const events = isLazy(encoded) ? [] : response.events;
-      try {
-        if (isLazy(encoded)) for await (const event of readEvents(encoded)) events.push(event);
-      } catch {
-        stream.close();
-        return false;
-      }
+    const receive = receiveEvents((events, response) => {
       if (response.canceled) record.compactRevision = response.compactRevision;
       for (const event of events) {
         record.events.push({
@@ -254,11 +240,10 @@ export class Workload {
           value: Buffer.from(event.kv?.value ?? []).toString(),
         });
       }
-      return true;
-    };
+    });
     const stream = api.openWatchStream({
       send: (response, encoded) => {
-        isOpen = isOpen.then((wasOpen) => wasOpen && receive(response, encoded));
+        receive(response, encoded);
         return prng.chance(0.9);
       },
     });
