@@ -345,6 +345,7 @@ export interface MemoryReport {
   /** The memory that a voter's replicated data needs, and its tighter budget. */
   readonly data?: MemorySizes;
   readonly budgetBytes?: number;
+  readonly budgetKind?: keyof MemorySizes;
   /** The IDs of a voter's peers that vote too. A member that is catching up may not know its own role yet. */
   readonly voters?: readonly string[];
   /** The memory that applying one entry may take. Absent if the member's guard is off. */

@@ -90,7 +90,7 @@ test("early compaction is off beside etcd members", async () => {
 });
 
 async function setUpShortage(budgetBytes: number, isLeader = true) {
-  const shortage = { budgetBytes, isExhausted: false };
+  const shortage = { budgetBytes, isHeapOnly: false, isExhausted: false };
   const fixture = await setUp([], 1, { memory: { shortage }, isLeader: () => isLeader });
   Object.assign(fixture.state.settings.values, { quotaBytes: 0 });
   const addDeletedKeys = (count: number): void => {
@@ -108,6 +108,15 @@ test("early compaction for memory goes by the bytes that it frees, not by the ve
   for (let i = 0; i < 5000; i++) store.put("hot", "");
   assert.deepEqual(await run(), []);
   addDeletedKeys(50);
+  assert.equal((await run()).length, 1);
+});
+
+test("early compaction for a full heap counts only the heap that it frees", async () => {
+  const { shortage, addDeletedKeys, run } = await setUpShortage(100_000);
+  shortage.isHeapOnly = true;
+  addDeletedKeys(20);
+  assert.deepEqual(await run(), []);
+  addDeletedKeys(40);
   assert.equal((await run()).length, 1);
 });
 

@@ -9,7 +9,7 @@ import type { Log } from "../../env/env.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
 import { type CompactionGain, measureOldVersions } from "../space/measure-old-versions.ts";
-import type { MemoryPressure } from "../space/memory-pressure.ts";
+import type { MemoryPressure, MemoryShortage } from "../space/memory-pressure.ts";
 import type { SpaceGuard } from "../space/space-guard.ts";
 
 export interface EarlyCompactorOptions {
@@ -18,7 +18,7 @@ export interface EarlyCompactorOptions {
   readonly proposals: Pick<Proposals, "submit">;
   readonly reads: { wait(): PromiseLike<unknown> };
   readonly isLeader: () => boolean;
-  readonly memory: Pick<MemoryPressure, "shortage">;
+  readonly memory: MemoryPressure;
   readonly log: Log;
 }
 
@@ -80,9 +80,11 @@ export class EarlyCompactor {
       });
   }
 
-  get #shortage(): MemoryPressure["shortage"] {
+  get #shortage(): MemoryShortage | undefined {
     const { memory, isLeader } = this.#options;
-    return isLeader() ? memory.shortage : undefined;
+    const shortage = isLeader() ? memory.shortage : undefined;
+    // A budget that the index nearly fills is about as large as the index.
+    return shortage && { ...shortage, budgetBytes: shortage.budgetBytes || this.#memoryBytes };
   }
 
   get #memoryBytes(): number {
@@ -147,7 +149,7 @@ export class EarlyCompactor {
     const { space } = this.#options;
     const pick = (
       cause: Choice["cause"],
-      unit: "bytes" | "memoryBytes",
+      unit: "bytes" | "memoryBytes" | "heapBytes",
       limitBytes: number,
       isFull: boolean,
     ): Choice | undefined => {
@@ -157,9 +159,10 @@ export class EarlyCompactor {
       return { cause, ...gains.find((gain) => gain[unit] >= total * REMOVED_FRACTION)! };
     };
     const shortage = this.#shortage;
+    const memoryUnit = shortage?.isHeapOnly === true ? "heapBytes" : "memoryBytes";
     return (
       (this.#isQuotaLow ? pick("quota", "bytes", space.quotaBytes, this.#isFull) : undefined) ??
-      (shortage && pick("memory", "memoryBytes", shortage.budgetBytes, shortage.isExhausted))
+      (shortage && pick("memory", memoryUnit, shortage.budgetBytes, shortage.isExhausted))
     );
   }
 

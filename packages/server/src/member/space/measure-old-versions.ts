@@ -15,6 +15,8 @@ export interface CompactionGain {
   bytes: number;
   /** The memory that the index no longer needs, including that of deleted keys. */
   memoryBytes: number;
+  /** The part of it that is on the heap. */
+  heapBytes: number;
 }
 
 /** Returns the gains at evenly spaced revisions up to `revision`, in order; none if the store is compacted that far. */
@@ -32,6 +34,7 @@ export async function measureOldVersions(
     versions: 0,
     bytes: 0,
     memoryBytes: 0,
+    heapBytes: 0,
   }));
   const visit: VisitVersion = (key, meta, replacedAt, keyIndex) => {
     const removedAt = meta.isTombstone ? meta.main + 1 : replacedAt;
@@ -43,7 +46,10 @@ export async function measureOldVersions(
     // If a transaction has changed the key twice, only its last change can free the key.
     const last = keyIndex.positionAt(meta.main);
     const position = replacedAt === meta.main ? last - 1 : last;
-    if (position >= 0) gain.memoryBytes += bytesFreedAt(key.length, keyIndex, position);
+    if (position < 0) return;
+    const { dataBytes, heapBytes } = bytesFreedAt(key.length, keyIndex, position);
+    gain.memoryBytes += dataBytes + heapBytes;
+    gain.heapBytes += heapBytes;
   };
   const scan = {
     index: store.state.index,
@@ -58,6 +64,7 @@ export async function measureOldVersions(
     gain.versions += gains[i - 1]?.versions ?? 0;
     gain.bytes += gains[i - 1]?.bytes ?? 0;
     gain.memoryBytes += gains[i - 1]?.memoryBytes ?? 0;
+    gain.heapBytes += gains[i - 1]?.heapBytes ?? 0;
   }
   return gains;
 }

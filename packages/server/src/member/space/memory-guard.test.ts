@@ -185,7 +185,11 @@ test("peers learn of low memory before anything is rejected", async () => {
   const { a, b, run } = createPair();
   a.leases = 300;
   await run(() => a.guard.checkWrite());
-  assert.deepEqual(b.guard.shortage, { budgetBytes: 350 * MIB, isExhausted: false });
+  assert.deepEqual(b.guard.shortage, {
+    budgetBytes: 350 * MIB,
+    isHeapOnly: true,
+    isExhausted: false,
+  });
 });
 
 test("the shortage of a member ends when it stops or restarts", async () => {

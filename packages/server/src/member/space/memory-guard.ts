@@ -105,7 +105,11 @@ export class MemoryGuard implements MemoryPressure {
     // Release 0.6.0 reports no budget.
     const assumed = this.#budget?.tightest.budgetBytes ?? 0;
     const budgets = this.#shortVoters.map(({ budgetBytes }) => budgetBytes ?? assumed);
-    return { budgetBytes: Math.min(...budgets), isExhausted: this.#writeError !== undefined };
+    return {
+      budgetBytes: Math.min(...budgets),
+      isHeapOnly: this.#shortVoters.every(({ budgetKind }) => budgetKind === "heap"),
+      isExhausted: this.#writeError !== undefined,
+    };
   }
 
   /** The error of puts, while they are rejected. */
@@ -284,11 +288,19 @@ export class MemoryGuard implements MemoryPressure {
   }
 
   #report({ data, ratio, tightest }: MemoryBudget, spare: MemorySizes): MemoryReport {
-    const { budgetBytes } = tightest;
+    const { budgetBytes, kind: budgetKind } = tightest;
     const voters = this.#options
       .peers()
       .flatMap((peer) => (peer.isLearner ? [] : [formatId(peer.id)]));
-    const report = { id: this.#own.id, level: this.#level, data, spare, budgetBytes, voters };
+    const report = {
+      id: this.#own.id,
+      level: this.#level,
+      data,
+      spare,
+      budgetBytes,
+      budgetKind,
+      voters,
+    };
     if (this.#level !== "exhausted") return report;
     return { ...report, error: this.#describe(tightest), acceptsUpdates: ratio < UPDATE_RATIO_MAX };
   }

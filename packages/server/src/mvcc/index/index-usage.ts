@@ -109,23 +109,30 @@ export class IndexUsage {
   }
 }
 
-/** Returns by about how much `dataBytes` and `heapBytes` together fall when a revision is dropped after all older ones. */
-export function bytesFreedAt(keyLength: number, keyIndex: KeyIndex, position: number): number {
+/** Returns by about how much `dataBytes` and `heapBytes` fall when a revision is dropped after all older ones. */
+export function bytesFreedAt(
+  keyLength: number,
+  keyIndex: KeyIndex,
+  position: number,
+): Pick<IndexMemory, "dataBytes" | "heapBytes"> {
   const later = keyIndex.length - 1 - position;
   if (later === 0) {
     const usage = new IndexUsage();
     usage.count(1, keyLength, 1, 0);
-    return usage.dataBytes + usage.heapBytes;
+    return usage;
   }
   const main = keyIndex.mainAt(position);
   const bytes = laterRevisionBytes(
     keyIndex.mainAt(position + 1) - main,
     keyIndex.subAt(position + 1),
   );
-  if (later < PACKED_REVISIONS_MAX) return bytes;
-  if (later > PACKED_REVISIONS_MAX) return bytes * PACKED_FACTOR;
+  if (later < PACKED_REVISIONS_MAX) return { dataBytes: bytes, heapBytes: 0 };
+  if (later > PACKED_REVISIONS_MAX) return { dataBytes: bytes * PACKED_FACTOR, heapBytes: 0 };
   // The rest of the history returns to its leaf.
-  return bytes * (PACKED_FACTOR - 1) * later + LONG_HISTORY_HEAP_BYTES + keyLength;
+  return {
+    dataBytes: bytes * (PACKED_FACTOR - 1) * later,
+    heapBytes: LONG_HISTORY_HEAP_BYTES + keyLength,
+  };
 }
 
 /** Counts the changes that a caller makes to a loaded history between `begin` and `end`. */
