@@ -39,7 +39,7 @@ for (const [valueBytes, writers, role] of [
     assert.doesNotMatch(cluster.logs(10_000), /NOSPACE|failed to compact/);
     await ctl.out("config", "set", "quota-backend-bytes", "1GiB");
     const note = /Note: an early compaction .* shortened the retention .* the quota/;
-    assert.match(await kvorumctl([clientUrl]).out("status"), note);
+    assert.match(await kvorumctl(clientUrl).out("status"), note);
     await client.kv.compact({ revision: header!.revision, physical: true });
     assert.doesNotMatch(await ctl.out("status"), note);
   });
