@@ -4,7 +4,6 @@
  */
 import type { Clock, Timer } from "../../env/env.ts";
 import type { ConnectionInput, Deliverer } from "./connection-input.ts";
-import type { ConnectionLoad } from "./connection-load.ts";
 import { QUEUED_MESSAGE_OVERHEAD_BYTES, RAPID_RESET_MS } from "./limits.ts";
 import type { ReceiveFlow } from "./receive-flow.ts";
 import type { Http2Stream, StreamOwner } from "./stream.ts";
@@ -14,7 +13,7 @@ export interface DelayedStreamOptions {
   readonly clock: Clock;
   readonly flow: ReceiveFlow;
   readonly input: ConnectionInput;
-  readonly load: Pick<ConnectionLoad, "hasTooManyAbandoned">;
+  readonly load: { readonly hasTooManyAbandoned: boolean };
   readonly stream: Http2Stream;
   /** Creates the owner that serves the stream. */
   readonly open: () => StreamOwner;
