@@ -31,6 +31,8 @@ const (
 	pipelineDepth = 256
 	retryDelay    = 250 * time.Millisecond
 	keyBytes      = 512
+	// A little above this, Kvorum makes further streams wait, which would end the leak.
+	streamsPerConnection = 16000
 )
 
 type leaker struct {
@@ -56,16 +58,20 @@ func main() {
 		log.Fatal(err)
 	}
 	l.credentials = credentials.NewTLS(tls)
-	shared := l.dial()
 	switch flag.Arg(0) {
 	case "connections":
 		l.start(workers, func() error { return l.leakConnection(l.readOnce) })
 	case "watch-connections":
 		l.start(workers, func() error { return l.leakConnection(l.leakStream) })
 	case "watch-streams":
-		l.start(workers, func() error { return l.leakStream(shared) })
+		var conns []*grpc.ClientConn
+		for range 1 + l.count/streamsPerConnection {
+			conns = append(conns, l.dial())
+		}
+		l.start(workers, func() error { return l.leakStream(conns[min(l.opened.Load(), l.count)/streamsPerConnection]) })
 	case "watchers":
-		l.start(1, func() error { return l.leakWatchers(shared) })
+		conn := l.dial()
+		l.start(1, func() error { return l.leakWatchers(conn) })
 	default:
 		log.Fatalf("cannot leak %q", flag.Arg(0))
 	}

@@ -18,8 +18,10 @@ const (
 	writeInterval  = 100 * time.Millisecond
 	openInterval   = 500 * time.Millisecond
 	requestTimeout = 10 * time.Second
-	// A session is renewed after a third of its TTL. The rest outlasts the longest outage of its only member.
-	sessionTTL = 45
+	// A session is renewed after a third of its TTL. The rest must outlast a pause of the member in use, and
+	// without a second endpoint also its restart on a busy host.
+	sessionTTL       = 45
+	pinnedSessionTTL = 150
 )
 
 type application struct {
@@ -38,6 +40,7 @@ func (a *application) start(cachedPrefix string) (err error) {
 	}
 	go a.repeat(writeInterval, a.write)
 	go a.repeat(openInterval, a.holdSession)
+	go a.repeat(openInterval, a.renewOnce)
 	go a.repeat(openInterval, a.watchWrites)
 	go a.repeat(openInterval, func() { a.cache(cachedPrefix) })
 	go a.repeat(openInterval, func() { a.watchOnce(a.client, "new watch", &a.newWatches) })
@@ -80,7 +83,11 @@ func (a *application) write() {
 }
 
 func (a *application) holdSession() {
-	session, err := concurrency.NewSession(a.client, concurrency.WithTTL(sessionTTL*a.slowdown))
+	ttl := sessionTTL
+	if len(a.endpoints) == 1 {
+		ttl = pinnedSessionTTL
+	}
+	session, err := concurrency.NewSession(a.client, concurrency.WithTTL(ttl*a.slowdown))
 	if err != nil {
 		a.recordError("lease grant", err)
 		return
@@ -89,6 +96,21 @@ func (a *application) holdSession() {
 	<-session.Done()
 	a.lease.Store(int64(clientv3.NoLease))
 	a.record("lost lease", "the session has ended")
+}
+
+// renewOnce shows that renewals work during a disturbance that is shorter than the TTL.
+func (a *application) renewOnce() {
+	lease := clientv3.LeaseID(a.lease.Load())
+	if lease == clientv3.NoLease {
+		return
+	}
+	ctx, cancel := a.requestContext()
+	defer cancel()
+	if _, err := a.client.KeepAliveOnce(ctx, lease); err != nil {
+		a.recordError("renewal", err)
+		return
+	}
+	a.renewals.Add(1)
 }
 
 // watch passes on events until the context or the server ends the watch.

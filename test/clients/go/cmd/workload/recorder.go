@@ -29,7 +29,7 @@ type report struct {
 
 // recorder is also a gRPC stats handler, because clientv3 hides its retries from the application.
 type recorder struct {
-	writes, events, newWatches, newConnections, cachedKeys atomic.Int64
+	writes, events, renewals, newWatches, newConnections, cachedKeys atomic.Int64
 
 	mu       sync.Mutex
 	failures []failure
@@ -45,6 +45,7 @@ func (r *recorder) takeReport() report {
 	return report{Failures: failures, CachedKeys: r.cachedKeys.Load(), Progress: map[string]int64{
 		"writes":          r.writes.Load(),
 		"events":          r.events.Load(),
+		"renewals":        r.renewals.Load(),
 		"new watches":     r.newWatches.Load(),
 		"new connections": r.newConnections.Load(),
 	}}
