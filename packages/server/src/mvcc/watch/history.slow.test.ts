@@ -14,7 +14,7 @@ test("a long history is read in several scans that end at revision boundaries", 
   for (let i = 0; i < 4; i++) {
     const txn = t.store.beginWrite();
     for (let key = 0; key < txnKeys; key++) {
-      txn.put(Buffer.from(`k${key}`), Buffer.alloc(0), 0n);
+      txn.put(Buffer.from(`k${100_000 + key}`), Buffer.alloc(0), 0n);
     }
     txn.end();
   }
@@ -28,7 +28,9 @@ test("a long history is read in several scans that end at revision boundaries", 
       ...limits,
     })) {
       assert.ok(batch.changes.every(({ main }) => main > through && main <= batch.throughRevision));
-      changes += batch.changes.length + (batch.runs?.length ?? 0);
+      changes += batch.changes.length;
+      for (const { count } of batch.runs ?? []) changes += count;
+      assert.ok((batch.runs?.length ?? 0) < txnKeys / 100);
       through = batch.throughRevision;
     }
     scans.push([through, changes]);

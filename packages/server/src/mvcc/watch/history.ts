@@ -20,6 +20,8 @@ const KEYS_PER_SLICE = 256;
 /** A scan takes this many versions of one key. */
 const VERSIONS_MAX = 10_000;
 const BATCH_CHANGES_MAX = 500;
+/** A slow client retains the runs of a revision, so a longer list is worth another scan that shortens it. */
+const LISTED_BYTES_MAX = 512 * 1024;
 
 export interface HistoryBatch {
   /** Oldest first. */
@@ -55,7 +57,7 @@ export async function* readHistory(
     const scan = new ChangeScan(fromRevision, state.currentRevision, options);
     await scanIndex(state, range, scan, slicer);
     const indexed = await runSliced(scan.sorted(), slicer);
-    yield* readBatches(state, indexed, options);
+    yield* readBatches(state, range, indexed, options);
     yield { changes: [], throughRevision: scan.throughRevision };
     if (indexed.length === 0 && scan.isTrimmed) {
       const revision = scan.throughRevision + 1;
@@ -69,6 +71,7 @@ export async function* readHistory(
 
 async function* readBatches(
   state: StoreState,
+  range: WatchedRange,
   indexed: readonly IndexedChange[],
   { slicer, previousAbove, batchBytes }: HistoryOptions,
 ): AsyncGenerator<HistoryBatch> {
@@ -95,7 +98,12 @@ async function* readBatches(
       yield { changes: read.splice(0, next - start), throughRevision: indexed[next - 1]!.main };
     } else {
       read.splice(0, next - start);
-      const runs = indexed.slice(start, next).map(({ key, sub }) => ({ key, sub, count: 1 }));
+      const listed = indexed.slice(start, next);
+      const listBytes = listed.reduce((sum, { key }) => sum + INDEXED_CHANGE_BYTES + key.length, 0);
+      const runs =
+        listBytes > LISTED_BYTES_MAX
+          ? await runSliced(findRuns({ state, revision: first, meter: slicer }, range), slicer)
+          : listed.map(({ key, sub }) => ({ key, sub, count: 1 }));
       yield { changes: [], throughRevision: first, runs };
     }
     start = next;

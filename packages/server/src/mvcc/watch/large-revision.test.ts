@@ -79,6 +79,7 @@ test("large events are not copied for each watcher", async () => {
   const responses = (await Promise.all(sent.map(loadAll))).map((bytes) =>
     WatchResponse.decode(bytes),
   );
+  await w.settle();
   assert.equal(w.watchable.cachedBytes, 0);
   assert.equal(new Set(responses.map(({ watchId }) => watchId)).size, 50);
   for (const { events } of responses) assert.ok(value.equals(events[1]!.kv!.value));

@@ -72,7 +72,7 @@ export class LargeRevision {
     this.#options = options;
   }
 
-  /** The memory to charge to the newest reader. Cached chunks have their own limit. */
+  /** The memory to charge to a new reader. The first one pays for the shared runs, and cached chunks have their own limit. */
   get retainedBytes(): number {
     return this.#readers > 2 ? 0 : this.#runBytes;
   }
@@ -156,12 +156,12 @@ export class LargeRevision {
       else fragments[fragments.length - 1] = grown;
       bytes += length;
     }
+    const sharedKey = this.chunks.at(-1)?.runs.at(-1)!.key;
+    for (const { key } of runs) this.#runBytes += RUN_BYTES + (key === sharedKey ? 0 : key.length);
     const chunk = { runs, bytes, events: changes.length, readers: 1, loading: undefined };
     this.chunks.push(chunk);
     this.bytes += bytes;
     this.events += changes.length;
-    for (const { key } of runs)
-      this.#runBytes += RUN_BYTES + Math.min(key.length, RETAINED_KEY_BYTES_MAX);
     if (cache.hasRoom(bytes)) cache.add(chunk, encodeEvents(changes, true));
   }
 
