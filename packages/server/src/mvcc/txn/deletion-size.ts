@@ -8,8 +8,8 @@ import type { ReadView } from "./compare.ts";
 /** The keys of every this many-th group are measured. */
 const SAMPLE_INTERVAL = 16;
 const META_BYTES = 12;
-/** The tombstones are in the write buffer, in pages, in the engine's batch, and in its memtable. */
-const META_COPIES = 4;
+/** The tombstones are in the write buffer, in pages, in the engine's batch and in its memtable, and leave garbage. */
+const META_COPIES = 5;
 /** The objects that describe those buffers take this much heap for each byte of tombstones. */
 const HEAP_FRACTION = 1 / 4;
 
