@@ -5,6 +5,7 @@ import { type Client, prefixRange, putOp } from "@kvorum/client";
 import { waitFor } from "../harness/wait-for.ts";
 import { rerunnable, tryCommand } from "./data-actions.ts";
 import { type FaultCluster, NOISY_USER, PASSWORD } from "./fault-cluster.ts";
+import { leakWatchers } from "./leaking-client.ts";
 import { type Host, LONG_WAIT } from "./network.ts";
 import { NOISE_PREFIX, startNoise } from "./noisy-client.ts";
 import type { Action, Prepare, Round } from "./round.ts";
@@ -130,4 +131,5 @@ export const TRAFFIC_ACTIONS: Readonly<Record<string, Prepare>> = {
   limit,
   protect,
   "client-kill": killClient,
+  leak: leakWatchers,
 };
