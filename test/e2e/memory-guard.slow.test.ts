@@ -77,13 +77,15 @@ test("a client that leaks watchers moves to another member, and others stay", as
   const [leaking, other] = [connectTo(t, small, large), connectTo(t, small)];
   const earlier = other.watch({ key: "a" });
   await earlier.next();
-  const leak = async (client: Client) =>
-    (await client.watch({ key: PADDING.repeat(4) }).next()).value!.header!.memberId;
-  const first = await leak(leaking);
-  for (let count = 0; (await leak(leaking)) === first; count++) assert.ok(count < 5000);
+  const leak = () =>
+    leaking
+      .watch({ key: PADDING.repeat(8), endpoint: small.endpoint })
+      .next()
+      .then(() => undefined, String);
+  assert.match(await waitFor(leak, "a refusal", WAIT), /this connection holds too many watchers/);
+  const moved = (await leaking.watch({ key: "a" }).next()).value!.header!.memberId;
+  assert.equal(moved, (await other.maintenance.status(large.endpoint)).header!.memberId);
   assert.match(await status(large), /rejects new watchers from 127\.0\.0\.1:\d+/);
-  const pinned = leaking.watch({ key: "a", endpoint: small.endpoint });
-  await assert.rejects(pinned.next(), /this connection holds too many watchers/);
 
   const later = other.watch({ key: "a" });
   await later.next();
@@ -106,7 +108,7 @@ test("leaked connections are closed, while another client writes and watches", a
     session.once("goaway", () => closed++);
     t.after(() => session.destroy());
     const stream = openWatchStream(session).on("error", () => undefined);
-    stream.write(watchFrame(PADDING.repeat(3)));
+    stream.write(watchFrame(PADDING.repeat(2)));
     await once(stream, "data");
   };
   for (let round = 0; round < 25; round++) {

@@ -1,6 +1,5 @@
 /** Creates the components of a member from the parts that they share. */
 import { type EtcdStatus, GrpcCode, MEMORY_REFUSAL } from "@kvorum/proto";
-import type { MemorySizes } from "../lib/memory-sizes.ts";
 import { TimeSlicer } from "../mvcc/time-slicer.ts";
 import { CACHE_BYTES_MAX } from "../mvcc/store-state.ts";
 import { Passwords } from "../auth/passwords.ts";
@@ -18,12 +17,12 @@ import { ReconfigurationGuard } from "./services/reconfiguration-guard.ts";
 import { SimpleTokenProvider } from "./services/simple-token-provider.ts";
 import type { MemberParts } from "./feature.ts";
 import { type HeaderFields } from "./interfaces.ts";
-import { sizeExpiry } from "../mvcc/txn/deletion-size.ts";
 import { WatchableStore } from "../mvcc/watch/watchable-store.ts";
 import { NONE } from "../raft/messages.ts";
 import { DivergenceMonitor } from "./divergence/divergence-monitor.ts";
 import { Publisher } from "./routines/publisher.ts";
 import { ReleaseTracker } from "./routines/release-tracker.ts";
+import { measureData } from "./space/measure-data.ts";
 import { MemoryGuard } from "./space/memory-guard.ts";
 import { MemoryReclaimer } from "./space/memory-reclaimer.ts";
 import { LOG_BYTES_MAX } from "./snapshots/checkpointer.ts";
@@ -186,13 +185,6 @@ export function createMemoryGuard(
     transport: core.transport,
     log: deps.env.log,
   });
-}
-
-function measureData({ store, lessor }: MemberParts["state"]): MemorySizes {
-  const { dataBytes, heapBytes } = store.state.index.memory;
-  const heap = heapBytes + lessor.heapBytes;
-  // A lease can expire at any time, which deletes all of its keys in one revision.
-  return { heap, process: heap + dataBytes + sizeExpiry(lessor.largestKeys) };
 }
 
 export function createDivergenceMonitor(

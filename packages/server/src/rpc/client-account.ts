@@ -2,6 +2,8 @@
 
 /** A stream above this size is large because of its watchers. */
 const LARGE_CHARGE_BYTES = 64 * 1024;
+/** A connection that holds more than this many times its dominant size is large because of its number of streams. */
+const FEW_STREAMS = 32;
 
 /** The heap of one call. */
 export interface Charge {
@@ -88,7 +90,9 @@ export class ClientAccount {
   refusesWatcher(charge: Charge, isFirst: boolean): boolean {
     const restricted = this.#restrictedClass;
     if (restricted === undefined) return false;
-    const isRefused = restricted >= LARGE_CHARGE_BYTES ? charge.bytes >= restricted / 2 : isFirst;
+    const isRefused = isFirst
+      ? this.bytes > restricted * FEW_STREAMS
+      : restricted >= LARGE_CHARGE_BYTES && charge.bytes >= restricted / 2;
     if (isRefused) this.#totals?.onWatcherRefused();
     return isRefused;
   }

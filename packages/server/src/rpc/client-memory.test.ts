@@ -54,7 +54,7 @@ const times = <T>(length: number, create: () => T): T[] => Array.from({ length }
 
 test("clients within the budget are left alone, however unequal they are", async () => {
   const { memory, rejections, connect, settle } = createMember();
-  const clients = [connect([6000]), ...times(100, () => connect([6]))];
+  const clients = [connect([4500]), ...times(100, () => connect([6]))];
   await settle();
   assert.deepEqual(
     [memory.pressure, rejections.size, clients[0]!.isRefused(0)],
@@ -67,7 +67,7 @@ test("clients within the budget are left alone, however unequal they are", async
 
 test("only the stream that leaks watchers is refused, and it shrinks with the budget", async () => {
   const { memory, rejections, connect, settle } = createMember();
-  const [other, leaking] = [connect([600]), connect([6, 8500, 6])];
+  const [other, leaking] = [connect([600]), connect([6, 6900, 6])];
   await settle();
   assert.deepEqual(
     [other.isRefused(0), leaking.isRefused(1), leaking.isRefused(2, true), rejections.size],

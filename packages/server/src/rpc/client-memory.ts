@@ -19,7 +19,9 @@ import type { OnRejection } from "./rejections.ts";
 const KIB = 1024;
 /** The measured memory of an idle connection. */
 const PLAIN_CONNECTION: MemorySizes = { heap: 14 * KIB, process: 20 * KIB };
-const TLS_CONNECTION: MemorySizes = { heap: 16 * KIB, process: 52 * KIB };
+const TLS_CONNECTION: MemorySizes = { heap: 16 * KIB, process: 60 * KIB };
+/** The heap's pages also hold garbage and free space. */
+const RESIDENT_PER_HEAP_BYTE = 1.25;
 /** A connection whose calls take this much is large. */
 const LARGE_BYTES = 256 * KIB;
 /** The source is restricted from this fraction of the budget on. The rest is for the other clients. */
@@ -67,7 +69,7 @@ export class ClientMemory {
   readonly #pacedHosts = new Set<string | undefined>();
   readonly #used = { heap: 0, process: 0 };
   readonly #totals: AccountTotals = {
-    add: (bytes) => this.#add(bytes, bytes),
+    add: (bytes) => this.#add(bytes, bytes * RESIDENT_PER_HEAP_BYTE),
     onWatcherRefused: () => void this.refusedWatchers++,
   };
   #budget: MemorySizes = { heap: Infinity, process: Infinity };
@@ -186,7 +188,7 @@ export class ClientMemory {
 
   #shedCalls(source: ConnectionAccount[], bytes: number): ClientPressure {
     source.sort((a, b) => b.bytes - a.bytes);
-    let remaining = bytes;
+    let remaining = bytes / RESIDENT_PER_HEAP_BYTE;
     for (const account of source) {
       if (remaining <= 0) break;
       this.#onRejection("stream_memory", clientAddress(account.socket));
@@ -208,7 +210,12 @@ export class ClientMemory {
   }
 
   #describe(cause: ClientPressure["cause"], source: string): ClientPressure {
-    return { cause, source, connections: this.#accounts.size, usedBytes: this.#used.process };
+    return {
+      cause,
+      source,
+      connections: this.#accounts.size,
+      usedBytes: Math.round(this.#used.process),
+    };
   }
 
   #evict(socket: Socket): void {

@@ -54,18 +54,25 @@ function evictionRank(usage: ConnectionUsage, isOld: boolean): number {
   return isOld ? 2 : 1;
 }
 
+/** Each kind of open-ended call has its own size, so the sum tells a session or a lock from a leaked watch. */
+function shapeOf({ account, openRequests }: ConnectionUsage): number {
+  return account === undefined ? openRequests : Math.floor(account.bytes / 1024);
+}
+
 /**
  * Takes connections in accept order, and returns those that may be evicted, in the order of eviction. Leaked connections
- * resemble each other, so within a rank, the most common combination of host and open requests goes first.
+ * resemble each other, so within a rank, the most common combination of host and open calls goes first. Of those, the
+ * ones with a further request in flight go last.
  */
 export function orderForEviction(sockets: readonly Socket[]): Socket[] {
   const protectedCount = Math.floor(sockets.length * PROTECTED_FRACTION);
-  const hosts = new Map<string | undefined, { size: number }[]>();
+  const hosts = new Map<string | undefined, Map<number, { size: number }>>();
   const candidates = sockets.map((socket, index) => {
     const usage = getConnectionUsage(socket);
-    const groups = hosts.get(usage.host) ?? [];
+    const groups = hosts.get(usage.host) ?? new Map<number, { size: number }>();
     hosts.set(usage.host, groups);
-    const group = (groups[Math.clz32(usage.openRequests)] ??= { size: 0 });
+    const group = groups.get(shapeOf(usage)) ?? { size: 0 };
+    groups.set(shapeOf(usage), group);
     group.size++;
     return { socket, usage, group, rank: evictionRank(usage, index < protectedCount) };
   });

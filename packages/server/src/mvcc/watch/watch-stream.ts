@@ -30,11 +30,13 @@ const PROGRESS_WATCH_ID = -1;
 /** Watchers checked for periodic progress notifications per event-loop iteration. */
 const NOTIFY_BATCH = 500;
 const EVICTIONS_MAX = 4096;
-/** The measured heap of a watcher without its keys. */
-const WATCHER_BYTES = 320;
+/** The measured memory of a watcher, and of each of its keys without the bytes, which its traffic meter copies. */
+const WATCHER_BYTES = 400;
+const KEY_BYTES = 300;
 
 function estimateBytes({ start, end }: Watcher): number {
-  return WATCHER_BYTES + start.length + (end?.length ?? 0);
+  const keyBytes = (key: string | undefined): number => (key ? KEY_BYTES + 2 * key.length : 0);
+  return WATCHER_BYTES + keyBytes(start) + keyBytes(end);
 }
 
 export interface WatchSink {

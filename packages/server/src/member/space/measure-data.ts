@@ -1,0 +1,16 @@
+import type { MemorySizes } from "../../lib/memory-sizes.ts";
+import { sizeExpiry } from "../../mvcc/txn/deletion-size.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
+
+/** The entries of one block of records in the block directory and in the blob index. */
+const BLOCK_HEAP_BYTES = 60;
+const BLOCK_BUFFER_BYTES = 30;
+
+/** Counts the memory that the replicated data needs. It does not depend on reads, restarts or garbage. */
+export function measureData({ store, lessor, backend }: StateMachine): MemorySizes {
+  const { dataBytes, heapBytes } = store.state.index.memory;
+  const heap = heapBytes + lessor.heapBytes + backend.recordBlocks * BLOCK_HEAP_BYTES;
+  const buffers = dataBytes + backend.recordBlocks * BLOCK_BUFFER_BYTES;
+  // A lease can expire at any time, which deletes all of its keys in one revision.
+  return { heap, process: heap + buffers + sizeExpiry(lessor.largestKeys) };
+}
