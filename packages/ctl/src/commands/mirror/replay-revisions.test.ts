@@ -86,7 +86,7 @@ test("a batch whose outcome is unknown is not repeated", async () => {
   await assert.rejects(replay, /deadline exceeded/);
 });
 
-test("a batch holds whole revisions, and skips no change", () => {
+test("a batch holds whole revisions, and skips no change however long it has waited", (t) => {
   const backlog = new RevisionBacklog();
   const take = (): string => {
     const batch = backlog.peek(3, Infinity);
@@ -96,5 +96,7 @@ test("a batch holds whole revisions, and skips no change", () => {
   const keys = ["a", "b", "a", "b c d", "a b c d", "a", "b", "a", "c a", "d"];
   backlog.add(keys.flatMap((names, i) => revision(i + 1, names)));
   assert.deepEqual([take(), take(), take(), take()], ["a1 b2", "a3", "b4 c4 d4", "a5 b5 c5 d5"]);
+  const laterMs = performance.now() + 3_600_000;
+  t.mock.method(performance, "now", () => laterMs);
   assert.deepEqual([take(), take(), take()], ["a6 b7", "a8", "c9 a9 d10"]);
 });
