@@ -18,13 +18,6 @@ const OUTAGES = [
 
 export const EXCEPTIONS: readonly Exception[] = [
   {
-    disturbances: ["large-deletion"],
-    kind: "ended watch",
-    detail: /^watch with prev_kv: .*compacted/,
-    reason:
-      "The previous values do not fit, and etcd exceeds the limit to send them. The watcher lists again, as after a compaction.",
-  },
-  {
     disturbances: OUTAGES,
     kind: "unavailable",
     reason:
@@ -36,5 +29,12 @@ export const EXCEPTIONS: readonly Exception[] = [
     detail: /^new connection: etcdserver: no leader$/,
     reason:
       "Both servers refuse a new stream that requires a leader during an election, and chance decides whether one is opened then.",
+  },
+  {
+    disturbances: ["large-deletion"],
+    kind: "unavailable",
+    detail: /^new watch: context deadline exceeded$/,
+    reason:
+      "On both servers, a new watch waits behind the previous values on its stream, and the speed of the host decides whether it times out.",
   },
 ];
