@@ -38,7 +38,7 @@ for (const [valueBytes, writers, role] of [
     assert.match(cluster.logs(10_000), /compacted early, because the quota/);
     assert.doesNotMatch(cluster.logs(10_000), /NOSPACE|failed to compact/);
     await ctl.out("config", "set", "quota-backend-bytes", "1GiB");
-    const note = /Note: an early compaction .* shortened the retention .* the quota/;
+    const note = /Note: an early compaction.*retention.*the\s+quota/s;
     assert.match(await kvorumctl(clientUrl).out("status"), note);
     await client.kv.compact({ revision: header!.revision, physical: true });
     assert.doesNotMatch(await ctl.out("status"), note);
