@@ -8,7 +8,7 @@ import { PurgeRequest } from "./history.ts";
 import { InvitationChange } from "./invitation.ts";
 import { ClusterMemberAttrSetRequest, ClusterVersionSetRequest, DowngradeInfoSetRequest } from "./membership.ts";
 import { RestoreRequest } from "./restore.ts";
-import { AlarmRequest, AuthDisableRequest, AuthEnableRequest, AuthRoleAddRequest, AuthRoleDeleteRequest, AuthRoleGetRequest, AuthRoleGrantPermissionRequest, AuthRoleListRequest, AuthRoleRevokePermissionRequest, AuthStatusRequest, AuthUserAddRequest, AuthUserChangePasswordRequest, AuthUserDeleteRequest, AuthUserGetRequest, AuthUserGrantRoleRequest, AuthUserListRequest, AuthUserRevokeRoleRequest, DeleteRangeRequest, LeaseCheckpointRequest, LeaseGrantRequest, LeaseRevokeRequest, PutRequest, RangeRequest, TxnRequest } from "./rpc.ts";
+import { AlarmRequest, AuthDisableRequest, AuthEnableRequest, AuthRoleAddRequest, AuthRoleDeleteRequest, AuthRoleGetRequest, AuthRoleGrantPermissionRequest, AuthRoleListRequest, AuthRoleRevokePermissionRequest, AuthStatusRequest, AuthUserAddRequest, AuthUserChangePasswordRequest, AuthUserDeleteRequest, AuthUserGetRequest, AuthUserGrantRoleRequest, AuthUserListRequest, AuthUserRevokeRoleRequest, CompactionRequest, DeleteRangeRequest, LeaseCheckpointRequest, LeaseGrantRequest, LeaseRevokeRequest, PutRequest, RangeRequest, TxnRequest } from "./rpc.ts";
 import { SettingsChangeRequest } from "./settings.ts";
 
 export interface RequestHeader {
@@ -143,7 +143,7 @@ export interface InternalRaftRequest {
   put: PutRequest | undefined;
   deleteRange: DeleteRangeRequest | undefined;
   txn: TxnRequest | undefined;
-  compaction: InternalCompactionRequest | undefined;
+  compaction: CompactionRequest | undefined;
   leaseGrant: LeaseGrantRequest | undefined;
   leaseRevoke: LeaseRevokeRequest | undefined;
   alarm: AlarmRequest | undefined;
@@ -180,6 +180,8 @@ export interface InternalRaftRequest {
   liveRestore: RestoreRequest | undefined;
   /** Stands for an entry of etcd that changes nothing, such as a read. */
   noop: EmptyResponse | undefined;
+  /** Accompanies `compaction` if it is an early one: "quota" or "memory". Ignored before release 0.7.0. */
+  earlyCompactionCause: string;
   downgradeVersionTest: DowngradeVersionTestRequest | undefined;
 }
 
@@ -196,7 +198,7 @@ export const InternalRaftRequest: MessageType<InternalRaftRequest> = {
     { name: "put", localName: "put", number: 4, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: PutRequest as MessageType<unknown>, enumType: undefined },
     { name: "delete_range", localName: "deleteRange", number: 5, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: DeleteRangeRequest as MessageType<unknown>, enumType: undefined },
     { name: "txn", localName: "txn", number: 6, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: TxnRequest as MessageType<unknown>, enumType: undefined },
-    { name: "compaction", localName: "compaction", number: 7, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: InternalCompactionRequest as MessageType<unknown>, enumType: undefined },
+    { name: "compaction", localName: "compaction", number: 7, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: CompactionRequest as MessageType<unknown>, enumType: undefined },
     { name: "lease_grant", localName: "leaseGrant", number: 8, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: LeaseGrantRequest as MessageType<unknown>, enumType: undefined },
     { name: "lease_revoke", localName: "leaseRevoke", number: 9, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: LeaseRevokeRequest as MessageType<unknown>, enumType: undefined },
     { name: "alarm", localName: "alarm", number: 10, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: AlarmRequest as MessageType<unknown>, enumType: undefined },
@@ -228,6 +230,7 @@ export const InternalRaftRequest: MessageType<InternalRaftRequest> = {
     { name: "backup", localName: "backup", number: 2003, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: BackupChange as MessageType<unknown>, enumType: undefined },
     { name: "live_restore", localName: "liveRestore", number: 2004, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: RestoreRequest as MessageType<unknown>, enumType: undefined },
     { name: "noop", localName: "noop", number: 2006, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: EmptyResponse as MessageType<unknown>, enumType: undefined },
+    { name: "early_compaction_cause", localName: "earlyCompactionCause", number: 2007, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "downgrade_version_test", localName: "downgradeVersionTest", number: 9900, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: DowngradeVersionTestRequest as MessageType<unknown>, enumType: undefined },
   ],
 };
@@ -271,6 +274,7 @@ function emptyInternalRaftRequest(): InternalRaftRequest {
     backup: undefined,
     liveRestore: undefined,
     noop: undefined,
+    earlyCompactionCause: "",
     downgradeVersionTest: undefined,
   };
 }
@@ -317,6 +321,7 @@ function createInternalRaftRequest(init?: Partial<InternalRaftRequest>): Interna
     backup: init.backup,
     liveRestore: init.liveRestore,
     noop: init.noop,
+    earlyCompactionCause: init.earlyCompactionCause ?? "",
     downgradeVersionTest: init.downgradeVersionTest,
   };
 }
@@ -353,7 +358,7 @@ function writeInternalRaftRequest(m: InternalRaftRequest, w: BinaryWriter): void
   if (m.compaction !== undefined) {
     w.byte(58);
     const mark = w.fork(0);
-    writeInternalCompactionRequest(m.compaction, w);
+    CompactionRequest.write(m.compaction, w);
     w.join(mark);
   }
   if (m.leaseGrant !== undefined) {
@@ -542,6 +547,10 @@ function writeInternalRaftRequest(m: InternalRaftRequest, w: BinaryWriter): void
     writeEmptyResponse(m.noop, w);
     w.join(mark);
   }
+  if (m.earlyCompactionCause.length !== 0) {
+    w.uint32(16058);
+    w.string(m.earlyCompactionCause);
+  }
   if (m.downgradeVersionTest !== undefined) {
     w.uint32(79202);
     const mark = w.fork(0);
@@ -575,7 +584,7 @@ function readInternalRaftRequest(r: BinaryReader, end: number, target?: Internal
         r.leave();
         break;
       case 58:
-        m.compaction = readInternalCompactionRequest(r, r.enter(), m.compaction);
+        m.compaction = CompactionRequest.read(r, r.enter(), m.compaction);
         r.leave();
         break;
       case 66:
@@ -702,90 +711,12 @@ function readInternalRaftRequest(r: BinaryReader, end: number, target?: Internal
         m.noop = readEmptyResponse(r, r.enter(), m.noop);
         r.leave();
         break;
+      case 16058:
+        m.earlyCompactionCause = r.string();
+        break;
       case 79202:
         m.downgradeVersionTest = readDowngradeVersionTestRequest(r, r.enter(), m.downgradeVersionTest);
         r.leave();
-        break;
-      default:
-        r.skip(tag);
-    }
-  }
-  r.expectEnd(end);
-  return m;
-}
-
-/** CompactionRequest with the reason for which a member has proposed it. */
-export interface InternalCompactionRequest {
-  revision: number;
-  physical: boolean;
-  /**
-   * "quota" or "memory" in an early compaction. Not in etcd, and ignored before release 0.7.0.
-   * One of `_early_cause`.
-   */
-  earlyCause: string | undefined;
-}
-
-export const InternalCompactionRequest: MessageType<InternalCompactionRequest> = {
-  typeName: "etcdserverpb.InternalCompactionRequest",
-  create: createInternalCompactionRequest,
-  write: writeInternalCompactionRequest,
-  read: readInternalCompactionRequest,
-  encode: (message) => encodeWith(message, writeInternalCompactionRequest),
-  decode: (bytes) => decodeWith(bytes, readInternalCompactionRequest),
-  fields: () => [
-    { name: "revision", localName: "revision", number: 1, kind: "int64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
-    { name: "physical", localName: "physical", number: 2, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
-    { name: "early_cause", localName: "earlyCause", number: 2000, kind: "string", repeated: false, bigint: false, oneof: "_early_cause", messageType: undefined, enumType: undefined },
-  ],
-};
-
-function emptyInternalCompactionRequest(): InternalCompactionRequest {
-  return {
-    revision: 0,
-    physical: false,
-    earlyCause: undefined,
-  };
-}
-
-function createInternalCompactionRequest(init?: Partial<InternalCompactionRequest>): InternalCompactionRequest {
-  if (init === undefined) {
-    return emptyInternalCompactionRequest();
-  }
-  return {
-    revision: init.revision ?? 0,
-    physical: init.physical ?? false,
-    earlyCause: init.earlyCause,
-  };
-}
-
-function writeInternalCompactionRequest(m: InternalCompactionRequest, w: BinaryWriter): void {
-  if (m.revision !== 0) {
-    w.byte(8);
-    w.int64Number(m.revision);
-  }
-  if (m.physical) {
-    w.byte(16);
-    w.bool(m.physical);
-  }
-  if (m.earlyCause !== undefined) {
-    w.uint32(16002);
-    w.string(m.earlyCause);
-  }
-}
-
-function readInternalCompactionRequest(r: BinaryReader, end: number, target?: InternalCompactionRequest): InternalCompactionRequest {
-  const m = target ?? emptyInternalCompactionRequest();
-  while (r.pos < end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 8:
-        m.revision = r.int64Number();
-        break;
-      case 16:
-        m.physical = r.bool();
-        break;
-      case 16002:
-        m.earlyCause = r.string();
         break;
       default:
         r.skip(tag);

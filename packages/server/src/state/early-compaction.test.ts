@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { MEMBER } from "../auth/caller.ts";
 import { TestStore } from "../mvcc/testing/test-store.ts";
 import { findEarlyCompaction, recordIfEarly } from "./early-compaction.ts";
+import { decodeRaftRequest, encodeRaftRequest } from "./raft-request.ts";
 
 const HOUR_MS = 3_600_000;
 const OFF = { mode: "off" } as const;
@@ -22,4 +24,10 @@ test("an early compaction is reported until a regular one passes it, or the rete
   await state.store.compact(5);
   recordIfEarly(state, { revision: 5, physical: false }, HOUR_MS);
   assert.equal(findEarlyCompaction(state, OFF, HOUR_MS), undefined);
+});
+
+test("a log entry carries the cause of an early compaction", () => {
+  const message = { revision: 4, physical: false, earlyCause: "quota" };
+  const data = encodeRaftRequest(1n, { kind: "compaction", message, caller: MEMBER });
+  assert.deepEqual(decodeRaftRequest(data).request?.message, message);
 });

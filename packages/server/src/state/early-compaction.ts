@@ -2,11 +2,7 @@
  * The record of the last early compaction, through which every member can report it. Only `status` depends on it, so
  * it needs no capability: a member before 0.7.0 applies the same compaction and records nothing.
  */
-import type {
-  CompactionRequest,
-  EarlyCompactionDetails,
-  InternalCompactionRequest,
-} from "@kvorum/proto";
+import type { CompactionRequest, EarlyCompactionDetails } from "@kvorum/proto";
 import type { AutoCompaction } from "../lib/auto-compaction.ts";
 import type { Store } from "../mvcc/store.ts";
 import type { Backend } from "../storage/backend.ts";
@@ -16,7 +12,7 @@ const KEY = Buffer.from("earlyCompaction");
 /** The report must also end in a cluster that has no other compactions. */
 const REPORT_MS = 24 * 3_600_000;
 
-export type CompactionEntry = CompactionRequest & Partial<InternalCompactionRequest>;
+export type CompactionEntry = CompactionRequest & { readonly earlyCause?: string };
 
 interface CompactedState {
   readonly backend: Pick<Backend, "get" | "put">;

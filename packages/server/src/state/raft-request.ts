@@ -62,6 +62,10 @@ const HEADER_TAG = makeTag(
   fields.find(({ localName }) => localName === "header")!.number,
   LENGTH_DELIMITED,
 );
+const EARLY_CAUSE_TAG = makeTag(
+  fields.find(({ localName }) => localName === "earlyCompactionCause")!.number,
+  LENGTH_DELIMITED,
+);
 
 /** Expected lengths, used to reserve space for the length prefixes. A wrong guess costs a copy. */
 const HEADER_BYTES = 40;
@@ -81,6 +85,10 @@ export function encodeRaftRequest(id: bigint, request: RaftRequest): Buffer {
   field.type.write(message, writer);
   writer.join(mark);
   if (field.tag < HEADER_TAG) writeHeader(id, request);
+  if (kind === "compaction" && message.earlyCause !== undefined) {
+    writer.uint32(EARLY_CAUSE_TAG);
+    writer.string(message.earlyCause);
+  }
   const { etcdMinor } = request;
   return etcdMinor === undefined
     ? writer.finish()
@@ -114,6 +122,8 @@ export function decodeRaftRequest(data: Uint8Array): LoggedRequest {
       header = readNested(reader, RequestHeader);
     } else if (tag === ID_TAG) {
       id = reader.uint64();
+    } else if (tag === EARLY_CAUSE_TAG && kind === "compaction") {
+      message = { ...(message as object), earlyCause: reader.string() };
     } else {
       reader.skip(tag);
     }
