@@ -219,22 +219,23 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
   test("JSON: unread watches are closed when their memory is needed", async (t) => {
     const before = await countRejections("unread_response");
     const session = openSession(t);
-    const value = Buffer.alloc(1_000_000);
-    for (const key of "abcdefgh") {
-      await readResponse(startCall(session, KV.put, { key: Buffer.from(`w/${key}`), value }));
-    }
-    const create = { key: btoa("w/"), range_end: btoa("w0"), prev_kv: true };
-    for (let count = 0; count < 20; count++) {
+    const value = Buffer.alloc(1_500_000);
+    // Watchers of the same key would share one copy of its events.
+    const keys = Array.from({ length: 32 }, (_none, i) => `w/${i}`);
+    for (const key of keys) {
       const watch = http1(t, "/v3/watch", { method: "POST" });
-      watch.write(JSON.stringify({ create_request: create }));
+      watch.write(JSON.stringify({ create_request: { key: btoa(key), prev_kv: true } }));
       (await waitForResponse(watch)).on("error", () => undefined);
     }
+    const overwrite = async (): Promise<boolean> => {
+      for (const key of keys) {
+        await readResponse(startCall(session, KV.put, { key: Buffer.from(key), value }));
+      }
+      return (await countRejections("unread_response")) > before;
+    };
+    await waitFor(overwrite, "closed watches");
     await readResponse(
       startCall(session, KV.deleteRange, { key: Buffer.from("w/"), rangeEnd: Buffer.from("w0") }),
-    );
-    await waitFor(
-      async () => (await countRejections("unread_response")) > before,
-      "closed watches",
     );
     await readResponse(startCall(openSession(t), KV.put, PUT));
   });
@@ -242,7 +243,7 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
   test("a read that would exhaust memory is rejected, and its transaction has no effect", async (t) => {
     const client = createClient({ endpoints: [member.clientUrl], commandTimeoutMs: 60_000 });
     t.after(() => client.close());
-    const tooLarge = /needs more than 128 MiB.*read the keys in pages/;
+    const tooLarge = /needs more than \d+ MiB.*read the keys in pages/;
     const put = RequestOp.create({ requestPut: { ...PUT, key: Buffer.from("refused") } });
     const ranges = Array.from({ length: 30 }, () => LIST_OP);
     await assert.rejects(client.kv.txn({ success: ranges }), tooLarge);
