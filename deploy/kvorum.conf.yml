@@ -69,6 +69,10 @@ auto-compaction-retention: "1h"
 # Shorten the first election timeout after startup. (no effect)
 #initial-election-tick-advance: true
 
+# The memory that the member may use, such as 2GiB. auto takes the limit of its cgroup or host. off turns its
+# memory guard off.
+#memory-limit: auto
+
 # Lock bbolt's pages in memory. Kvorum does not use bbolt. (no effect)
 #memory-mlock: false
 

@@ -168,7 +168,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its {{ $labels.kind }} memory budget"
-          description: At 100%, the cluster rejects writes. Compact, remove keys, leases or watchers, or add memory.
+          description: At 100% on a voter, the cluster rejects writes. Compact, remove keys or leases, or add memory.
 
       - alert: KvorumMemoryExhausted
         expr: kvorum_memory_rejecting{job="kvorum"} > 0
