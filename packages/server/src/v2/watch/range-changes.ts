@@ -8,6 +8,7 @@ import {
   EtcdErrors,
   type Event,
   Event_EventType,
+  GrpcCode,
   type Origin,
   WatchCreateRequest,
   WatchCreateRequest_FilterType,
@@ -68,7 +69,7 @@ export interface RangeChangesOptions extends ChangeSource {
 
 export class RangeChanges {
   readonly #options: RangeChangesOptions;
-  readonly #stream: WatchStreamInterface;
+  #stream: WatchStreamInterface;
   readonly #buffered: Change[] = [];
   #bufferedBytes = 0;
   #drained: Deferred<void> | undefined;
@@ -83,9 +84,7 @@ export class RangeChanges {
   constructor(options: RangeChangesOptions) {
     this.#options = options;
     this.#syncedRevision = options.from - 1;
-    this.#stream = options.member.openWatchStream({
-      send: (response, encoded) => this.#onResponse(response, encoded),
-    });
+    this.#stream = this.#openStream();
     try {
       this.#watch();
     } catch (error) {
@@ -194,6 +193,29 @@ export class RangeChanges {
     return this.#options.history.isExpiry(revision);
   }
 
+  #openStream(): WatchStreamInterface {
+    return this.#options.member.openWatchStream({
+      send: (response, encoded) => this.#onResponse(response, encoded),
+    });
+  }
+
+  /** Discards the part of a large revision that has arrived, and watches again from there. */
+  #restart(): void {
+    if (this.#isClosed) return;
+    const last = this.#buffered.findLastIndex(
+      ({ event }) => event.kv!.modRevision <= this.#syncedRevision,
+    );
+    for (const { event } of this.#buffered.splice(last + 1)) {
+      this.#count(-eventSize(event));
+      this.#syncedRevision = event.kv!.modRevision - 1;
+    }
+    this.#removal = undefined;
+    this.#stream.close();
+    this.#stream = this.#openStream();
+    this.#watch();
+    this.#options.onUpdate();
+  }
+
   #watch(): void {
     const { key, rangeEnd, deletionsOnly } = this.#options.range;
     const request = WatchCreateRequest.create({
@@ -211,6 +233,11 @@ export class RangeChanges {
     if (!isLarge && this.#decoding === undefined) return this.#receive(response);
     const decoding = (this.#decoding ?? Promise.resolve())
       .then(() => (isLarge ? this.#decode(encoded) : void this.#receive(response)))
+      .catch((error: unknown) => {
+        const isStoreReplaced = error instanceof EtcdError && error.code === GrpcCode.Unavailable;
+        if (!isStoreReplaced && !isCompacted(error)) throw error;
+        this.#restart();
+      })
       .then(() => {
         if (this.#decoding !== decoding) return;
         this.#decoding = undefined;

@@ -14,6 +14,8 @@ import {
 import { openLocalMember } from "../../api/testing/local-member.ts";
 import type { ScriptedMember } from "../../api/testing/scripted-member.ts";
 import { nodeClock } from "../../env/node-env.ts";
+import { isLazy } from "../../lib/long-message.ts";
+import { StoreReplacedError } from "../../mvcc/replaceable-backend.ts";
 import type { WatchSink } from "../../mvcc/watch/watch-stream.ts";
 import type { TestWatch } from "../../mvcc/testing/test-watch.ts";
 import type { TreeEvent } from "../tree.ts";
@@ -302,4 +304,39 @@ test("a removed directory is reported whatever its size, and other changes that 
     index,
   });
   assert.equal(budget.usedBytes, 0);
+});
+
+test("a large revision whose read is interrupted is read again, and reported once", async (context) => {
+  for (const [error, failingLoad] of [
+    [new StoreReplacedError(), 0],
+    [new StoreReplacedError(), 80],
+    [EtcdError.from(EtcdErrors.compacted), 20],
+  ] as const) {
+    const fixture = { ...(await open()), budget: { usedBytes: 0, bytesMax: Infinity } };
+    const { t, watchable } = fixture.watch;
+    const keys = Array.from({ length: 20 }, (_none, i) => `/dir/file${10 + i}`);
+    for (const key of [...keys, "/dir/kept"]) t.put(key, "v".repeat(100_000));
+    t.delete("/dir/f", "/dir/g");
+    const waitIndex = t.store.currentRevision;
+    t.put("/dir/last", "v");
+    let lazyMessages = 0;
+    fixture.member.openWatchStream = (sink) =>
+      watchable.openStream({
+        send(response, encoded) {
+          if (isLazy(encoded) && lazyMessages++ === 0) {
+            const { mock } = context.mock.method(encoded, "load");
+            mock.mockImplementationOnce(() => Promise.reject(error), failingLoad);
+          }
+          return sink.send(response, encoded);
+        },
+      });
+    const reader = await wait(fixture, "/dir", { recursive: true, stream: true, waitIndex });
+    assert.deepEqual(await reader.read(keys.length + 1), [
+      ...keys.map((key) => `delete ${key}@${waitIndex}`),
+      `set /dir/last=v@${waitIndex + 1}`,
+    ]);
+    assert.deepEqual([lazyMessages, fixture.budget.usedBytes], [2, 0]);
+    reader.close();
+    assert.deepEqual([watchable.counts.streams, watchable.cachedBytes], [0, 0]);
+  }
 });
