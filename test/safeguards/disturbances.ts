@@ -71,7 +71,8 @@ async function leakLeases({ bed, applications, target }: Context): Promise<strin
   }
   await applications.waitForProgress(HOLD);
   // A revocation fails unless the lease has lasted until now.
-  for (const ids of batches) await Promise.all(ids.map((id) => withRetry(() => lease.revoke(id))));
+  for (const ids of batches)
+    await Promise.all(ids.map((id) => withRetry(() => lease.revoke(id, options))));
   return `${batches.flat().length} granted and revoked`;
 }
 
@@ -100,14 +101,14 @@ async function pauseProcess({ bed, applications, target }: Context): Promise<str
   return `no response for ${seconds} s`;
 }
 
-/** Adds a non-voter with half of the voters' memory. etcd has no read replicas, so it gets a learner. */
+/** Adds a non-voter with too little memory for the data. etcd has no read replicas, so it gets a learner. */
 async function addSmallReplica({ bed, applications }: Context): Promise<string> {
   const { cluster } = bed.client;
   const isEtcd = bed.cluster.kind === "etcd";
   const replica = await bed.newMember("replica");
   replica.flags["initial-cluster-state"] = "existing";
   if (!isEtcd) replica.flags["read-replica"] = "true";
-  const limitMib = bed.limitBytes / 2 / MIB;
+  const limitMib = (bed.limitBytes * 3) / 8 / MIB;
   const limit = emulateLimit([replica], limitMib);
   const peerURLs = [peerUrlOf(replica)];
   // A change of members is rejected for a few seconds after a voter has connected.

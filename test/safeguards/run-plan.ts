@@ -1,5 +1,6 @@
 /** Takes the applications through a sequence of disturbances on one testbed. */
 import { Prng } from "../../packages/server/src/lib/testing/prng.ts";
+import type { Member } from "../harness/member.ts";
 import { Applications } from "./applications.ts";
 import { type DisturbanceName, DISTURBANCES } from "./disturbances.ts";
 import { type Failure, formatFailures } from "./failure.ts";
@@ -7,8 +8,8 @@ import { MIB, type Testbed } from "./testbed.ts";
 
 export interface Step {
   readonly name: DisturbanceName;
-  /** The leader is 0, and the followers are 1 and 2. */
-  readonly target: number;
+  /** As a number, the leader is 0, and the followers are 1 and 2. */
+  readonly target: number | Member;
 }
 
 /** Draws all steps, so that one that is selected by name keeps its target. */
@@ -23,7 +24,8 @@ export function drawPlan(seed: number): Step[] {
 
 async function runStep(bed: Testbed, applications: Applications, step: Step): Promise<Failure[]> {
   const startMs = performance.now();
-  const target = (await bed.votersFromLeader())[step.target]!;
+  const voters = await bed.votersFromLeader();
+  const target = typeof step.target === "number" ? voters[step.target]! : step.target;
   let evidence = "incomplete";
   try {
     evidence = await DISTURBANCES[step.name]({ bed, applications, target });
@@ -44,7 +46,7 @@ async function runStep(bed: Testbed, applications: Applications, step: Step): Pr
   const peak = `${Math.round(peakBytes / MIB)} of ${bed.limitBytes / MIB} MiB`;
   if (peakBytes >= bed.limitBytes) applications.record({ kind: "exceeded memory", detail: peak });
   const failures = await applications.takeFailures();
-  const role = step.target === 0 ? "leader" : "follower";
+  const role = target === voters[0] ? "leader" : "follower";
   const seconds = Math.round((performance.now() - startMs) / 1000);
   console.log(
     `${bed.cluster.kind}, ${step.name}, ${role} ${target.name}: ${evidence}; ${peak}; ${seconds} s`,

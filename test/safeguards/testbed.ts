@@ -19,8 +19,10 @@ export interface TestbedOptions {
   readonly kind: ServerKind;
   readonly command: readonly string[];
   readonly limitMib: number;
-  /** Multiplies every timeout and interval, for members on emulated processors. */
+  /** Multiplies the timeouts and intervals of members and applications, for an emulated processor. */
   readonly slowdown?: number;
+  /** The time after which a step counts as hung. */
+  readonly patienceMs?: number;
   /** Those of the three voters and of a replica. The default is loopback. */
   readonly addresses?: readonly string[];
 }
@@ -33,7 +35,6 @@ export class Testbed {
   readonly voters: Member[] = [];
   readonly limitBytes: number;
   readonly slowdown: number;
-  /** The time after which a step counts as hung. */
   readonly patienceMs: number;
   readonly caFile: string;
   readonly rootFiles: IssuedFiles;
@@ -44,12 +45,12 @@ export class Testbed {
 
   private constructor(
     cluster: Cluster,
-    { limitMib, slowdown = 1, addresses = [] }: TestbedOptions,
+    { limitMib, slowdown = 1, patienceMs = PATIENCE_MS, addresses = [] }: TestbedOptions,
   ) {
     this.cluster = cluster;
     this.limitBytes = limitMib * MIB;
     this.slowdown = slowdown;
-    this.patienceMs = PATIENCE_MS * slowdown;
+    this.patienceMs = patienceMs;
     this.#addresses = addresses;
     const dir = makeTempDir("secrets");
     this.#certificates = new ClusterCertificates(dir);
