@@ -121,3 +121,25 @@ test("evicted clients return at a limited rate, and a later client overtakes the
   for (let round = 0; round < 5; round++) await settle();
   assert.ok([...returning, connect([])].every(({ isServed }) => isServed));
 });
+
+test("pacing ends once no connection has had to be closed for a while", async () => {
+  const { memory, connect, settle } = createMember();
+  times(600, () => connect([6]));
+  for (let round = 0; round < 50; round++) await settle();
+  assert.ok(memory.pressure !== undefined && connect([]).isServed);
+});
+
+test("leaks of different sizes do not get the small connections closed", async () => {
+  const { rejections, connect, settle } = createMember();
+  times(130, () => connect([6]));
+  for (const size of [2400, 1900, 1000, 500]) connect([size]);
+  await settle();
+  assert.deepEqual([...rejections], ["stream_memory"]);
+});
+
+test("a connection that is larger than many that leak is not refused", async () => {
+  const { connect, settle } = createMember();
+  const [other, [leaking]] = [connect([1100]), times(20, () => connect([300]))];
+  await settle();
+  assert.deepEqual([other.isRefused(0), leaking!.isRefused(0)], [false, true]);
+});

@@ -38,6 +38,8 @@ const BURST_RATIO = 0.05;
 const SHED_BYTES_MAX = 8192 * KIB;
 /** A TLS handshake takes a millisecond or two, so this rate leaves most of the time to the other clients. */
 const ADMISSIONS_PER_SECOND = 160;
+/** A host is paced for this long after it has lost a connection. */
+const PACED_MS = 10_000;
 /** A waiting connection takes about 2 KiB. */
 const WAITING_MAX = 4096;
 
@@ -66,7 +68,8 @@ export class ClientMemory {
   /** In accept order. */
   readonly #accounts = new Map<Socket, ConnectionAccount>();
   readonly #waiting = new Map<Socket, WaitingConnection>();
-  readonly #pacedHosts = new Set<string | undefined>();
+  /** The time until which the new connections of each host wait for admission. */
+  readonly #pacedHosts = new Map<string | undefined, number>();
   readonly #used = { heap: 0, process: 0 };
   readonly #totals: AccountTotals = {
     add: (bytes) => this.#add(bytes, bytes * RESIDENT_PER_HEAP_BYTE),
@@ -100,8 +103,9 @@ export class ClientMemory {
       serve(socket);
     };
     socket.once("close", () => this.#close(socket));
-    if (!this.#pacedHosts.has(clientHost(socket))) return admit();
-    this.#waiting.set(socket, { sinceMs: this.#clock.monotonicMs(), admit });
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs >= (this.#pacedHosts.get(clientHost(socket)) ?? -Infinity)) return admit();
+    this.#waiting.set(socket, { sinceMs: nowMs, admit });
     if (this.#waiting.size > WAITING_MAX) this.#evict(this.#waiting.keys().next().value!);
   }
 
@@ -173,16 +177,23 @@ export class ClientMemory {
 
   #restrainSource(): void {
     const accounts = [...this.#accounts.values()];
-    const dominant = dominantClass(accounts, ({ overhead }) => overhead.process);
+    // Large connections count together, because several that leak at different rates fall into different classes.
+    const large = accounts.filter(({ bytes }) => bytes >= LARGE_BYTES);
+    const largeBytes = large.reduce((sum, { bytes }) => sum + bytes, 0);
+    const isLarge = 2 * largeBytes * RESIDENT_PER_HEAP_BYTE > this.#used.process;
+    const dominant = dominantClass(isLarge ? large : accounts, ({ overhead }) => overhead.process);
     const source = accounts.filter(({ bytes }) => sizeClass(bytes) === dominant);
-    const isLarge = dominant >= LARGE_BYTES;
     const shareBytes = SHARE_MAX * Math.min(this.#budget.heap, this.#budget.process);
-    const restrictedBytes = Math.min(shareBytes, isLarge ? dominant : Infinity);
-    this.#restricted = accounts.filter(({ bytes }) => bytes >= restrictedBytes);
+    this.#restricted = large.filter(
+      ({ bytes }) => bytes >= shareBytes || sizeClass(bytes) === dominant,
+    );
     const ratio = this.#ratio;
     const excessBytes = ratio > 1 ? this.#used.process * (1 - SHED_TO_RATIO / ratio) : 0;
     const bytes = Math.min(excessBytes, SHED_BYTES_MAX);
-    this.pressure = isLarge ? this.#shedCalls(source, bytes) : this.#shedConnections(source, bytes);
+    this.pressure =
+      dominant >= LARGE_BYTES
+        ? this.#shedCalls(source, bytes)
+        : this.#shedConnections(source, bytes);
     for (const account of this.#restricted) account.setRestricted(true);
   }
 
@@ -203,7 +214,7 @@ export class ClientMemory {
     const targetBytes = this.#used.process - bytes;
     for (const socket of sockets) {
       if (this.#used.process <= targetBytes) break;
-      this.#pacedHosts.add(clientHost(socket));
+      this.#pacedHosts.set(clientHost(socket), this.#clock.monotonicMs() + PACED_MS);
       this.#evict(socket);
     }
     return this.#describe("connections", typical.host ?? "unknown");

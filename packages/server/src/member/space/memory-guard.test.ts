@@ -219,6 +219,16 @@ test("a non-voter that is too small stops, also before it has the data, and writ
   }
 });
 
+test("a non-voter that has yet to compact gets a margin", async () => {
+  const { b, run } = createPair();
+  Object.assign(b, { isLearner: true, index: 670 });
+  await run();
+  assert.equal(b.isHalted, false);
+  b.index = 710;
+  await run();
+  assert.equal(b.isHalted, true);
+});
+
 test("a new voter that is too small does not stop, because the quorum may need it", async () => {
   const { a, b, run } = createPair(300);
   a.index = 200;

@@ -36,8 +36,10 @@ const WARNING_RATIO = 0.8;
 const HYSTERESIS = 0.05;
 /** Updates of existing keys are accepted up to this fraction. */
 const UPDATE_RATIO_MAX = 1.05;
-/** A non-voter stops at this fraction, which one with the memory of the voters does not reach. */
+/** A non-voter stops when the voters' data reaches this fraction, which never happens if it has their memory. */
 const NON_VOTER_RATIO_MAX = 1.12;
+/** Its own data may be larger for a while, because it may not have compacted yet. */
+const LAGGING_RATIO_MAX = 1.2;
 /** A live restore fails at this fraction, so that a full member can still restore a small snapshot. */
 const RESTORING_RATIO_MAX = 1.1;
 /** Peers get a new report once a size has changed by this fraction, and by at least a MiB. */
@@ -307,11 +309,13 @@ export class MemoryGuard implements MemoryPressure {
 
   #judgeNonVoter(budget: MemoryBudget, voters: readonly MemoryReport[]): MemoryReport {
     // A snapshot arrives all at once, so a new member must stop before it loads one that does not fit.
-    const [expected = budget] = voters
+    const [expected] = voters
       .flatMap(({ data }) => (data ? [new MemoryBudget(budget.limits, data)] : []))
       .sort((a, b) => a.ratio - b.ratio);
-    const larger = expected.ratio > budget.ratio ? expected : budget;
-    if (larger.ratio >= NON_VOTER_RATIO_MAX) this.#stopServing(larger.tightest);
+    const larger = expected && expected.ratio > budget.ratio ? expected : budget;
+    const isTooSmall =
+      (expected?.ratio ?? 0) >= NON_VOTER_RATIO_MAX || budget.ratio >= LAGGING_RATIO_MAX;
+    if (isTooSmall) this.#stopServing(larger.tightest);
     const nonVoter = this.fault ? "stopped" : larger.ratio >= 1 ? "full" : undefined;
     // Neither its level nor its clients may restrict the voters, which in release 0.6.0 heed every level.
     const spare = budget.spare(NO_MEMORY);
