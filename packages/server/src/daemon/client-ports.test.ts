@@ -2,8 +2,11 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { test } from "node:test";
+import { connect as connectTls } from "node:tls";
 import { DIAGNOSIS_PATH, STARTUP_DISK_FULL } from "@kvorum/proto";
+import { nodeClock } from "../env/node-env.ts";
 import { createDeferred } from "../lib/deferred.ts";
+import { TestCa } from "../tls/testing/test-ca.ts";
 import { ClientPorts } from "./client-ports.ts";
 
 test("a member that a full disk keeps from opening its data says so when asked for the diagnosis", async (t) => {
@@ -37,4 +40,23 @@ test("connections that waited for the member are served over several iterations"
   });
   assert.ok(served < count / 2, `${served} served at once`);
   await Promise.all([allServed.promise, ...closed]);
+});
+
+test("a suspended TLS port negotiates the protocol in which it serves health checks", async (t) => {
+  const issuer = new TestCa();
+  const { cert, key } = issuer.issue();
+  const secure = { clock: nodeClock, options: () => ({ cert, key }) };
+  const ports = new ClientPorts();
+  t.after(() => ports.close());
+  const address = { url: "", hostname: "127.0.0.1", port: 0, socketPath: "", secure };
+  const { port } = await ports.listen(address);
+  const negotiate = async (...ALPNProtocols: string[]) => {
+    const socket = connectTls({ host: "127.0.0.1", port, ca: issuer.cert, ALPNProtocols });
+    await once(socket, "secureConnect");
+    socket.destroy();
+    return socket.alpnProtocol;
+  };
+  assert.equal(await negotiate("h2", "http/1.1"), "h2");
+  ports.suspend();
+  assert.deepEqual([await negotiate("h2", "http/1.1"), await negotiate("h2")], ["http/1.1", "h2"]);
 });

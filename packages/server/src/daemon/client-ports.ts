@@ -44,7 +44,9 @@ export class ClientPorts {
 
   /** Rejects with `ListenError`. */
   async listen(address: ListenAddress): Promise<Listener> {
-    const listener = await listen(address, (socket) => this.#accept(socket));
+    // A suspended port recognizes health checks only in HTTP/1.
+    const prefersHttp1 = (): boolean => this.#heldPaths === MONITORING_PATHS;
+    const listener = await listen({ ...address, prefersHttp1 }, (socket) => this.#accept(socket));
     this.#listeners.push(listener);
     return listener;
   }

@@ -25,6 +25,8 @@ export interface ListenAddress {
   readonly secure?: TlsListenerConfig | undefined;
   /** ALPN protocols in order of preference. Defaults to HTTP/2 and HTTP/1.1. */
   readonly protocols?: readonly string[] | undefined;
+  /** While this returns true, clients that offer both of the default protocols get HTTP/1.1. */
+  readonly prefersHttp1?: () => boolean;
   /** Also accept plaintext connections on the same port. */
   readonly allowsPlaintext?: boolean;
   readonly limit?: ConnectionLimit;
@@ -131,15 +133,15 @@ function withTls(address: ListenAddress, onSecure: (socket: Socket) => void) {
   const { secure: port, allowsPlaintext, protocols, onRejection, memoryBytesMax } = address;
   if (port === undefined) return onSecure;
   const onPlain = allowsPlaintext === true ? onSecure : undefined;
-  const acceptor = new TlsAcceptor({
-    port,
-    protocols,
-    onSecure,
-    onPlain,
-    onRejection,
-    memoryBytesMax,
-  });
-  return (socket: Socket): void => acceptor.accept(socket);
+  const options = { port, onSecure, onPlain, onRejection, memoryBytesMax };
+  const acceptor = new TlsAcceptor({ ...options, protocols });
+  let http1: TlsAcceptor | undefined;
+  return (socket: Socket): void => {
+    if (protocols !== undefined || address.prefersHttp1?.() !== true)
+      return acceptor.accept(socket);
+    http1 ??= new TlsAcceptor({ ...options, protocols: ["http/1.1", "h2"] });
+    http1.accept(socket);
+  };
 }
 
 /**

@@ -20,14 +20,14 @@ import {
   isPresumedRunning,
 } from "../liveness.ts";
 import { processStartTime } from "../metrics.ts";
-import { formatFault, isOutOfMemory } from "./faults.ts";
+import { formatFault } from "./faults.ts";
 import { FREE_DISK_STEP } from "./host.ts";
 
 /** Detects a cluster without a leader, and members that are partitioned from the leader. */
 export const leader: Check = { name: "leader", isQuick: true, examine: examineLeader };
 
 function examineLeader(state: ClusterState): readonly Finding[] {
-  const responsive = responsiveMembers(state).filter(([member]) => !isOutOfMemory(member));
+  const responsive = responsiveMembers(state);
   const leaderless = responsive.filter(([, status]) => status.leader === 0n);
   if (leaderless.length === 0) return [];
   if (leaderless.length < responsive.length) {
@@ -319,10 +319,9 @@ export const applyLag: Check = {
   isQuick: true,
   examine: (state) => {
     const all = applyLagByMember(state);
-    return state.members.flatMap((member): Finding[] => {
-      const { id, name } = member;
+    return state.members.flatMap(({ id, name }): Finding[] => {
       const entries = all.get(id) ?? 0;
-      if (entries <= LAG_ENTRIES_MAX || isOutOfMemory(member)) return [];
+      if (entries <= LAG_ENTRIES_MAX) return [];
       const problem = `lagging ${entries.toLocaleString("en")} log entries behind the other members`;
       const next = [
         "check whether it catches up: kvorumctl status --watch; its disk or network may be slow",
