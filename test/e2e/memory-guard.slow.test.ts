@@ -65,7 +65,12 @@ test("a full voter stops puts and fails /health, and the way out stays open", as
   assert.equal((await watch.next()).value?.events.length, 1);
 
   await assert.rejects(client.kv.deleteRange(prefixRange("/fill/")), /"m0" cannot delete/);
-  for (let part = 10; part < 30; part++) await client.kv.deleteRange(prefixRange(`/fill/${part}`));
+  await assert.rejects(client.lease.grant({ TTL: 30 }), /not enough memory/);
+  const ctl = kvorumctl(large.endpoint);
+  const roll = await ctl.run(["cluster", "roll", "--allow-downtime", "--", "false", "{name}"]);
+  assert.match(roll.stdout, /Failed: m\d/, roll.stderr);
+  await ctl.out("del", "--prefix", "/fill/", "--in-batches");
+  assert.equal((await client.kv.range(prefixRange("/fill/"))).count, 0);
   await client.kv.compact({ revision: (await cluster.statusOf(large)).revision });
   await waitFor(() => client.kv.put({ key: "a" }), "writes to be accepted", WAIT);
   assert.equal(await probe(large, "/health"), 200);
@@ -147,7 +152,7 @@ test("a read replica that is too small stops serving until it has more memory", 
   assert.deepEqual([await probe(replica, "/readyz"), await probe(replica, "/livez")], [503, 200]);
   await (await addReplica("r2")).waitForLog("has stopped serving");
   const report = await status(voter);
-  assert.doesNotMatch(report, /partitioned/);
+  assert.doesNotMatch(report, /partitioned|catch/);
   assert.equal(report.match(/data does not fit its memory limit of 128 MiB/g)?.length, 2, report);
   assert.match((await ctl.run(["member", "promote", "r1"])).stderr, /does not fit member "r1"/);
 

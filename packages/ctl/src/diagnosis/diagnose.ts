@@ -29,7 +29,7 @@ import { splitBrain } from "./checks/split-brain.ts";
 import { withoutUnsafeAdvice } from "./unsafe-advice.ts";
 import { leases, watchers } from "./checks/workload.ts";
 import { settings, versions } from "./checks/configuration.ts";
-import { memory, memoryBudget } from "./checks/memory.ts";
+import { memory, memoryBudget, withoutMemorySymptoms } from "./checks/memory.ts";
 import { overload, withOverloadAdvice } from "./checks/overload.ts";
 import { etcdFiles, migration, withoutIgnoredPeerSymptoms } from "./checks/migration.ts";
 
@@ -133,7 +133,10 @@ export function diagnose(state: ClusterState, checks: readonly Check[]): Diagnos
   const results = checks.flatMap(({ name: check, examine }) =>
     examine(state).map((result) => ({ ...result, check })),
   );
-  const problems = results.filter((result) => "problem" in result);
+  const problems = withoutMemorySymptoms(
+    results.filter((result) => "problem" in result),
+    state,
+  );
   const findings = withoutUnsafeAdvice(
     withOverloadAdvice(withMoveAdvice(withoutIgnoredPeerSymptoms(problems, state), state), state),
     state,

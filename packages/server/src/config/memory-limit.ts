@@ -12,6 +12,6 @@ export function parseMemoryLimit(text: string): MemoryLimit {
   const bytes = /^\d+$/.test(text) ? Number(text) : parseSizeWithUnit(text);
   if (bytes !== undefined && bytes >= LIMIT_MIB_MIN * 1024 ** 2 && bytes < 2 ** 53) return bytes;
   throw new ValueError(
-    `invalid value ${quote(text)} for --memory-limit: use auto, off, or a size of at least ${LIMIT_MIB_MIN}MiB, such as 2GiB`,
+    `invalid value ${quote(text)} for --memory-limit: use auto, off, or a size of at least ${LIMIT_MIB_MIN}MiB with a unit such as MiB, GiB or GB`,
   );
 }

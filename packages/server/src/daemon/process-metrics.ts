@@ -31,7 +31,7 @@ function systemMetrics({ system }: ProcessUsage): MetricFamily[] {
     ),
     gauge(
       "kvorum_memory_limit_bytes",
-      "The host's memory, or the lowest limit of this member's cgroup and its ancestors.",
+      "The size in --memory-limit, or else the lowest limit of the host, this member's cgroup and its ancestors.",
       memoryBytesMax,
     ),
     gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.", virtualBytes),

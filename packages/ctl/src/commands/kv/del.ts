@@ -61,7 +61,7 @@ export async function buildDeleteRequest(
   });
 }
 
-async function dryRun(context: CommandContext, range: KeyRange): Promise<undefined> {
+async function runAsBulkChange(context: CommandContext, range: KeyRange): Promise<undefined> {
   const { runBulkChange } = await import("../../bulk/run-bulk-change.ts");
   const { planDeletion } = await import("./delete-range.ts");
   await runBulkChange(context, { plan: (plan, store) => planDeletion(plan, store, range) });
@@ -72,6 +72,12 @@ async function dryRun(context: CommandContext, range: KeyRange): Promise<undefin
 export const del: Command = async (context) => {
   const { args, flags, io, session } = context;
   const isDryRun = flags.bool("dry-run");
+  const isBatched = flags.bool("in-batches");
+  if (isBatched && flags.bool("prev-kv")) {
+    throw badArguments(
+      "--in-batches cannot print values; omit --prev-kv, and save them with export first",
+    );
+  }
   const isConfirmed = isDryRun || flags.bool("yes");
   const skipWarning = (): Promise<void> => Promise.resolve();
   if (flags.bool("diff") || DECODE_FLAGS.some(({ name }) => flags.bool(name))) {
@@ -83,7 +89,7 @@ export const del: Command = async (context) => {
     io,
     isConfirmed ? skipWarning : warnAndWait,
   );
-  if (isDryRun) return dryRun(context, request);
+  if (isDryRun || isBatched) return runAsBulkChange(context, request);
   const store = await session();
   if (request.rangeEnd.length > 0 && io.stdinIsTerminal && !isConfirmed) {
     const { deleteIfConfirmed } = await import("./delete-range.ts");

@@ -102,6 +102,12 @@ export const del: CommandSpec = {
       kind: "bool",
       usage: "delete [key, range_end) without the warning and the 2-second delay",
     },
+    {
+      name: "in-batches",
+      kind: "bool",
+      usage: "delete in many small revisions instead of atomically, and print each key",
+      extension: true,
+    },
     ...BULK_CHANGE_FLAGS.map((flag) => ({ ...flag, extension: true })),
   ],
   load: async () => (await import("./del.ts")).del,

@@ -30,11 +30,6 @@ export function isLocalFault({ kind }: MemberFault): boolean {
   return kind !== "noLeader" && kind !== "fenced" && kind !== "diverged";
 }
 
-/** True for a non-voter that has stopped because the data does not fit. That explains its missing leader and its lag. */
-export function isOutOfMemory({ about }: MemberState): boolean {
-  return about?.health?.faults.some(({ kind }) => kind === "outOfMemory") === true;
-}
-
 export function formatFault({ message, detail }: MemberFault): string {
   return detail === undefined ? message : `${message}: ${detail}`;
 }
@@ -55,7 +50,8 @@ function describeFault(
   }
   const steps: Partial<Record<MemberFault["kind"], string>> = {
     replicationStalled: "check the MTU, and any firewall or proxy, between it and its peers",
-    outOfMemory: "restart it with more memory, or remove it; the voters are not affected",
+    outOfMemory:
+      "restart it with more memory or a higher --memory-limit, or remove it; the voters are not affected",
     diskFull: FREE_DISK_STEP,
     diskStalled: CHECK_DISKS_STEP,
     diskError: CHECK_DISKS_STEP,

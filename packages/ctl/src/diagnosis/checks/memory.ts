@@ -3,7 +3,6 @@ import type { MemoryDetails } from "@kvorum/proto";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { type Check, checkEachMember, type Finding, kvorumMetric } from "../finding.ts";
 import type { ClusterState, MemberState } from "../observations.ts";
-import { isOutOfMemory } from "./faults.ts";
 import { compactionSteps } from "./storage.ts";
 
 const MEMORY_USAGE_MAX = 0.85;
@@ -38,7 +37,7 @@ export const memoryBudget: Check = {
   examine: (state) =>
     state.members.flatMap((member) => {
       const details = member.about?.health?.lowMemory;
-      if (details === undefined || isOutOfMemory(member)) return [];
+      if (details === undefined) return [];
       const findings = [describeData(details, member, state), describeClients(details)];
       // A restart with more memory is a remedy, so no finding may prevent one.
       return findings.flatMap((finding) =>
@@ -47,10 +46,30 @@ export const memoryBudget: Check = {
     }),
 };
 
+const SYMPTOMS: ReadonlySet<string> = new Set([
+  "leader",
+  "reads",
+  "behind",
+  "catch-up",
+  "links",
+  "memory-budget",
+]);
+
+/** A non-voter that has stopped for lack of memory has no leader and lags, and the advice for those would mislead. */
+export function withoutMemorySymptoms<T extends Finding & { readonly check: string }>(
+  findings: readonly T[],
+  { members }: ClusterState,
+): readonly T[] {
+  const stopped = members
+    .filter(({ about }) => about?.health?.faults.some(({ kind }) => kind === "outOfMemory"))
+    .map(({ name }) => name);
+  return findings.filter(({ check, where }) => !(SYMPTOMS.has(check) && stopped.includes(where)));
+}
+
 type Shortage = Pick<Finding, "severity" | "problem" | "next">;
 
 const FIND_WATCHERS_STEP =
-  "find the client that leaks watchers, and restart it: kvorumctl top --sort watchers";
+  "find the client that leaks watchers, and restart it: kvorumctl client list";
 
 function describeUsage({ kind, neededBytes, limitBytes }: MemoryDetails): string {
   const limit = `${humanizeBytes(limitBytes)} of ${kind === "heap" ? "heap" : "memory"}`;
@@ -60,7 +79,7 @@ function describeUsage({ kind, neededBytes, limitBytes }: MemoryDetails): string
 function restartStep({ kind }: MemoryDetails): string {
   return kind === "heap"
     ? "or restart it with a larger heap: NODE_OPTIONS=--max-old-space-size=MIB, up to half of its memory"
-    : "or restart it with more memory";
+    : "or restart it with more memory or a higher --memory-limit";
 }
 
 function describeData(
@@ -80,7 +99,9 @@ function describeData(
     severity: rejectsWrites ? "critical" : "warning",
     problem:
       describeUsage(details) +
-      (rejectsWrites ? ", so the cluster rejects puts and lease grants" : outlook),
+      (rejectsWrites
+        ? `, and its budget is ${budget}, so the cluster rejects puts and lease grants`
+        : outlook),
     next: [...compactionSteps(state, deletion), restartStep(details)],
   };
 }

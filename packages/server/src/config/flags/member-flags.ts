@@ -68,7 +68,7 @@ export const MEMBER = {
   "memory-limit": {
     kind: "string",
     default: "auto",
-    scope: "run",
+    scope: "saved",
     extension: true,
     help: "The memory that the member may use, such as 2GiB. auto takes the limit of its cgroup or host. off turns its memory guard off.",
   },

@@ -13,6 +13,7 @@ import {
   type LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
   ResponseHeader,
+  ROLL_LOCK_ID,
 } from "@kvorum/proto";
 import { type Caller, type GetCaller, MEMBER } from "../../auth/caller.ts";
 import type { Clock, Random } from "../../env/env.ts";
@@ -81,8 +82,10 @@ export class LeaseService {
   }
 
   leaseGrant(request: LeaseGrantRequest, getCaller: GetCaller): AsyncResult<LeaseGrantResponse> {
-    const { proposals, space, memory } = this.#options;
-    memory.checkWrite();
+    const { proposals, space, memory, state } = this.#options;
+    // A roll is how full members get more memory. It needs its lock, and a few leases that are shorter.
+    const rollTtl = state.lessor.get(ROLL_LOCK_ID)?.ttlSeconds ?? -Infinity;
+    if (request.ID !== ROLL_LOCK_ID && request.TTL >= rollTtl) memory.checkWrite();
     const ID = request.ID === 0n ? this.#generateId() : request.ID;
     const submit = (): Reply<LeaseGrantResponse> =>
       proposals.submit("leaseGrant", { ...request, ID }, getCaller());

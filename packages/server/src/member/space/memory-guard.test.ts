@@ -213,9 +213,15 @@ test("a non-voter that is too small stops, also before it has the data, and writ
     await run(() => a.guard.checkWrite());
     await b.guard.outgrown;
     assert.ok(b.isHalted);
-    assert.match(b.guard.fault!.message, /memory limit of 300 MiB, and needs at least 431 MiB/);
+    assert.match(
+      b.guard.fault!.message,
+      /memory limit of 300 MiB, which should be at least 576 MiB/,
+    );
     assert.throws(() => a.guard.checkPromotion(1n), /does not fit member "m1"/);
     a.guard.checkDeletion(deletion(400));
+    a.index = 400;
+    await run();
+    assert.match(b.guard.fault!.message, /at least 1024 MiB/);
   }
 });
 

@@ -40,6 +40,7 @@ const UPDATE_RATIO_MAX = 1.05;
 const NON_VOTER_RATIO_MAX = 1.12;
 /** Its own data may be larger for a while, because it may not have compacted yet. */
 const LAGGING_RATIO_MAX = 1.2;
+const ADVICE_STEP_BYTES = 64 * MIB;
 /** A live restore fails at this fraction, so that a full member can still restore a small snapshot. */
 const RESTORING_RATIO_MAX = 1.1;
 /** Peers get a new report once a size has changed by this fraction, and by at least a MiB. */
@@ -155,7 +156,7 @@ export class MemoryGuard implements MemoryPressure {
     this.#checkEntry({ heap: heapBytes, process: totalBytes }, (ratio) => {
       // The advice leaves room for the garbage of one part while the next is deleted.
       const advised = Math.max(1, Math.floor(keys / ratio / 4));
-      return `delete ${keys} keys in one revision; delete ranges of up to ${advised} keys`;
+      return `delete ${keys} keys in one revision; delete ranges of up to ${advised} keys, or use kvorumctl del --in-batches`;
     });
   }
 
@@ -322,11 +323,14 @@ export class MemoryGuard implements MemoryPressure {
     return { id: this.#own.id, level: "ok", spare, ...(nonVoter && { nonVoter }) };
   }
 
+  /** The advice follows the voters' data, which goes on growing, and leaves the member below its warning level. */
   #stopServing(usage: MemoryUsage): void {
-    if (this.fault !== undefined) return;
-    const mibMin = Math.ceil((usage.neededBytes / usage.budgetBytes) * (usage.limitBytes / MIB));
-    const message = `the cluster's data does not fit its ${describeLimit(usage)}, and needs at least ${mibMin} MiB`;
+    const hadStopped = this.fault !== undefined;
+    const factor = usage.neededBytes / usage.budgetBytes / (WARNING_RATIO - HYSTERESIS);
+    const advised = Math.ceil((factor * usage.limitBytes) / ADVICE_STEP_BYTES) * ADVICE_STEP_BYTES;
+    const message = `the cluster's data does not fit its ${describeLimit(usage)}, which should be at least ${advised / MIB} MiB`;
     this.fault = { kind: "outOfMemory", message };
+    if (hadStopped) return;
     this.#options.log.error("this non-voting member has stopped serving", {
       reason: message,
       remedy: describeRestart(usage),

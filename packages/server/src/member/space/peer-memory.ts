@@ -29,6 +29,7 @@ export class PeerMemory {
   readonly #sent = new Map<string, { report: MemoryReport; activeSince: number }>();
   readonly #inFlight = new Set<bigint>();
   #own: MemoryReport | undefined;
+  #connected = 0;
   #nextMs = 0;
 
   constructor(options: PeerMemoryOptions) {
@@ -51,15 +52,20 @@ export class PeerMemory {
 
   /** `own` is the same object for as long as it does not change. */
   tick(nowMs: number, own: MemoryReport): void {
-    if (own === this.#own && nowMs < this.#nextMs) return;
+    const { transport } = this.#options;
+    const all = this.#options.peers();
+    // A new non-voter must have a report before it has a snapshot.
+    const connected = all.filter(({ id }) => transport.activeSince(id) !== undefined).length;
+    if (own === this.#own && connected === this.#connected && nowMs < this.#nextMs) return;
+    this.#connected = connected;
     this.#own = own;
     this.#nextMs = nowMs + INTERVAL_MS;
-    const peers = new Map(this.#options.peers().map(({ id }) => [formatId(id), id]));
+    const peers = new Map(all.map(({ id }) => [formatId(id), id]));
     for (const map of [this.#reports, this.#sent]) {
       for (const key of map.keys()) if (!peers.has(key)) map.delete(key);
     }
     for (const [key, id] of peers) {
-      const activeSince = this.#options.transport.activeSince(id);
+      const activeSince = transport.activeSince(id);
       const [report, sent] = [this.#reports.get(key), this.#sent.get(key)];
       const isShort = report !== undefined && report.level !== "ok";
       if (activeSince === undefined) {

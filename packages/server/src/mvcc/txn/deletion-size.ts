@@ -1,5 +1,10 @@
 /** Estimates the memory of a deletion. Its revision is atomic, so apply holds all of its tombstones until it commits. */
-import type { TxnRequest } from "@kvorum/proto";
+import {
+  type Compare,
+  Compare_CompareResult,
+  Compare_CompareTarget,
+  type TxnRequest,
+} from "@kvorum/proto";
 import type { Steps } from "../../lib/steps.ts";
 import { scan, type Visitor } from "../index/scan.ts";
 import { type KeyInterval, mergeIntervals, toKeyInterval } from "../key-interval.ts";
@@ -19,8 +24,18 @@ export interface DeletionSize {
   readonly totalBytes: number;
 }
 
-function listRanges({ success, failure }: TxnRequest): KeyInterval[] {
-  return [...success, ...failure].flatMap(({ requestDeleteRange: deletion, requestTxn }) => {
+/** kvorumctl tests its permission for a bulk change with a deletion under such a condition. */
+function isNeverTrue({ target, result, modRevision = 0 }: Compare): boolean {
+  return (
+    target === Compare_CompareTarget.MOD &&
+    result === Compare_CompareResult.EQUAL &&
+    modRevision < 0
+  );
+}
+
+function listRanges({ compare, success, failure }: TxnRequest): KeyInterval[] {
+  const reachable = compare.some(isNeverTrue) ? failure : [...success, ...failure];
+  return reachable.flatMap(({ requestDeleteRange: deletion, requestTxn }) => {
     if (requestTxn !== undefined) return listRanges(requestTxn);
     return deletion?.rangeEnd.length ? [toKeyInterval(deletion.key, deletion.rangeEnd)] : [];
   });

@@ -4,15 +4,14 @@
  */
 import { setTimeout as pause } from "node:timers/promises";
 import type { Client } from "@kvorum/client";
-import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, ROLL_LOCK_ID } from "@kvorum/proto";
 import { CtlError } from "../../../ctl-error.ts";
 import { ExitCode } from "../../../exit-codes.ts";
 import { summarizeError } from "../../../session/error-summary.ts";
 import type { Session } from "../../../session/session.ts";
 import { pausePolling } from "./cluster-observer.ts";
 
-/** "kvrmroll" in ASCII. */
-export const LOCK_ID = 0x6b76726d726f6c6cn;
+export const LOCK_ID: bigint = ROLL_LOCK_ID;
 /** The lock of Kvorum 0.5.0, whose rolls announce no turns, is recognized by its TTL of 35. */
 const LOCK_TTL = 36;
 /**
