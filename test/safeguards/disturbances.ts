@@ -128,7 +128,10 @@ async function addSmallReplica({ bed, applications }: Context): Promise<string> 
     assert.ok(replica.running, `the replica has exited:\n${replica.logTail()}`);
     const peakMib = Math.floor(limit.takePeakBytes() / MIB);
     const detail = `the replica took ${peakMib} of ${limitMib} MiB`;
-    if (peakMib >= limitMib) applications.record({ kind: "exceeded memory", detail });
+    if (peakMib >= limitMib) {
+      applications.record({ kind: "exceeded memory", detail });
+      if (!isEtcd) console.log(replica.logTail());
+    }
     return detail;
   } finally {
     if (replica.running) await replica.kill();
