@@ -50,7 +50,7 @@ interface PeerServiceMember {
   readonly leases: Pick<LeaseService, "renewAsLeader" | "timeToLiveAsLeader">;
   readonly maintenance: Pick<MaintenanceService, "hashKV">;
   readonly disk: Pick<LowDiskMonitor, "isLow">;
-  readonly memory: Pick<MemoryGuard, "exchange">;
+  readonly memory: Pick<MemoryGuard, "exchange" | "fault">;
   readonly divergence: Pick<DivergenceMonitor, "receive" | "requireSameHistory" | "respond">;
 }
 
@@ -66,6 +66,17 @@ export interface PeerServiceOptions {
   readonly log: Log;
   readonly measurements: Measurements;
   readonly onRemoved: () => void;
+}
+
+/** A new non-voter may learn that it is too small only after the leader has begun to send it a snapshot. */
+async function* whileDataFits(
+  chunks: AsyncIterable<Uint8Array>,
+  memory: PeerServiceMember["memory"],
+): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks) {
+    if (memory.fault !== undefined) throw snapshotRejected(memory.fault.message);
+    yield chunk;
+  }
 }
 
 /**
@@ -220,13 +231,14 @@ export class PeerService implements PeerHandler {
 
   /** Rejects a snapshot that Raft would reject anyway, and any snapshot while another is being installed. */
   async receiveSnapshot(message: Message, source: SnapshotSource): Promise<void> {
-    const { core, divergence } = this.#options.member();
+    const { core, divergence, memory } = this.#options.member();
     await divergence.requireSameHistory(message.from);
     const index = message.snapshot?.metadata.index ?? 0;
     if (index <= this.#options.state.applied.index) throw snapshotRejected(`${index} is not newer`);
     if (core.driver.isInstalling) throw snapshotRejected("another one is being installed");
     const { clock, measurements } = this.#options;
-    await timed(clock, measurements.receiveSnapshot, () => core.snapshots.receive(message, source));
+    const input = typeof source === "function" ? source : whileDataFits(source, memory);
+    await timed(clock, measurements.receiveSnapshot, () => core.snapshots.receive(message, input));
     core.driver.receiveSnapshot(message);
   }
 
