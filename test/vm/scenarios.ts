@@ -1,4 +1,5 @@
 /** Lists the scenarios of `pnpm test vm`, with their prerequisites. */
+import { findPrograms } from "../safeguards/programs.ts";
 import { checkArm64 } from "./arm64.ts";
 import { checkDocker } from "./docker.ts";
 import { checkEtcdTakeover } from "./etcd-takeover.ts";
@@ -6,6 +7,7 @@ import { checkKubernetes } from "./kubernetes.ts";
 import { checkMemoryLimit } from "./memory.ts";
 import { installKubernetes } from "./node.ts";
 import { checkPackageLifecycle } from "./package-lifecycle.ts";
+import { checkSafeguards } from "./safeguards.ts";
 import { checkStaticPod, findKubelet } from "./static-pod.ts";
 
 export interface Scenario {
@@ -34,6 +36,13 @@ export const SCENARIOS: readonly Scenario[] = [
   { name: "arm64", programs: ["qemu-aarch64"], artifacts: [X64, ARM64], run: checkArm64 },
   { name: "docker", programs: QEMU, artifacts: [X64], run: checkDocker },
   { name: "memory", programs: QEMU, artifacts: [X64], run: checkMemoryLimit },
+  {
+    name: "safeguards",
+    programs: [...QEMU, "go", "micromamba"],
+    artifacts: [X64],
+    prepare: findPrograms,
+    run: checkSafeguards,
+  },
   {
     name: "kubelet",
     programs: [...QEMU, "micromamba"],
