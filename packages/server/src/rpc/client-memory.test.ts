@@ -54,7 +54,7 @@ const times = <T>(length: number, create: () => T): T[] => Array.from({ length }
 
 test("clients within the budget are left alone, however unequal they are", async () => {
   const { memory, rejections, connect, settle } = createMember();
-  const clients = [connect([4500]), ...times(100, () => connect([6]))];
+  const clients = [connect([4000]), ...times(100, () => connect([6]))];
   await settle();
   assert.deepEqual(
     [memory.pressure, rejections.size, clients[0]!.isRefused(0)],
@@ -98,7 +98,7 @@ test("a connection that leaks streams loses the newest, but not its keep-alive s
 test("leaked connections are closed, and not those that are older or used differently", async () => {
   const { memory, connect, settle } = createMember();
   const others = [connect([6])];
-  times(200, () => connect([6]));
+  times(150, () => connect([6]));
   others.push(connect([]), connect([6, 3]), connect([6], "other"), connect([1500]));
   times(300, () => connect([6]));
   await settle();
@@ -110,7 +110,7 @@ test("leaked connections are closed, and not those that are older or used differ
 
 test("evicted clients return at a limited rate, and a later client overtakes them", async () => {
   const { connect, settle } = createMember();
-  const leaked = times(600, () => connect([6]));
+  const leaked = times(450, () => connect([6]));
   await settle();
   const returning = times(200, () => connect([6]));
   const operator = connect([]);
@@ -124,14 +124,14 @@ test("evicted clients return at a limited rate, and a later client overtakes the
 
 test("pacing ends once no connection has had to be closed for a while", async () => {
   const { memory, connect, settle } = createMember();
-  times(600, () => connect([6]));
+  times(450, () => connect([6]));
   for (let round = 0; round < 50; round++) await settle();
   assert.ok(memory.pressure !== undefined && connect([]).isServed);
 });
 
 test("leaks of different sizes do not get the small connections closed", async () => {
   const { rejections, connect, settle } = createMember();
-  times(130, () => connect([6]));
+  times(100, () => connect([6]));
   for (const size of [2400, 1900, 1000, 500]) connect([size]);
   await settle();
   assert.deepEqual([...rejections], ["stream_memory"]);

@@ -17,9 +17,9 @@ import { PREFACE_TIMEOUT_MS } from "./http2/limits.ts";
 import type { OnRejection } from "./rejections.ts";
 
 const KIB = 1024;
-/** The measured memory of an idle connection. */
-const PLAIN_CONNECTION: MemorySizes = { heap: 14 * KIB, process: 20 * KIB };
-const TLS_CONNECTION: MemorySizes = { heap: 16 * KIB, process: 60 * KIB };
+/** The measured memory of an idle connection, with 8 KiB for the kernel's socket. */
+const PLAIN_CONNECTION: MemorySizes = { heap: 14 * KIB, process: 28 * KIB };
+const TLS_CONNECTION: MemorySizes = { heap: 16 * KIB, process: 76 * KIB };
 /** The heap's pages also hold garbage and free space. */
 const RESIDENT_PER_HEAP_BYTE = 1.25;
 /** A connection whose calls take this much is large. */

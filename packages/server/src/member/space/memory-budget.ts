@@ -21,8 +21,11 @@ const RUNTIME_FRACTION_MAX = 0.4;
  * aborts from 80% of its heap on, if collections take most of the time.
  */
 const BUDGET_FRACTION: MemorySizes = { heap: 0.7, process: 0.65 };
-/** Clients and caches may raise the usage to this fraction. Clients always get the smaller one. */
-const STEADY_FRACTION: MemorySizes = { heap: 0.7, process: 0.75 };
+/**
+ * Clients and caches may raise the usage to this fraction, and clients always get the smaller one. A cgroup also pays for
+ * the pages of the member's code, so a member stalls on page faults well before it is killed.
+ */
+const STEADY_FRACTION = 0.7;
 const CLIENT_FRACTION_MIN: MemorySizes = { heap: 0.07, process: 0.1 };
 /** One entry or read may briefly raise the usage to this fraction, and may always take the smaller one. */
 const PEAK_FRACTION = 0.8;
@@ -75,6 +78,6 @@ export class MemoryBudget {
   }
 
   #steadyBytes(kind: MemoryKind): number {
-    return this.limits[kind] * STEADY_FRACTION[kind] - this.needed[kind];
+    return this.limits[kind] * STEADY_FRACTION - this.needed[kind];
   }
 }

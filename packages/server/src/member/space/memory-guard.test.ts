@@ -137,11 +137,11 @@ test("data displaces caches and then clients, and both get their memory back", a
   a.clients.used = sizes(50, 100);
   a.index = 560;
   await run();
-  assert.deepEqual([a.cacheFraction, a.clients.budget.process / MIB], [0.25, 110]);
+  assert.deepEqual([a.cacheFraction, a.clients.budget.process / MIB], [0.25, 100]);
   assert.ok(a.indexCache < 5);
   Object.assign(a, { index: 0, garbage: 100 });
   await run();
-  assert.deepEqual([a.cacheFraction, a.clients.budget.process / MIB, a.garbage], [1, 670, 0]);
+  assert.deepEqual([a.cacheFraction, a.clients.budget.process / MIB, a.garbage], [1, 620, 0]);
 });
 
 test("a voter's data stops the writes of all members at either limit", async () => {
