@@ -212,7 +212,8 @@ export class ClientMemory {
     const sockets = orderForEviction(source.map(({ socket }) => socket));
     const typical = getConnectionUsage(sockets[Math.floor(sockets.length / 4)]!);
     const targetBytes = this.#used.process - bytes;
-    for (const socket of sockets) {
+    // The end of the order holds other clients, so a large excess takes several surveys.
+    for (const socket of sockets.slice(0, Math.ceil(sockets.length / 4))) {
       if (this.#used.process <= targetBytes) break;
       this.#pacedHosts.set(clientHost(socket), this.#clock.monotonicMs() + PACED_MS);
       this.#evict(socket);
