@@ -52,7 +52,11 @@ export class KvMember {
     const applier = new EntryApplier(parts as unknown as EntryApplierOptions);
     const limits = { txnOpsMax: TXN_OPS_MAX, requestBytesMax: REQUEST_BYTES_MAX };
     const space = { check: () => undefined };
-    const memory = { checkWrite: () => undefined, checkDeletion: () => undefined };
+    const memory = {
+      checkWrite: () => undefined,
+      checkDeletion: () => undefined,
+      checkRewrite: () => undefined,
+    };
     this.state = state;
     this.proposals = proposals;
     this.kv = new KvService({ ...parts, ...limits, space, memory } as unknown as KvServiceOptions);
