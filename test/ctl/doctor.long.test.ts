@@ -33,7 +33,10 @@ for (const kind of ["kvorum", "etcd"] as const) {
     const runDoctor = () => listFindings(cluster.member(0).endpoint);
 
     test("a healthy cluster has no findings", async () => {
-      const { stdout, stderr, code } = await kvorumctl(cluster.member(0).endpoint).run(["doctor"]);
+      const { stdout, stderr, code } = await waitFor(async () => {
+        const result = await kvorumctl(cluster.member(0).endpoint).run(["doctor"]);
+        return result.stdout.includes("too few round trips") ? undefined : result;
+      }, "the round trips to be measured");
       const [verdict] = stdout.split("Round trips: ");
       assert.deepEqual([verdict, stderr, code], [HEALTHY[kind], "", 0]);
     });
