@@ -37,7 +37,7 @@ test("a follower with a small heap drops leaked watchers before it stops writes"
     return cluster.dispose();
   });
   const status = async (): Promise<string> =>
-    (await kvorumctl(cluster.endpoints).run(["status"])).stdout;
+    (await kvorumctl(cluster.endpoints).run(["status"])).stdout.replace(/\s+/g, " ");
 
   const stream = openWatchStream(session);
   const frames = Buffer.concat(Array.from({ length: 100 }, () => watchFrame(PADDING)));
