@@ -170,6 +170,9 @@ export class ClientMemory {
     const intervalMs = Math.max(SURVEY_INTERVAL_MS, this.#accounts.size * SURVEY_MS_PER_CONNECTION);
     this.#clock.setTimer(intervalMs, () => {
       this.#hasTimer = false;
+      for (const [host, untilMs] of this.#pacedHosts) {
+        if (untilMs <= this.#clock.monotonicMs()) this.#pacedHosts.delete(host);
+      }
       this.#admitWaiting(Math.ceil((ADMISSIONS_PER_SECOND * intervalMs) / 1000));
       this.#survey();
     });
