@@ -1,4 +1,4 @@
-/** What clients and operators see when data or other clients fill a member's memory. */
+/** Tests the memory guard on real members whose memory is filled by data or by leaking clients. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:http2";

@@ -16,7 +16,7 @@ export const REPLACED_BY_TASK: Readonly<Record<string, string>> = {
   "simulation, self-replacement": "sim-self-replacement",
 };
 
-/** Of the long suites in each directory, one in this many runs. */
+/** The release tests run one in this many of each directory's long suites. */
 export const LONG_PERIOD = 8;
 
 const FAILOVER_MATRIX = "test/failover/matrix.long.test.ts";

@@ -1,4 +1,4 @@
-/** What depends on where the voters run: on this host, or in the guest of `../vm/safeguards.ts`. */
+/** Signals, stalls and measures the voters, which run on this host or in the guest of `../vm/safeguards.ts`. */
 import assert from "node:assert/strict";
 import { emulateLimit } from "../growth/emulated-limit.ts";
 import type { Member } from "../harness/member.ts";

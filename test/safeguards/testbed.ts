@@ -23,7 +23,7 @@ export interface TestbedOptions {
   readonly slowdown?: number;
   /** The time after which a step counts as hung. */
   readonly patienceMs?: number;
-  /** Those of the three voters and of a replica. The default is loopback. */
+  /** Lists the addresses of the three voters and of a replica. The default is loopback. */
   readonly addresses?: readonly string[];
 }
 

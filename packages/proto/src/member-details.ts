@@ -79,7 +79,7 @@ export interface MemberDetails {
 }
 
 export interface EarlyCompactionDetails {
-  /** What was nearly exhausted: "quota" or "memory". */
+  /** Names the resource that was nearly exhausted: "quota" or "memory". */
   readonly cause: string;
   readonly revision: number;
   /** The number of later revisions at that time. */
@@ -189,7 +189,7 @@ export interface MemoryDetails extends MemoryUsage {
 
 /** Describes the clients of a member while they have nearly used the memory that its data leaves. */
 export interface ClientPressure {
-  /** What takes the most: many small connections, or the streams and watchers of large ones. */
+  /** Names the largest use of memory: many small connections, or the streams and watchers of large ones. */
   readonly cause: "connections" | "streams";
   /** The host of those connections, or the address of the largest one. */
   readonly source: string;

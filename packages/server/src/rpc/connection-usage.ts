@@ -1,4 +1,4 @@
-/** What each connection is used for, and the order in which connections are evicted. */
+/** Tracks the usage of each connection, and orders connections for eviction. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { ClientAccount } from "./client-account.ts";

@@ -76,7 +76,7 @@ export class MemoryReclaimer {
     this.#lowestBytes = Math.min(this.#lowestBytes, totalBytes);
     this.#highestCountedBytes = Math.max(this.#highestCountedBytes, countedBytes);
     const grownBytes = isHigh ? totalBytes - this.#lowestBytes : 0;
-    // What a compaction or a departed client leaves is garbage too, although the process does not grow.
+    // Compactions and departed clients leave garbage too, although the process does not grow.
     const garbageBytes = Math.max(grownBytes, this.#highestCountedBytes - countedBytes);
     const isDue = nowMs - this.#collectedMs > PAUSE_MS + (PAUSE_MS_PER_MIB * heapBytes) / MIB;
     if (!isDue || garbageBytes <= limit * GARBAGE_FRACTION_MAX) return;
