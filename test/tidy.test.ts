@@ -83,6 +83,12 @@ function tableNames(sourceDir: string, file: string, specifier: string): string[
   return withParents(relative(sourceDir, resolve(dirname(file), specifier)));
 }
 
+/** Returns the position of the row that covers `path`, or -1. */
+function rankOf(table: ImportTable, path: string): number {
+  const unit = withParents(path).find((parent) => table.has(parent));
+  return unit === undefined ? -1 : [...new Set(table.values())].indexOf(table.get(unit)!);
+}
+
 function forbiddenImports(sourceDir: string, table: ImportTable, file: string): string[] {
   const path = relative(sourceDir, file);
   const rowOf = (one: string): readonly string[] | undefined =>
@@ -92,9 +98,9 @@ function forbiddenImports(sourceDir: string, table: ImportTable, file: string): 
     return path === "index.ts" ? [] : [`${relativePath(file)}: the import table has no row for it`];
   }
   const allowed = [unit, ...(rowOf(unit) ?? []), ...(table.get("*") ?? [])];
-  if (allowed.includes("everything")) return [];
   const isAllowed = (specifier: string): boolean => {
     const names = tableNames(sourceDir, file, specifier);
+    if (allowed.includes("everything")) return rankOf(table, names[0]!) <= rankOf(table, unit);
     // A subdirectory with a row of its own is not part of its parent.
     const owner = names.findIndex((name) => table.has(name));
     return names.slice(0, owner < 0 ? undefined : owner + 1).some((name) => allowed.includes(name));
@@ -123,18 +129,33 @@ test("each package imports only what its table in ARCHITECTURE.md allows", () =>
 
 test("no row of an import table names a later one", () => {
   const violations = [...parseImportTables()].flatMap(([name, table]) => {
-    const rows = [...new Set(table.values())];
-    const rank = (path: string): number => {
-      const unit = withParents(path).find((parent) => table.has(parent));
-      return unit === undefined ? -1 : rows.indexOf(table.get(unit)!);
-    };
     return [...table]
       .filter(([unit]) => unit !== "*")
       .flatMap(([unit, allowed]) =>
         allowed
-          .filter((path) => rank(path) > rank(unit))
+          .filter((path) => rankOf(table, path) > rankOf(table, unit))
           .map((path) => `${name}: ${unit} -> ${path}`),
       );
+  });
+  assert.deepEqual(violations, []);
+});
+
+test("no two top-level directories import each other", () => {
+  const violations = PACKAGES.flatMap((name) => {
+    const topOf = (file: string): string => withParents(relative(srcDirOf(name), file)).at(-1)!;
+    const importers = new Map<string, string>();
+    return productFiles(name).flatMap((file) =>
+      importsOf(file)
+        .filter((specifier) => specifier.startsWith("."))
+        .flatMap((specifier) => {
+          const [from, to] = [topOf(file), topOf(resolve(dirname(file), specifier))];
+          if (from !== to) importers.set(`${from} ${to}`, relativePath(file));
+          const reverse = importers.get(`${to} ${from}`);
+          return reverse
+            ? [`${relativePath(file)} imports ${to}, but ${reverse} imports ${from}`]
+            : [];
+        }),
+    );
   });
   assert.deepEqual(violations, []);
 });

@@ -19,7 +19,7 @@ import type { FlagDefinition } from "../../packages/server/src/config/flags/defi
 import { FLAG_SECTIONS } from "../../packages/server/src/config/flags/flags.ts";
 import { describeFlag, USAGE } from "../../packages/server/src/config/help.ts";
 import { COMMAND as DEV } from "../../packages/server/src/embed/dev-command.ts";
-import { COMMAND as INIT } from "../../packages/server/src/lifecycle/init/init-options.ts";
+import { COMMAND as INIT } from "../../packages/server/src/init/init-options.ts";
 import { COMMAND as GATEWAY } from "../../packages/server/src/tcp-proxy/gateway-command.ts";
 import { byName } from "../reference/markdown.ts";
 

@@ -15,8 +15,8 @@ import {
   page,
 } from "../../packages/server/src/backup/store/s3/testing/mock-s3.ts";
 import { createNodeEnv } from "../../packages/server/src/env/node-env.ts";
-import { initCluster } from "../../packages/server/src/lifecycle/init/init-cluster.ts";
-import { parseInitOptions } from "../../packages/server/src/lifecycle/init/init-options.ts";
+import { initCluster } from "../../packages/server/src/init/init-cluster.ts";
+import { parseInitOptions } from "../../packages/server/src/init/init-options.ts";
 import { TestCa } from "../../packages/server/src/tls/testing/test-ca.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { InitHost } from "../harness/init-host.ts";

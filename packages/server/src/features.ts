@@ -1,7 +1,7 @@
 /** Assembles Kvorum: a member, and the features that plug into it. The daemon and the simulator both start here. */
 import type { BackupDeps } from "./backup/archiver/backup-target.ts";
 import { backupFeature, type RunningBackup } from "./backup/feature.ts";
-import { historyFeature, type RunningHistory } from "./history/service/feature.ts";
+import { historyFeature, type RunningHistory } from "./history-service/feature.ts";
 import { type JoinDeps, joinFeature, type RunningJoin } from "./lifecycle/join/feature.ts";
 import type { RunningFeature } from "./member/feature.ts";
 import type { MemberDeps, MemberSettings } from "./member/member-options.ts";

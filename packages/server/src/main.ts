@@ -105,14 +105,14 @@ async function runDry(
   notices: readonly ConfigNotice[],
 ): Promise<void> {
   const env = createNodeEnv({ logLevel: "warn", logFormat: "console" });
-  const { dryRun } = await import("./lifecycle/startup/dry-run.ts");
+  const { dryRun } = await import("./startup/dry-run.ts");
   const { text, isOk } = await dryRun({ config, input, env }, notices);
   process.stdout.write(text, () => process.exit(isOk ? ExitCode.success : ExitCode.failure));
 }
 
 async function runRevert(config: Config): Promise<void> {
   const env = createNodeEnv({ logLevel: "error", logFormat: "console" });
-  const { runReversion } = await import("./lifecycle/migration/revert/run-reversion.ts");
+  const { runReversion } = await import("./startup/run-reversion.ts");
   await runReversion(config, env, (line) => process.stdout.write(`${line}\n`)).catch(
     reportSubcommandError,
   );
@@ -124,7 +124,7 @@ async function run(args: readonly string[]): Promise<void> {
   if (result.kind === "exit") {
     process.exitCode = result.code;
     if (result.isDryRun === true && result.notices.length > 0) {
-      const { formatInvalidConfig } = await import("./lifecycle/startup/dry-run.ts");
+      const { formatInvalidConfig } = await import("./startup/dry-run.ts");
       process.stdout.write(formatInvalidConfig(result.notices));
       return;
     }
@@ -146,7 +146,7 @@ async function run(args: readonly string[]): Promise<void> {
 
 async function serve(config: Config, input: ConfigInput, env: Env): Promise<void> {
   // Imported lazily, because `--version` and flag errors do not need it.
-  const { MemberRunner } = await import("./lifecycle/startup/member-runner.ts");
+  const { MemberRunner } = await import("./startup/member-runner.ts");
   const onStopped = (failure: Error | undefined): void => exitOnStop(env, failure);
   const runner = new MemberRunner({ config, input, env, onStopped });
   const notifier = await openServiceNotifier(() => runner.describe(), env);
@@ -217,7 +217,7 @@ async function runSubcommand(
 }
 
 async function runInit(args: readonly string[]): Promise<void> {
-  const { initCommand } = await import("./lifecycle/init/init-command.ts");
+  const { initCommand } = await import("./init/init-command.ts");
   const result = await initCommand(args, process.env).catch(reportSubcommandError);
   if (result === undefined) return;
   for (const warning of result.warnings) process.stderr.write(`Warning: ${warning}\n`);

@@ -4,7 +4,7 @@ import { ArchiveError } from "../../../packages/server/src/backup/format/archive
 import { MemoryFileSystem } from "../../../packages/server/src/env/testing/memory-file-system.ts";
 import { silentLog } from "../../../packages/server/src/env/testing/silent-log.ts";
 import { ArchiveReader } from "../../../packages/server/src/backup/restore/archive-reader.ts";
-import { createRestoreDeps } from "../../../packages/server/src/snapshot-file/testing/restore-host.ts";
+import { createRestoreDeps } from "../../../packages/server/src/snapshot-restore/testing/restore-host.ts";
 import { MemoryEngines } from "../../../packages/server/src/storage/testing/memory-engine.ts";
 import { ALL_KEYS } from "../../../packages/server/src/testing/sim/reference-model.ts";
 import { SimArchive } from "../../../packages/server/src/testing/sim/sim-archive.ts";

@@ -21,7 +21,7 @@ import {
   type JoinedSettings,
   NO_MEMBER_ID,
   readJoined,
-} from "../lifecycle/join/config/joined-settings.ts";
+} from "../config/joined-settings.ts";
 import { fileFlags } from "../lifecycle/join/join-config.ts";
 import { readConfiguredFile } from "../tls/certificate-files.ts";
 

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { type ConfigInput, requireConfig } from "../config/parse-config.ts";
-import { MemberRunner } from "../lifecycle/startup/member-runner.ts";
+import { MemberRunner } from "../startup/member-runner.ts";
 import type { LogFormat, LogLevel } from "../env/env.ts";
 import { createNodeEnv } from "../env/node-env.ts";
 import { createDeferred } from "../lib/deferred.ts";

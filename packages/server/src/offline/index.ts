@@ -21,7 +21,7 @@ import type {
 } from "../lifecycle/rescue/offline/compare-archive.ts";
 import { addDeprecatedFields, type RecoverableData } from "./deprecated.ts";
 import type { DataLocation } from "../lifecycle/rescue/offline/opened-directory.ts";
-import type { RestoreDeps, RestoreOptions } from "../snapshot-file/offline/restore.ts";
+import type { RestoreDeps, RestoreOptions } from "../snapshot-restore/restore.ts";
 import type { SnapshotContents } from "../snapshot-file/offline/snapshot-contents.ts";
 import type { SnapshotStatus } from "../snapshot-file/offline/status.ts";
 
@@ -41,7 +41,7 @@ export type { FileHash } from "../snapshot-file/offline/hash-kv.ts";
 export type { ArchiveComparison } from "../lifecycle/rescue/offline/compare-archive.ts";
 export type { DataPlace, Defragmented, RecoverableData, Remains, Survivor } from "./deprecated.ts";
 export type { DataLocation } from "../lifecycle/rescue/offline/opened-directory.ts";
-export type { RestoreOptions } from "../snapshot-file/offline/restore.ts";
+export type { RestoreOptions } from "../snapshot-restore/restore.ts";
 export type {
   PurgedVersions,
   SnapshotContents,
@@ -101,7 +101,7 @@ export async function compareSnapshots(before: string, after: string): Promise<F
  * leaves no files behind. Errors use etcdutl's messages where they exist.
  */
 export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
-  const { restoreInto } = await import("../snapshot-file/offline/restore.ts");
+  const { restoreInto } = await import("../snapshot-restore/restore.ts");
   return restoreInto(await createDeps("warn", options.storageEngine), options);
 }
 

@@ -4,7 +4,7 @@
  */
 import { resolve } from "node:path";
 import { pemToUtf8 } from "@kvorum/proto/text";
-import { JOINED_DIR, savedFileName } from "../lifecycle/join/config/joined-settings.ts";
+import { JOINED_DIR, savedFileName } from "../config/joined-settings.ts";
 import { readFile, replaceFile, tryStat } from "../env/file-io.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { createPrivateDirectory } from "../env/private-directory.ts";

@@ -7,7 +7,7 @@ import type { SnapshotContents } from "../../snapshot-file/offline/snapshot-cont
 import type { RestoreTarget } from "../format/restore-plan.ts";
 import type { RetentionPolicy } from "../format/retention.ts";
 import type { TimelineSummary } from "../format/summary.ts";
-import type { MemberOptions } from "../../snapshot-file/offline/restore.ts";
+import type { MemberOptions } from "../../snapshot-restore/restore.ts";
 
 export interface ArchiveOptions {
   /** The text of an age identity file. Only `plan`, `verify` and the restores need it. */

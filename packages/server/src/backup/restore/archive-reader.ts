@@ -13,7 +13,7 @@ import { recordVerification } from "../format/verifications.ts";
 import { stayAlive } from "../../env/stay-alive.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import { toError } from "../../lib/error-code.ts";
-import { createDataDir } from "../../snapshot-file/offline/restore.ts";
+import { createDataDir } from "../../snapshot-restore/restore.ts";
 import type {
   ArchiveProgress,
   BackupArchive,

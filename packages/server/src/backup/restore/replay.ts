@@ -18,7 +18,7 @@ import { CorruptionError } from "../../lib/corruption-error.ts";
 import { errorCode } from "../../lib/error-code.ts";
 import { decodeRaftRequest } from "../../state/raft-request.ts";
 import type { ObjectStore } from "../store/object-store.ts";
-import { importFile, type RestoreDeps } from "../../snapshot-file/offline/restore.ts";
+import { importFile, type RestoreDeps } from "../../snapshot-restore/restore.ts";
 import type { ClockCheck } from "./clock-check.ts";
 import { ReplayedStore } from "./replayed-store.ts";
 

@@ -9,7 +9,7 @@ import { closeAfterTest } from "../../testing/close-after-test.ts";
 import { saveSnapshot } from "../../testing/sim/restore-operator.ts";
 import { put, type SimCluster, SimWorld } from "../../testing/sim/sim-cluster.ts";
 import { protectionName, protectionSetting } from "../../state/traffic-rules.ts";
-import { createRestoreDeps } from "../../snapshot-file/testing/restore-host.ts";
+import { createRestoreDeps } from "../../snapshot-restore/testing/restore-host.ts";
 import { ArchiveReader } from "./archive-reader.ts";
 
 const prefix = Buffer.from("/a/");

@@ -8,7 +8,7 @@ import { getRequiredCapability } from "../../state/entry-kinds.ts";
 import { decodeRaftRequest, encodeRaftRequest } from "../../state/raft-request.ts";
 import { openBackend } from "../../storage/open-backend.ts";
 import { protectionSetting } from "../../state/traffic-rules.ts";
-import { createRestoreDeps, RestoreHost } from "../../snapshot-file/testing/restore-host.ts";
+import { createRestoreDeps, RestoreHost } from "../../snapshot-restore/testing/restore-host.ts";
 import { ReplayedStore } from "./replayed-store.ts";
 
 test("a protection is archived and replayed, and the restored store requires support for it", async (t) => {

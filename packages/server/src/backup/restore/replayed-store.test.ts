@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { CompactionRequest, PutRequest } from "@kvorum/proto";
 import { ANONYMOUS } from "../../auth/caller.ts";
 import { COMPACTION_PENDING_BYTES_MAX } from "../../mvcc/compaction/compact-pages.ts";
-import { createRestoreDeps, RestoreHost } from "../../snapshot-file/testing/restore-host.ts";
+import { createRestoreDeps, RestoreHost } from "../../snapshot-restore/testing/restore-host.ts";
 import { ReplayedStore } from "./replayed-store.ts";
 
 test("a log may end with a compaction that needs several checkpoints", async (t) => {

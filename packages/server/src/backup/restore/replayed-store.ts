@@ -32,7 +32,7 @@ import type { FrozenView } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { entryBatches } from "../../storage/entry-batches.ts";
 import { openBackend } from "../../storage/open-backend.ts";
-import type { RestoreDeps } from "../../snapshot-file/offline/restore.ts";
+import type { RestoreDeps } from "../../snapshot-restore/restore.ts";
 import {
   readStateContents,
   type SnapshotContents,

@@ -1,6 +1,6 @@
 import { createPrivateDirectory } from "../../env/private-directory.ts";
 import { formatId } from "../../membership/member.ts";
-import { importFile, type RestoreDeps } from "../../snapshot-file/offline/restore.ts";
+import { importFile, type RestoreDeps } from "../../snapshot-restore/restore.ts";
 import type { RestoredPoint, RestoredState } from "./api.ts";
 import { ReplayedStore } from "./replayed-store.ts";
 

@@ -9,7 +9,7 @@ import {
   joinedFilePath,
   type JoinedSettings,
   readJoined,
-} from "../join/config/joined-settings.ts";
+} from "../../config/joined-settings.ts";
 import { isSecureUrl, joinUrls, parseUrl, parseUrlList } from "../../lib/member-url.ts";
 import { ValueError } from "../../lib/value-error.ts";
 import { type Keystore, readManagedKeystore } from "../../pki/keystore.ts";

@@ -1,6 +1,6 @@
 /** The certificate services of several members in one process, on in-memory disks and a manual clock. */
 import { RotateCaRequest, type RotateCaResponse } from "@kvorum/proto";
-import { savedFileName } from "../../lifecycle/join/config/joined-settings.ts";
+import { savedFileName } from "../../config/joined-settings.ts";
 import type { TlsSettings } from "../../config/tls-settings.ts";
 import type { Env } from "../../env/env.ts";
 import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";

@@ -11,7 +11,7 @@ import { silentLog } from "../../env/testing/silent-log.ts";
 import type { Prng } from "../../lib/testing/prng.ts";
 import { toArchivedEntry } from "../../backup/archiver/archived-entries.ts";
 import { ArchiveReader } from "../../backup/restore/archive-reader.ts";
-import { createRestoreDeps } from "../../snapshot-file/testing/restore-host.ts";
+import { createRestoreDeps } from "../../snapshot-restore/testing/restore-host.ts";
 import { MemoryEngines } from "../../storage/testing/memory-engine.ts";
 import { formatKv } from "./checkers.ts";
 import { type CommittedEntry, Violation } from "./commit-record.ts";

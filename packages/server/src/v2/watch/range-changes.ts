@@ -23,7 +23,7 @@ import type { MemberInterface, WatchStreamInterface } from "../../member/interfa
 import { TreeError } from "../tree-error.ts";
 import { DirectorySnapshot } from "./directory-snapshot.ts";
 import { keyToNode, type WatchedRange } from "./watched-path.ts";
-import type { HistoryService } from "../../history/service/history-service.ts";
+import type { HistoryService } from "../../history-service/history-service.ts";
 
 /** Limits on the changes buffered for the reader. The buffer may exceed them to complete a revision. */
 const BUFFERED_CHANGES_MAX = 1000;

@@ -25,7 +25,7 @@ import { etcdBuckets } from "../../../snapshot-file/etcd-buckets.ts";
 import { MemoryEngines } from "../../../storage/testing/memory-engine.ts";
 import { openBackend } from "../../../storage/open-backend.ts";
 import { closeAfterTest } from "../../../testing/close-after-test.ts";
-import { createRestoreDeps } from "../../../snapshot-file/testing/restore-host.ts";
+import { createRestoreDeps } from "../../../snapshot-restore/testing/restore-host.ts";
 import type { ReplayOptions, RestoredPoint, VerifyOptions } from "../api.ts";
 import { ArchiveReader } from "../archive-reader.ts";
 

@@ -13,7 +13,7 @@ import {
   type JoinedSettings,
   NO_MEMBER_ID,
   readJoined,
-} from "./joined-settings.ts";
+} from "../../../config/joined-settings.ts";
 import type { ConfigNotice } from "../../../config/notice.ts";
 
 /** Flags that conflict with `--join`, because they also determine the member's cluster. */

@@ -6,7 +6,7 @@ import { createConnection } from "node:net";
 import { JoinResponse, Member, type PreflightResponse } from "@kvorum/proto";
 import type { Config } from "../../../config/config.ts";
 import type { JoinSettings } from "../../../config/join-step.ts";
-import { type JoinedSettings, joinedFilePath } from "../config/joined-settings.ts";
+import { type JoinedSettings, joinedFilePath } from "../../../config/joined-settings.ts";
 import { type ConfigInput, parseConfig } from "../../../config/parse-config.ts";
 import type { Env } from "../../../env/env.ts";
 import { formatTimestamp } from "../../../env/timestamp.ts";

@@ -1,7 +1,7 @@
 /** Checks the data and WAL directories of a joining member, and restores them if the join fails. */
 import { resolve } from "node:path";
 import type { FlagValues } from "../../../config/flags/flags.ts";
-import { JOINED_DIR } from "../config/joined-settings.ts";
+import { JOINED_DIR } from "../../../config/joined-settings.ts";
 import { replaceFile, tryStat } from "../../../env/file-io.ts";
 import type { FileSystem } from "../../../env/file-system.ts";
 import { createPrivateDirectory } from "../../../env/private-directory.ts";

@@ -9,7 +9,7 @@ import {
   JOINED_DIR,
   type JoinedSettings,
   savedFileName,
-} from "../config/joined-settings.ts";
+} from "../../../config/joined-settings.ts";
 import { replaceFile } from "../../../env/file-io.ts";
 import type { FileSystem } from "../../../env/file-system.ts";
 import { createPrivateDirectory } from "../../../env/private-directory.ts";

@@ -7,7 +7,7 @@ import { StableLog } from "../../../member/log/stable-log.ts";
 import { decodeRaftRequest, encodeRaftRequest } from "../../../state/raft-request.ts";
 import { createConfState, type Entry } from "../../../raft/messages.ts";
 import { MemoryEngines } from "../../../storage/testing/memory-engine.ts";
-import { createRestoreDeps } from "../../../snapshot-file/testing/restore-host.ts";
+import { createRestoreDeps } from "../../../snapshot-restore/testing/restore-host.ts";
 import { compareWithArchive } from "./compare-archive.ts";
 import type { Survivor } from "./survivor.ts";
 

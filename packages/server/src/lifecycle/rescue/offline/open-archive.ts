@@ -5,7 +5,7 @@ import type { ObjectStore } from "../../../backup/store/object-store.ts";
 import { openObjectStore } from "../../../backup/store/open-store.ts";
 import { parseStoreUrl } from "../../../backup/store/store-url.ts";
 import type { ArchiveOptions } from "../../../backup/restore/api.ts";
-import type { RestoreDeps } from "../../../snapshot-file/offline/restore.ts";
+import type { RestoreDeps } from "../../../snapshot-restore/restore.ts";
 import { type ArchivedWrites, compareWithArchive } from "./compare-archive.ts";
 import type { Survivor } from "./survivor.ts";
 

@@ -7,7 +7,7 @@ import { crc32c } from "../../../lib/crc32c.ts";
 import { checkNotFenced } from "../fence.ts";
 import { MemoryEngines } from "../../../storage/testing/memory-engine.ts";
 import { readWal } from "../../../wal/wal-reader.ts";
-import { etcdSnapshot, RestoreHost } from "../../../snapshot-file/testing/restore-host.ts";
+import { etcdSnapshot, RestoreHost } from "../../../snapshot-restore/testing/restore-host.ts";
 import type { ProbePeer, ProbeResult } from "./require-members-stopped.ts";
 import { findSurvivors, type RecoverableData } from "./find-survivors.ts";
 import type { RescueDeps } from "./opened-directory.ts";

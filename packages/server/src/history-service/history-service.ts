@@ -1,0 +1,189 @@
+import {
+  ChangesResponse,
+  type ChangesRequest,
+  EMPTY_BYTES,
+  EtcdError,
+  EtcdErrors,
+  Event,
+  Event_EventType,
+  type KeyRange,
+  KeyValue,
+  Origin,
+  PurgeResponse,
+  type PurgeRequest,
+  RangeAtResponse,
+  type RangeAtRequest,
+  Reach,
+  ResponseHeader,
+  RevisionAtResponse,
+  type RevisionAtRequest,
+} from "@kvorum/proto";
+import type { Caller, GetCaller } from "../auth/caller.ts";
+import { isSingleKey, type KeyInterval } from "../history/segments/key-ranges.ts";
+import type { RevisionMeta as KnownOrigin } from "../history/revision-meta/revision-meta-page.ts";
+import { type KeyChange, LargeQuerySlots } from "../history/query/change-reader.ts";
+import { HistoryReader } from "../history/query/history-reader.ts";
+import { assert } from "../lib/assert.ts";
+import { keyToBytes } from "../lib/bytes.ts";
+import { toKeyInterval } from "../mvcc/key-interval.ts";
+import type { ServiceOptions } from "../member/services/service-options.ts";
+
+export class HistoryService {
+  readonly #options: ServiceOptions;
+  readonly #largeQueries = new LargeQuerySlots();
+
+  constructor(options: ServiceOptions) {
+    this.#options = options;
+  }
+
+  async *changes(request: ChangesRequest, getCaller: GetCaller): AsyncGenerator<ChangesResponse> {
+    const check = this.#createPermissionCheck(request, getCaller);
+    await this.#options.reads.wait();
+    check();
+    const history = this.#createReader(getCaller());
+    const commonFields = await this.#commonFields(history);
+    const keys = toKeyInterval(request.key, request.rangeEnd);
+    const purged = keys.isPoint && this.#options.state.purges.wasPurged(keys.start);
+    yield ChangesResponse.create({ ...commonFields, purged });
+    const { newestFirst, limit, keysOnly, prevKv: withPrevious, after } = request;
+    const query = {
+      keys,
+      ...(await resolveRevisionRange(history, request)),
+      oldestRevision: commonFields.reach.revision,
+      newestFirst,
+      limit: limit > 0 ? limit : Infinity,
+      withPrevious,
+      after: after && { main: after.revision, sub: after.sub },
+    };
+    for await (const { items, end } of history.changes(query, check, this.#largeQueries)) {
+      const changes = items.map((change) => ({
+        event: toEvent(change, keysOnly),
+        sub: change.version.sub,
+        origin: toOrigin(change.meta),
+      }));
+      yield ChangesResponse.create({ changes, more: end?.hasMore ?? false });
+    }
+  }
+
+  async *rangeAt(request: RangeAtRequest, getCaller: GetCaller): AsyncGenerator<RangeAtResponse> {
+    const check = this.#createPermissionCheck(request, getCaller);
+    await this.#options.reads.wait();
+    check();
+    const history = this.#createReader(getCaller());
+    const revision = await this.#resolveRevision(history, request);
+    const time = await history.getTimestamp(revision);
+    const first = { ...(await this.#commonFields(history)), revision, time };
+    const { keysOnly, countOnly, origins: withMeta } = request;
+    const limit = request.limit > 0 ? request.limit : Infinity;
+    const keys = toKeyInterval(request.key, request.rangeEnd);
+    const query = { keys, revision, limit, countOnly, withMeta };
+    for await (const { items, unknown, end } of history.rangeAt(query, check)) {
+      yield RangeAtResponse.create({
+        ...(unknown !== undefined && { ...first, unknown: unknown.map(toProtoKeyRange) }),
+        kvs: items.map(({ record }) => decodeKeyValue(record, keysOnly)),
+        origins: withMeta ? items.map(({ meta }) => toOrigin(meta)) : [],
+        more: end?.hasMore ?? false,
+        count: end?.count ?? 0,
+      });
+    }
+  }
+
+  async revisionAt(request: RevisionAtRequest, getCaller: GetCaller): Promise<RevisionAtResponse> {
+    const { state, reads } = this.#options;
+    await reads.wait();
+    if (state.auth.isEnabled) state.auth.checkUser(getCaller());
+    const history = this.#createReader(getCaller());
+    const revision = await this.#resolveRevision(history, request);
+    const time = await history.getTimestamp(revision);
+    return RevisionAtResponse.create({ ...(await this.#commonFields(history)), revision, time });
+  }
+
+  async purge(request: PurgeRequest, getCaller: GetCaller): Promise<PurgeResponse> {
+    if (request.key.length === 0) throw EtcdError.from(EtcdErrors.emptyKey);
+    const { state, proposals } = this.#options;
+    const caller = getCaller();
+    const outcome = await proposals.submit("historyPurge", request, caller);
+    const removed = await outcome.removed;
+    const counts = await this.#createReader(caller).countHidden(outcome.purge, outcome.earlier);
+    const compactRevision = Math.max(0, state.store.compactRevision);
+    return PurgeResponse.create({ header: outcome.header, removed, compactRevision, ...counts });
+  }
+
+  isExpiry(revision: number): boolean {
+    return this.#options.state.revisionMeta.find(revision)?.leaseExpired ?? false;
+  }
+
+  /**
+   * Returns a function that throws unless the caller can read the range. Throws an `EtcdError` immediately if the
+   * request has no key.
+   */
+  #createPermissionCheck(range: KeyRange, getCaller: GetCaller): () => void {
+    if (range.key.length === 0) throw EtcdError.from(EtcdErrors.emptyKey);
+    return () => {
+      const { auth, permissions } = this.#options.state;
+      if (auth.isEnabled) permissions.range(getCaller(), range);
+    };
+  }
+
+  #createReader(caller: Caller): HistoryReader {
+    const { state } = this.#options;
+    return new HistoryReader(() => {
+      const { store, revisionMeta, history, clock, scheduler } = state;
+      assert(history !== undefined, "the member has no history");
+      return { store, revisionMeta, history, clock, scheduler };
+    }, state.scheduler.slicerFor(caller));
+  }
+
+  async #resolveRevision(
+    history: HistoryReader,
+    { revision, time }: Pick<RangeAtRequest, "revision" | "time">,
+  ): Promise<number> {
+    if (revision > 0) return revision;
+    if (time > 0) return (await history.revisionAt(time)).revision;
+    return this.#options.state.store.currentRevision;
+  }
+
+  async #commonFields(history: HistoryReader): Promise<{ header: ResponseHeader; reach: Reach }> {
+    const { revision, timeMs: time } = await history.oldestRevision();
+    const header = ResponseHeader.create({ revision: this.#options.state.store.currentRevision });
+    return { header, reach: Reach.create({ revision, time }) };
+  }
+}
+
+/** Returns the first and last revision that a request covers. */
+async function resolveRevisionRange(
+  history: HistoryReader,
+  { fromRevision, toRevision, fromTime, toTime }: ChangesRequest,
+): Promise<{ from: number; to: number }> {
+  const from = fromTime > 0 ? (await history.lastKnownAt(fromTime - 1)) + 1 : 0;
+  const to = toTime > 0 ? await history.lastKnownAt(toTime) : Infinity;
+  return {
+    from: Math.max(fromRevision, from),
+    to: Math.min(toRevision > 0 ? toRevision : Infinity, to),
+  };
+}
+
+function toProtoKeyRange(keys: KeyInterval): KeyRange {
+  const rangeEnd = isSingleKey(keys) ? EMPTY_BYTES : keyToBytes(keys.end ?? "\0");
+  return { key: keyToBytes(keys.start), rangeEnd };
+}
+
+function toEvent({ version, record, previous }: KeyChange, keysOnly: boolean): Event {
+  const { key, main: modRevision } = version;
+  const prevKv = previous && decodeKeyValue(previous, keysOnly);
+  if (record !== undefined) return Event.create({ kv: decodeKeyValue(record, keysOnly), prevKv });
+  const kv = KeyValue.create({ key: keyToBytes(key), modRevision });
+  return Event.create({ type: Event_EventType.DELETE, kv, prevKv });
+}
+
+function decodeKeyValue(record: Uint8Array, keysOnly: boolean): KeyValue {
+  const kv = KeyValue.decode(record);
+  if (keysOnly) kv.value = EMPTY_BYTES;
+  return kv;
+}
+
+function toOrigin(origin: KnownOrigin | undefined): Origin {
+  if (origin === undefined) return Origin.create();
+  const { timeMs: time, user, address, leaseExpired } = origin;
+  return { time, user, address, leaseExpired };
+}

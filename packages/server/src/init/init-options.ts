@@ -1,0 +1,253 @@
+/** The flags of `kvorum init`, and their defaults on this host. */
+import { isIP } from "node:net";
+import { platform, userInfo } from "node:os";
+import { dirname, join, resolve } from "node:path";
+import { canonicalHost, CONTEXT_NAME, contextsPath } from "@kvorum/proto";
+import { quote } from "@kvorum/proto/go";
+import type { Environment } from "../config/environment.ts";
+import { supported } from "../config/flags/definition.ts";
+import type { FlagSet } from "../config/flags/flag-set.ts";
+import { FLAGS } from "../config/flags/flags.ts";
+import { parseSubcommand, type Subcommand } from "../config/flags/subcommand.ts";
+import { SERVICE_DATA_DIR } from "../config/sample-file.ts";
+import { withAbsolutePaths } from "../env/absolute-paths.ts";
+import { ValueError } from "../lib/value-error.ts";
+
+/** The configuration file of deploy/kvorum.service. */
+export const SERVICE_CONFIG_FILE = "/etc/kvorum/kvorum.conf.yml";
+const USER_CONFIG_FILE = "kvorum.conf.yml";
+const USER_DATA_DIR = "kvorum-data";
+const PORT_MAX = 65_535;
+const HOST_NAME = /^(?:\*\.)?(?:\w[\w-]*\.)*(?![0-9]+$)\w[\w-]*$/;
+
+export const URL_FLAGS = [
+  "listen-client-urls",
+  "advertise-client-urls",
+  "listen-peer-urls",
+  "initial-advertise-peer-urls",
+] as const;
+
+/** The daemon flags that init accepts, on its command line or in an existing configuration file. */
+export const MEMBER_FLAGS: readonly string[] = [
+  "name",
+  "data-dir",
+  "storage-engine",
+  "member-cert-ttl",
+  "audit-log",
+  ...URL_FLAGS,
+];
+
+const text = (name: string, help: string) => supported(name, "string", "", help);
+
+/** These flags need `--restore`. */
+const RESTORE_FLAGS = [
+  text("ca-backup", "File from `kvorumctl cert save-ca`. Default: create a new CA."),
+  text("identity", "File with the age keys for --ca-backup and --restore, or - for stdin."),
+  supported(
+    "allow-other-ca",
+    "bool",
+    "false",
+    "Use the CA even if the restored data names another.",
+  ),
+  text("timeline", "Timeline of the continuous backup. Default: the current one."),
+  text("bump-revision", "Amount to raise the restored revision by. Default: more than a billion."),
+  supported("skip-hash-check", "bool", "false", "Accept a snapshot file without a valid digest."),
+];
+
+export const COMMAND: Subcommand = {
+  words: "init",
+  extension: true,
+  summary:
+    "Create the first member of a cluster with mTLS and auth: the CA, certificates, a configuration file and\n" +
+    "a kvorumctl context. Also secures a single member that `kvorumctl snapshot restore` has just created.\n" +
+    "An existing configuration file is used but never modified. A rerun changes nothing.\n" +
+    "With --restore, it brings back a lost cluster. With --ca-backup too, clients keep their certificates.",
+  flags: [
+    text("name", "Name of the member. Default: the host name."),
+    text("advertise-address", "IP address or host name of this host. Default: its only address."),
+    supported("san", "strings", "", "Additional host names and addresses for the certificate."),
+    supported("client-port", "uint", "2379", "Port for clients."),
+    supported("peer-port", "uint", "2380", "Port for other members."),
+    ...URL_FLAGS.map((name) => supported(name, "urls", "", "Overrides the address and port.")),
+    text("data-dir", `Default: ${SERVICE_DATA_DIR} for root, else ./${USER_DATA_DIR}.`),
+    { ...FLAGS.get("storage-engine")!, help: "Storage engine: leveldb or rocksdb." },
+    text("config-file", `Default: ${SERVICE_CONFIG_FILE} for root, else ./${USER_CONFIG_FILE}.`),
+    supported("context", "string", "kvorum", "Name of the kvorumctl context to create."),
+    text("contexts-file", "File to add the context to. Default: the one that kvorumctl reads."),
+    { ...FLAGS.get("member-cert-ttl")!, help: "Lifetime of member certificates." },
+    text("audit-log", "File or named pipe for the audit log, or 'stdout' or 'stderr'."),
+    text("ca-file", "Certificate of an existing CA to use, with its chain up to the root."),
+    text("ca-key-file", "Private key of --ca-file. It is copied to the data directory."),
+    text(
+      "restore",
+      "Snapshot file or continuous backup to restore: a path, or a file:// or s3:// URL.",
+    ),
+    ...RESTORE_FLAGS,
+    supported("start", "bool", "false", "Run the member afterward, instead of exiting."),
+    {
+      ...supported("write-out", "choice", "simple", "Output format, also as -w: simple or json."),
+      valid: ["simple", "json"],
+    },
+  ],
+};
+
+export interface RestoreRequest {
+  readonly location: string;
+  readonly caBackup: string | undefined;
+  readonly identity: string | undefined;
+  readonly allowsOtherCa: boolean;
+  readonly timeline: string | undefined;
+  readonly bump: number | undefined;
+  readonly skipsHashCheck: boolean;
+  /** Holds the credentials and settings for S3. */
+  readonly environment: Environment;
+}
+
+/** Paths are absolute. A setting that the operator did not give is undefined. */
+export interface InitOptions {
+  /** The given `MEMBER_FLAGS`, in flag syntax. */
+  readonly memberFlags: ReadonlyMap<string, string>;
+  readonly address: string | undefined;
+  readonly clientPort: number | undefined;
+  readonly peerPort: number | undefined;
+  readonly sans: readonly string[];
+  readonly configFile: string;
+  readonly defaultDataDir: string;
+  readonly context: string;
+  readonly contextsFile: string;
+  readonly ca: { readonly certFile: string; readonly keyFile: string } | undefined;
+  readonly restore: RestoreRequest | undefined;
+  readonly startsMember: boolean;
+  readonly printsJson: boolean;
+}
+
+/** `argv` starts with "init". Throws `UsageRequested` or `ValueError`. */
+export function parseInitOptions(
+  argv: readonly string[],
+  variables: Environment,
+  uid: number,
+): InitOptions {
+  const args = argv.map((arg) => arg.replace(/^-w(?=$|=)/, "--write-out"));
+  const flags = parseSubcommand(COMMAND, args);
+  // An empty value usually comes from an unset shell variable, and must not select the default.
+  const empty = [...flags.rawValues].find(([name, value]) => value === "" && name !== "san");
+  if (empty !== undefined) throw new ValueError(`--${empty[0]} is empty: give a value or omit it`);
+  // The member will read this variable, and reject a store of another engine.
+  const engine = variables["ETCD_STORAGE_ENGINE"];
+  if (engine && !flags.isSet("storage-engine")) flags.set("storage-engine", engine);
+  const auditLog = flags.getRaw("audit-log") ?? variables["ETCD_AUDIT_LOG"];
+  if (auditLog) flags.set("audit-log", withAbsolutePaths("audit-log", auditLog));
+  const isRoot = uid === 0 && platform() !== "win32";
+  const configFile = resolve(
+    flags.getRaw("config-file") ?? (isRoot ? SERVICE_CONFIG_FILE : USER_CONFIG_FILE),
+  );
+  const address = flags.getRaw("advertise-address");
+  return {
+    memberFlags: new Map([...flags.rawValues].filter(([name]) => MEMBER_FLAGS.includes(name))),
+    address: address === undefined ? undefined : parseHost("advertise-address", address),
+    clientPort: parsePort(flags, "client-port"),
+    peerPort: parsePort(flags, "peer-port"),
+    sans: parseSans(args),
+    configFile,
+    defaultDataDir: isRoot ? SERVICE_DATA_DIR : resolve(USER_DATA_DIR),
+    context: parseContextName(flags),
+    contextsFile: resolve(flags.getRaw("contexts-file") ?? findContextsFile(variables, configFile)),
+    ca: parseCaFiles(flags),
+    restore: parseRestore(flags, variables),
+    startsMember: flags.get("start", "bool"),
+    printsJson: flags.get("write-out", "choice") === "json",
+  };
+}
+
+function parseHost(flag: string, value: string): string {
+  const host = canonicalHost(value.trim());
+  const isName = HOST_NAME.test(host) && (flag === "san" || !host.startsWith("*"));
+  if (isName || (isIP(host) !== 0 && !host.includes("%"))) return host;
+  throw new ValueError(
+    `--${flag} ${quote(value)} is invalid: give an IP address or a host name, without a scheme or port`,
+  );
+}
+
+/** Collects every `--san`, because a flag set keeps only the last value of a repeated flag. */
+function parseSans(args: readonly string[]): string[] {
+  const lists = args.map((arg, index) =>
+    /^--?san$/.test(arg) ? args[index + 1] : /^--?san=(.*)$/s.exec(arg)?.[1],
+  );
+  return lists.flatMap((list) => (list ? list.split(",") : [])).map((san) => parseHost("san", san));
+}
+
+function parsePort(flags: FlagSet, name: string): number | undefined {
+  if (!flags.isSet(name)) return undefined;
+  const port = flags.get(name, "uint");
+  if (port >= 1 && port <= PORT_MAX) return port;
+  throw new ValueError(`--${name} must be 1 to ${PORT_MAX}, not ${port}`);
+}
+
+function parseContextName(flags: FlagSet): string {
+  const name = flags.get("context", "string");
+  if (CONTEXT_NAME.test(name)) return name;
+  throw new ValueError(
+    "--context may contain only letters, digits and . _ @ -, and must start with a letter or digit",
+  );
+}
+
+function parseCaFiles(flags: FlagSet): InitOptions["ca"] {
+  const [certFile, keyFile] = [flags.getRaw("ca-file"), flags.getRaw("ca-key-file")];
+  if (certFile === undefined && keyFile === undefined) return undefined;
+  if (certFile !== undefined && keyFile !== undefined) return { certFile, keyFile };
+  throw new ValueError("--ca-file and --ca-key-file must be given together");
+}
+
+function parseRestore(flags: FlagSet, environment: Environment): RestoreRequest | undefined {
+  const location = flags.getRaw("restore");
+  if (location === undefined) {
+    const stray = RESTORE_FLAGS.find(({ name }) => flags.isSet(name));
+    if (stray === undefined) return undefined;
+    throw new ValueError(`--${stray.name} requires --restore`);
+  }
+  const [caBackup, identity, timeline, bump] = [
+    "ca-backup",
+    "identity",
+    "timeline",
+    "bump-revision",
+  ].map((name) => flags.getRaw(name));
+  if (caBackup !== undefined && flags.isSet("ca-file")) {
+    throw new ValueError("--ca-backup and --ca-file are mutually exclusive");
+  }
+  // The error for a missing file would print the key.
+  if (/AGE-SECRET-KEY-/i.test(identity ?? "")) {
+    throw new ValueError("--identity takes a file name, not a key; to pipe the key in, pass -");
+  }
+  if (bump !== undefined && !/^[1-9]\d{0,14}$/.test(bump)) {
+    throw new ValueError("--bump-revision must be a positive integer of at most 15 digits");
+  }
+  return {
+    location,
+    caBackup,
+    identity,
+    allowsOtherCa: flags.get("allow-other-ca", "bool"),
+    timeline,
+    bump: bump === undefined ? undefined : Number(bump),
+    skipsHashCheck: flags.get("skip-hash-check", "bool"),
+    environment,
+  };
+}
+
+/** Provisioning tools often run without HOME. The user's later login shell has the home directory of the account. */
+function findContextsFile(variables: Environment, configFile: string): string {
+  return (
+    contextsPath(variables) ??
+    contextsPath({ HOME: accountHome() }) ??
+    join(dirname(configFile), "kvorumctl", "contexts.json")
+  );
+}
+
+function accountHome(): string | undefined {
+  try {
+    const { homedir } = userInfo();
+    return homedir === "/nonexistent" ? undefined : homedir;
+  } catch {
+    // In a container, the user ID may have no account.
+    return undefined;
+  }
+}

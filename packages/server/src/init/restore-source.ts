@@ -1,0 +1,147 @@
+/** Finds out whether `--restore` names an archive or a snapshot, and turns a snapshot into a plain local file. */
+import { createReadStream } from "node:fs";
+import { readdir, stat, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { pipeline } from "node:stream";
+import { pathToFileURL } from "node:url";
+import { createGunzip } from "node:zlib";
+import { DecryptionError, type Decryptor } from "../backup/format/cipher.ts";
+import { ObjectStoreError } from "../backup/store/object-store.ts";
+import { objectUrl, parseStoreUrl } from "../backup/store/store-url.ts";
+import type { Environment } from "../config/environment.ts";
+import { errorCode, toError } from "../lib/error-code.ts";
+import { ValueError } from "../lib/value-error.ts";
+import { openObject } from "../offline/objects.ts";
+
+const AGE_MAGIC = "age-encryption.org/";
+const GZIP_MAGIC = "\x1f\x8b";
+const CHUNK_BYTES = 1024 * 1024;
+const HAS_SCHEME = /^[a-z][a-z0-9+.-]+:\/\//i;
+const NAMES_OBJECT = /^s3:\/\/[^/?]+\/[^?]*[^/?](?:\?|$)/i;
+
+export type RestoreSource =
+  | { readonly kind: "archive"; readonly url: string }
+  | { readonly kind: "snapshot"; readonly name: string; readonly path: string };
+
+export interface SourceOptions {
+  readonly environment: Environment;
+  readonly decryptor: Decryptor | undefined;
+  /** Receives the copy of a snapshot that is remote, piped, encrypted or compressed. The caller removes it. */
+  readonly spoolPath: string;
+}
+
+interface Input {
+  /** The first bytes, in Latin-1. */
+  readonly head: string;
+  /** All bytes, including those of `head`. */
+  readonly chunks: AsyncIterable<Uint8Array>;
+}
+
+export function openRestoreSource(
+  location: string,
+  options: SourceOptions,
+): Promise<RestoreSource> {
+  if (!HAS_SCHEME.test(location)) return openPath(location, options);
+  const url = parseStoreUrl(location);
+  return url.scheme === "file" ? openPath(url.path, options) : openS3(location, options);
+}
+
+async function openPath(path: string, options: SourceOptions): Promise<RestoreSource> {
+  const stats = await stat(path).catch((error: unknown) => {
+    throw unreadableError("restore", path, error);
+  });
+  if (stats.isDirectory()) return openDirectory(path);
+  const stream = createReadStream(path, { highWaterMark: CHUNK_BYTES });
+  try {
+    const input = await peek(stream).catch((error: unknown) => {
+      throw unreadableError("restore", path, error);
+    });
+    const isPlain = ![AGE_MAGIC, GZIP_MAGIC].some((magic) => input.head.startsWith(magic));
+    if (isPlain && stats.isFile()) return { kind: "snapshot", name: path, path };
+    return await spool(path, input, options);
+  } finally {
+    stream.destroy();
+  }
+}
+
+/** An archive keeps its timelines in subdirectories. */
+async function openDirectory(path: string): Promise<RestoreSource> {
+  const entries = await readdir(path, { withFileTypes: true }).catch((error: unknown) => {
+    throw unreadableError("restore", path, error);
+  });
+  const snapshots = entries.map(({ name }) => name).filter((name) => name.endsWith(".db"));
+  const last = snapshots.toSorted().at(-1);
+  if (last === undefined || entries.some((entry) => entry.isDirectory())) {
+    return { kind: "archive", url: pathToFileURL(path).href };
+  }
+  throw new ValueError(`${path} holds snapshot files: name one, such as ${join(path, last)}`);
+}
+
+async function openS3(url: string, options: SourceOptions): Promise<RestoreSource> {
+  if (!NAMES_OBJECT.test(url)) return { kind: "archive", url };
+  const { store, name } = await openObject(url, options.environment);
+  try {
+    const input = await peek(store.get(name)).catch((error: unknown) => {
+      // A policy that covers only the archive's prefix denies access to an object of that name.
+      if (error instanceof ObjectStoreError && ["not-found", "denied"].includes(error.kind)) return;
+      throw error;
+    });
+    if (input === undefined || input.head === "") return { kind: "archive", url };
+    return await spool(objectUrl(store.url, name), input, options);
+  } finally {
+    store.close();
+  }
+}
+
+async function peek(source: AsyncIterable<Uint8Array>): Promise<Input> {
+  const iterator = source[Symbol.asyncIterator]();
+  let start = Buffer.alloc(0);
+  while (start.length < AGE_MAGIC.length) {
+    const next = await iterator.next();
+    if (next.done === true) break;
+    start = Buffer.concat([start, next.value]);
+  }
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    yield start;
+    yield* { [Symbol.asyncIterator]: () => iterator };
+  }
+  return { head: start.toString("latin1", 0, AGE_MAGIC.length), chunks: chunks() };
+}
+
+async function spool(name: string, input: Input, options: SourceOptions): Promise<RestoreSource> {
+  const { decryptor, spoolPath: path } = options;
+  let { head, chunks } = input;
+  try {
+    if (head === AGE_MAGIC) {
+      if (decryptor === undefined) {
+        throw new ValueError(`${name} is encrypted: name the age key file with --identity`);
+      }
+      ({ head, chunks } = await peek(decryptor.decryptStream(chunks)));
+    }
+    if (head.startsWith(GZIP_MAGIC)) {
+      chunks = pipeline(chunks, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined);
+    }
+    await writeFile(path, chunks, { flag: "wx", mode: 0o600 });
+  } catch (error) {
+    throw explainDecoding(name, error);
+  }
+  return { kind: "snapshot", name, path };
+}
+
+export function unreadableError(flag: string, path: string, error: unknown): ValueError {
+  const code = errorCode(error);
+  const problem = code === "ENOENT" ? "does not exist" : `cannot be read (${code})`;
+  return new ValueError(`--${flag} ${path} ${problem}: check the path`);
+}
+
+/** Adds the file's name and a remedy to an error of age or gzip. */
+export function explainDecoding(name: string, error: unknown): Error {
+  if (error instanceof DecryptionError && error.isWrongKey) {
+    return new ValueError(
+      `--identity holds no key that decrypts ${name}: use the key file of one of its recipients`,
+    );
+  }
+  const isCorrupt = error instanceof DecryptionError || errorCode(error)?.startsWith("Z_") === true;
+  if (!isCorrupt) return toError(error);
+  return new ValueError(`${name} is truncated, corrupt or in another format: use another file`);
+}

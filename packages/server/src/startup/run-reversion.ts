@@ -1,0 +1,38 @@
+/** Runs `kvorum --revert-to-etcd` on this host's file system. */
+import { resolve } from "node:path";
+import type { Config } from "../config/config.ts";
+import { getWalDirectory } from "../daemon/member-settings.ts";
+import type { Env } from "../env/env.ts";
+import { tryStat } from "../env/file-io.ts";
+import { RootFileSystem } from "../env/root-file-system.ts";
+import { StartError } from "../member/bootstrap/bootstrap.ts";
+import { createEngines } from "../storage/engines.ts";
+import { revertToEtcd, unlessLocked } from "../lifecycle/migration/revert/revert-command.ts";
+
+export async function runReversion(
+  config: Config,
+  given: Env,
+  print: (line: string) => void,
+): Promise<void> {
+  // etcd must own its new files, also if root runs this.
+  const env = given.fs.uid === 0 ? { ...given, fs: new RootFileSystem() } : given;
+  const [dataDir, walDir] = [resolve(config.dataDir), getWalDirectory(config)];
+  const isDryRun = config.flags["dry-run"];
+  const memberDir = `${dataDir}/member`;
+  const owner = (await tryStat(env.fs, memberDir))?.uid;
+  if (owner === undefined) {
+    throw new StartError(`${dataDir} holds no member's data: correct --data-dir`);
+  }
+  if (owner !== env.fs.uid) {
+    throw new StartError(
+      `${memberDir} belongs to user ${owner}: run this as that user, or as root`,
+    );
+  }
+  const engines = createEngines(env, config.storageEngine);
+  const run = () => revertToEtcd({ env, engines, dataDir, walDir, isDryRun, print });
+  // The store's lock ends before the last steps, so a second one covers them.
+  if (!(await unlessLocked(memberDir, run))) {
+    throw new StartError(`another process is converting ${dataDir}: wait until it has finished`);
+  }
+  if (isDryRun) print("Nothing was changed.");
+}

@@ -1,0 +1,137 @@
+/** Tests a member's certificates in real handshakes: with itself, and with the peers that dial it. */
+import { createServer } from "node:http";
+import { connect, type ConnectionOptions } from "node:tls";
+import { listenAddresses } from "../daemon/listen-addresses.ts";
+import { findLoopbackAddress } from "../env/free-ports.ts";
+import { createDeferred } from "../lib/deferred.ts";
+import { isSecureUrl, isSocketUrl, type MemberUrl } from "../lib/member-url.ts";
+import { parseHex } from "../peer/identity.ts";
+import { HEADERS } from "../peer/protocol.ts";
+import { listen, type Listener } from "../rpc/listener.ts";
+import { applyChainFallback, type ChainFallback } from "../rpc/chain-fallback.ts";
+import type { TlsListenerConfig } from "../rpc/tls.ts";
+import { describeTlsError, failureReason } from "../tls/rejection-log.ts";
+import type { TlsConfig } from "../tls/tls-config.ts";
+import { type Finding, obstacle, ok, type StartupContext, warning } from "./context.ts";
+import { labelPeer, type PeerState } from "./peer-state.ts";
+
+/** etcd takes this long to notice that a stream has gone silent, and only then dials again. */
+const REDIAL_MS = 5_000;
+
+/** Resolves to the reason why the handshake failed, if it did. */
+async function testHandshake(
+  server: TlsListenerConfig,
+  client: ConnectionOptions & ChainFallback,
+): Promise<string | undefined> {
+  const host = await findLoopbackAddress();
+  let serverReason: string | undefined;
+  const secure: TlsListenerConfig = {
+    ...server,
+    onRejected: ({ socket, reason }) => (serverReason = failureReason(socket, reason)),
+  };
+  const address = { url: "", hostname: host, port: 0, socketPath: "", secure };
+  const listener = await listen(address, (socket) => socket.end("\n"));
+  const socket = connect({ ...client, host, port: listener.port });
+  applyChainFallback(socket, client);
+  const failure = await new Promise<Error | undefined>((resolve) => {
+    socket.once("data", () => resolve(undefined));
+    socket.on("error", resolve);
+    socket.once("close", () => resolve(new Error("the connection was closed")));
+  });
+  socket.destroy();
+  await listener.close();
+  return failure && (serverReason ?? describeTlsError(failure));
+}
+
+/** The member has no client's certificate or CA, so this tests only its own key, versions and cipher suites. */
+function testClientPort({ clock, options }: TlsConfig): Promise<string | undefined> {
+  const server = { ...options(), requestCert: false };
+  return testHandshake({ clock, options: () => server }, { rejectUnauthorized: false });
+}
+
+/** Peers have the same CA and rules, so they reject a member that rejects itself. */
+function testPeerPort(tls: TlsConfig, hosts: readonly string[]): Promise<string | undefined> {
+  const { clock, options, checkClient } = tls;
+  const dial = tls.dialOptions();
+  return testHandshake(
+    { clock, options, checkClient: checkClient && ((c) => checkClient({ ...c, host: undefined })) },
+    {
+      ...dial,
+      checkServerIdentity: (_, certificate) =>
+        hosts.map((host) => dial.checkServerIdentity?.(host, certificate)).find(Boolean),
+    },
+  );
+}
+
+/** `peerUrls` are those at which the others dial this member. */
+export async function verifyCertificates(
+  { config, tls }: StartupContext,
+  { peerUrls, hasPeers }: { readonly peerUrls: readonly MemberUrl[]; readonly hasPeers: boolean },
+): Promise<Finding[]> {
+  const hosts = peerUrls.filter((url) => isSecureUrl(url) && !isSocketUrl(url));
+  const findings: Finding[] = [];
+  for (const [side, { certFile, side: name }] of [
+    [tls?.clients, config.clientTls],
+    [hosts.length > 0 ? tls?.peers : undefined, config.peerTls],
+  ] as const) {
+    if (side === undefined || certFile === "") continue;
+    const isPeer = name === "peer";
+    const test = () =>
+      isPeer
+        ? testPeerPort(
+            side,
+            hosts.map(({ hostname }) => hostname),
+          )
+        : testClientPort(side);
+    const reason = side.validityError ?? (await test());
+    const text = `${name} TLS fails with ${certFile}: ${reason}: reissue the certificate, or correct the TLS flags`;
+    if (reason === undefined) findings.push(ok(`${name} TLS works with ${certFile}`));
+    else findings.push(isPeer && !hasPeers ? warning(text) : obstacle(text));
+  }
+  return findings;
+}
+
+/**
+ * Listens on the peer port until the running peers have dialed it, which they keep doing for a stopped member. Only this
+ * shows their client certificates, and that the port is the one that they dial.
+ */
+export async function verifyInbound(
+  { config, env, tls, timeoutMs }: StartupContext,
+  peers: readonly PeerState[],
+): Promise<Finding[]> {
+  const expected = peers.filter(({ kind, id }) => kind === "responding" && id !== undefined);
+  if (expected.length === 0) return [];
+  const missing = new Map(expected.map((peer) => [peer.id, peer]));
+  const done = createDeferred<void>();
+  const server = createServer((request, response) => {
+    missing.delete(parseHex(request.headers[HEADERS.from]));
+    response.writeHead(503, { connection: "close" }).end();
+    if (missing.size === 0) done.resolve();
+  });
+  let rejection: string | undefined;
+  const secure: TlsListenerConfig | undefined = tls?.peers && {
+    clock: env.clock,
+    options: tls.peers.options,
+    checkClient: tls.peers.checkClient,
+    onRejected: ({ socket, reason }) => (rejection = failureReason(socket, reason) ?? rejection),
+  };
+  const options = { fs: env.fs, secure, protocols: ["http/1.1"] };
+  const listeners: Listener[] = [];
+  const timer = env.clock.setTimer(REDIAL_MS + timeoutMs, () => done.resolve());
+  try {
+    for (const address of listenAddresses(config.flags["listen-peer-urls"], options)) {
+      listeners.push(await listen(address, (socket) => server.emit("connection", socket.unref())));
+    }
+    await done.promise;
+  } finally {
+    timer.cancel();
+    await Promise.all(listeners.map((listener) => listener.close()));
+  }
+  if (missing.size === 0) return [ok("the running peers connect to this member")];
+  const text = `${[...missing.values()].map(labelPeer).join(", ")} cannot connect to this member`;
+  const remedy =
+    rejection === undefined
+      ? "check --listen-peer-urls and the firewall"
+      : `${rejection}: check the --peer-* TLS flags and the certificates of both members`;
+  return [obstacle(`${text}: ${remedy}`)];
+}
