@@ -3,7 +3,6 @@
  * report. A dry run follows the same flow up to the first write. Nothing is printed while keys are written,
  * so that a slow or closed stdout cannot stop a change halfway.
  */
-import { setTimeout as sleep } from "node:timers/promises";
 import { EtcdError, isOutcomeUnknown, isTransient } from "@kvorum/proto";
 import type { CommandContext } from "../command.ts";
 import { CtlError, SilentExit } from "../ctl-error.ts";
@@ -26,6 +25,7 @@ import { writePlan } from "./write-plan.ts";
 import type { Io } from "../io/io.ts";
 import { type BackoffOptions, withBackoff } from "../keyspace/back-off.ts";
 import { checkProtections } from "./protections.ts";
+import { pause } from "../io/pause.ts";
 
 export interface BulkChange {
   /** Builds the plan and must not write. It is called again with a new plan if its read revision is compacted. */
@@ -186,7 +186,7 @@ function withRetries({ client, call }: Store): Store {
         } catch (error) {
           const backoffMs = BACKOFF_MS[attempt];
           if (!hasResponded || backoffMs === undefined || !isTransient(error)) throw error;
-          await sleep(backoffMs);
+          await pause(backoffMs);
         }
       }
     },

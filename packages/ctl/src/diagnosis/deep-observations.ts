@@ -1,5 +1,4 @@
 /** Collects the observations that `doctor` needs beyond those of `status`. They put some load on the members. */
-import { setTimeout as sleep } from "node:timers/promises";
 import { allKeys, type CallOptions, type Client } from "@kvorum/client";
 import { Auth, EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import { withOffline } from "../offline.ts";
@@ -19,6 +18,7 @@ import type { Metrics } from "./metrics.ts";
 import { type HashTarget, observeHash } from "./observe-hash.ts";
 import type { Prober } from "./prober.ts";
 import { parseSettings } from "./settings.ts";
+import { pause } from "../io/pause.ts";
 
 /** The slow watcher count is sampled up to this many times, because most slow watchers catch up within seconds. */
 const SAMPLES_MAX = 5;
@@ -95,7 +95,7 @@ async function laggingWatchers(
   let latest = metrics;
   let minimum = slowWatcherCount(latest);
   for (let samples = 1; samples < SAMPLES_MAX && minimum > 0; samples++) {
-    await sleep(SAMPLE_INTERVAL_MS);
+    await pause(SAMPLE_INTERVAL_MS);
     latest = parseMetrics(await fetchPage(endpoint, "/metrics"));
     minimum = Math.min(minimum, slowWatcherCount(latest));
   }

@@ -1,5 +1,4 @@
 /** Observes the member at one endpoint: as a client does if that works, and otherwise through its local view. */
-import { setTimeout as sleep } from "node:timers/promises";
 import { parseEndpoint, type TlsOptions } from "@kvorum/client";
 import {
   EtcdError,
@@ -21,6 +20,7 @@ import {
 import { requestPage } from "./member-http.ts";
 import { type Missing, type Observation, valueOf } from "./observations.ts";
 import type { Prober } from "./prober.ts";
+import { timeLimit } from "../io/pause.ts";
 
 /** A member that takes longer to return its status is also queried over HTTP. */
 const FALLBACK_DELAY_MS = 1_000;
@@ -55,8 +55,7 @@ export class EndpointProber {
     const stop = new AbortController();
     const rpc = this.requestStatus(endpoint, stop.signal);
     try {
-      const delay = sleep(FALLBACK_DELAY_MS, undefined, { signal: stop.signal });
-      const early = await Promise.race([rpc, delay]);
+      const early = await Promise.race([rpc, timeLimit(FALLBACK_DELAY_MS)]);
       const isFinal = early && ("value" in early.status || early.status.advice !== undefined);
       return isFinal === true ? early! : await this.#fallBack(endpoint, rpc);
     } finally {

@@ -5,11 +5,11 @@
  * etcd catches up all unsynced watchers in one periodic pass (a sync round). The first event on a second unsynced watch
  * therefore signals that a round has run.
  */
-import { setTimeout as pause } from "node:timers/promises";
 import { WatchCompactedError, type Watcher } from "@kvorum/client";
 import { type KeyValue, Maintenance } from "@kvorum/proto";
 import { fromKeyRange, type KeyRange } from "../input/key-range.ts";
 import type { Store } from "../keyspace/pages.ts";
+import { pause } from "../io/pause.ts";
 
 const ROUND_MS = 100;
 /** A response may be in flight for several rounds. */

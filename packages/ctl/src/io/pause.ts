@@ -1,5 +1,14 @@
-/** The delay of a polling loop. Such a loop outlasts failed requests, so closing its connection does not end it. */
+/** The delays of all commands. A polling loop outlasts failed requests, so closing its connection does not end it. */
 import { setTimeout } from "node:timers/promises";
+
+/** The polling interval while a command waits for the cluster to change. */
+export const POLL_MS = 500;
+/** The polling interval for a single request or service whose result is expected soon. */
+export const FAST_POLL_MS = 250;
+/** The polling interval for a cheap check of a state that lasts only briefly. */
+export const FASTEST_POLL_MS = 100;
+/** The polling interval for screens, and for waits that can take minutes. */
+export const SLOW_POLL_MS = 1000;
 
 let cancellation: AbortSignal | undefined;
 
@@ -14,4 +23,17 @@ export function pause(ms: number, signal?: AbortSignal): Promise<void> {
   return setTimeout(ms, undefined, {
     signal: signals.length > 1 ? AbortSignal.any(signals) : signals[0],
   });
+}
+
+/** Resolves to false where `pause` rejects. The caller must then leave its loop. */
+export function tryPause(ms: number, signal: AbortSignal): Promise<boolean> {
+  return pause(ms, signal).then(
+    () => true,
+    () => false,
+  );
+}
+
+/** Limits the wait for other work in a `Promise.race`. It may be abandoned: it never rejects, and delays no exit. */
+export function timeLimit(ms: number): Promise<undefined> {
+  return setTimeout(ms, undefined, { ref: false });
 }

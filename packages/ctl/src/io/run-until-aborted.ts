@@ -7,6 +7,7 @@ import {
   startProgram,
   type StartOptions,
 } from "./run-program.ts";
+import { FASTEST_POLL_MS } from "./pause.ts";
 
 /** Aborting `signal` terminates the child. It is killed if it is still running after `graceMs`. */
 export interface TerminationOptions {
@@ -41,8 +42,6 @@ export async function runUntilAborted(
   return failure;
 }
 
-const POLL_MS = 50;
-
 /** Windows has neither process groups nor SIGTERM. */
 const HAS_PROCESS_GROUPS: boolean = process.platform !== "win32";
 
@@ -60,7 +59,8 @@ async function terminateGroup(pgid: number, graceMs: number): Promise<void> {
       signalGroup(pgid, "SIGKILL");
       return;
     }
-    await sleep(Math.min(POLL_MS, remainingMs));
+    // A canceled command must still end its children, so this wait is not a `pause`.
+    await sleep(Math.min(FASTEST_POLL_MS, remainingMs));
   }
 }
 

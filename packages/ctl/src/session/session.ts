@@ -2,7 +2,6 @@
  * Opens a session: the cluster client and the printer for the output format. Flags and environment variables
  * are validated in the same order as in etcdctl.
  */
-import { setTimeout as sleep } from "node:timers/promises";
 import { type CallOptions, type Client, type ClientOptions, createClient } from "@kvorum/client";
 import { EtcdError, EtcdErrors, isTransient } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
@@ -43,6 +42,7 @@ import {
 } from "../connection/client-options.ts";
 import type { Login } from "../connection/token-source.ts";
 import { guardExplicitEndpoints, guardSession, recordClusterId } from "./write-guard.ts";
+import { timeLimit } from "../io/pause.ts";
 
 /** These commands diagnose a cluster that may be unable to issue a token, which takes a quorum. */
 const DIAGNOSTIC_COMMANDS = [
@@ -199,7 +199,7 @@ async function createAuthenticatedClient(
   initialToken = tokenSource?.(client);
   initialToken?.catch(() => (initialToken = undefined));
   try {
-    const patience = patienceMs === undefined ? [] : [sleep(patienceMs, undefined, { ref: false })];
+    const patience = patienceMs === undefined ? [] : [timeLimit(patienceMs)];
     await Promise.race([initialToken, ...patience]);
   } catch (error) {
     if (patienceMs === undefined || isRejection(error)) {

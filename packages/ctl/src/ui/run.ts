@@ -1,9 +1,9 @@
 /** The main loop of `kvorumctl ui`: connects the app to the terminal, and polls the cluster. */
-import { setTimeout as sleep } from "node:timers/promises";
 import { App, type AppOptions } from "./app.ts";
 import { Terminal, terminalSize } from "./terminal/terminal.ts";
+import { pause, SLOW_POLL_MS } from "../io/pause.ts";
 
-const [POLL_INTERVAL_MS, MAX_POLL_INTERVAL_MS] = [1000, 5000];
+const DELAY_MAX_MS = 5000;
 /** After a page refresh, sleep this many times its duration, to limit the load on a busy cluster. */
 const PAGE_SLEEP_FACTOR = 5;
 /** Changes within this interval are drawn as one frame. */
@@ -56,7 +56,7 @@ export async function runUi(options: UiOptions): Promise<void> {
 
 /**
  * Repeats `task` until it fails or `signal` aborts. After each run it sleeps `sleepFactor` times the run's duration,
- * but at least `POLL_INTERVAL_MS` and at most `MAX_POLL_INTERVAL_MS`.
+ * but at least `SLOW_POLL_MS` and at most `DELAY_MAX_MS`.
  */
 async function poll(
   task: () => Promise<void>,
@@ -66,7 +66,7 @@ async function poll(
   for (;;) {
     const start = performance.now();
     await task();
-    const delay = Math.min(sleepFactor * (performance.now() - start), MAX_POLL_INTERVAL_MS);
-    await sleep(Math.max(POLL_INTERVAL_MS, delay), undefined, { signal });
+    const delay = Math.min(sleepFactor * (performance.now() - start), DELAY_MAX_MS);
+    await pause(Math.max(SLOW_POLL_MS, delay), signal);
   }
 }

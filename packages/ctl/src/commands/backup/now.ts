@@ -7,13 +7,12 @@ import { isoTime } from "../../diagnosis/backup-summary.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { formatError } from "../../format-error.ts";
 import { openSpinner } from "../../io/progress.ts";
-import { pause } from "../../io/pause.ts";
+import { FAST_POLL_MS, pause } from "../../io/pause.ts";
 import type { Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { readBackupStatus } from "../shared/read-backup-status.ts";
 import { checkFormat, formatPoint, resultListing } from "../shared/result-listing.ts";
 
-const POLL_MS = 200;
 /** Long enough for the archiver's retries, or for another member to take over. */
 const FAILURE_MS_MAX = 30_000;
 
@@ -30,7 +29,7 @@ async function waitForSnapshot(session: Session, index: number): Promise<BackupP
   const timeoutMs =
     flags.changed("command-timeout") && flags.number("command-timeout") / MILLISECOND;
   const start = performance.now();
-  for (let lastHealthy = start; ; await pause(POLL_MS)) {
+  for (let lastHealthy = start; ; await pause(FAST_POLL_MS)) {
     let problem: string | undefined;
     try {
       const status = await readBackupStatus(session, "continuous backup");

@@ -2,13 +2,12 @@
 import { Certificates, type RotateCaRequest, type RotateCaResponse } from "@kvorum/proto";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { pause } from "../../io/pause.ts";
+import { pause, POLL_MS } from "../../io/pause.ts";
 import { isConnectionErrorOrTimeout, summarizeError } from "../../session/error-summary.ts";
 import { CERTIFICATES_UNSUPPORTED, type MemberPki } from "../shared/signers.ts";
 import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
 import type { RotationCaller } from "./rotation-caller.ts";
 
-const POLL_MS = 500;
 /** One request makes several rounds of calls to all members, which can exceed `--command-timeout`. */
 const REQUEST_TIMEOUT_MS = 30_000;
 

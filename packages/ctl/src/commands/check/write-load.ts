@@ -1,10 +1,10 @@
 import { randomBytes } from "node:crypto";
 import { setMaxListeners } from "node:events";
-import { setTimeout as pause } from "node:timers/promises";
 import { PutRequest } from "@kvorum/proto";
 import type { Client } from "@kvorum/client";
 import { toBytes } from "@kvorum/proto/go";
 import { formatError } from "../../format-error.ts";
+import { tryPause } from "../../io/pause.ts";
 
 export interface WriteLoad {
   /** Each client has one write in flight at a time. */
@@ -67,7 +67,7 @@ class LoadRun {
     const dueMs = (index / perSecond) * MS_PER_SECOND;
     if (index >= count || dueMs >= durationMs || signal.aborted) return false;
     const waitMs = dueMs - (performance.now() - this.#startMs);
-    if (waitMs > 0) await pause(waitMs, undefined, { signal }).catch(() => undefined);
+    if (waitMs > 0 && !(await tryPause(waitMs, signal))) return false;
     return !signal.aborted && performance.now() - this.#startMs < durationMs;
   }
 

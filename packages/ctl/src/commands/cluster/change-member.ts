@@ -17,11 +17,10 @@ import type { Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { findOutcome } from "../shared/find-outcome.ts";
 import { AddedNames, type NamedMember, nameOf } from "../../diagnosis/added-names.ts";
-import { pause } from "../../io/pause.ts";
+import { pause, POLL_MS } from "../../io/pause.ts";
 
 /** A cluster rejects changes until its members have been connected for five seconds, as just after `member wait`. */
 const SETTLE_MS = 8000;
-const POLL_MS = 500;
 
 export const INVALID_ID_MESSAGE = "bad member ID arg (%s), expecting ID in Hex";
 

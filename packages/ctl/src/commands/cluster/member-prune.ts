@@ -15,9 +15,7 @@ import { checkPeerUrls } from "./peer-urls.ts";
 import { ClusterView, type MemberInfo } from "./replacement/cluster-view.ts";
 import { displayName } from "./replacement/next-step.ts";
 import { nameOf } from "../../diagnosis/added-names.ts";
-import { pause } from "../../io/pause.ts";
-
-const POLL_MS = 500;
+import { pause, POLL_MS } from "../../io/pause.ts";
 
 /** An entry of a member list. A member that has not started has no name yet, and is known only by its URL. */
 export interface Entry {

@@ -7,7 +7,7 @@ import { ExitCode } from "../../exit-codes.ts";
 import { promptYesNo } from "../../io/confirm.ts";
 import { LINE_BREAK } from "../../io/escape.ts";
 import { shellQuote } from "../../io/shell-quote.ts";
-import { pause } from "../../io/pause.ts";
+import { pause, SLOW_POLL_MS } from "../../io/pause.ts";
 import type { Fields } from "../../plain-json.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { findMembers } from "../shared/find-members.ts";
@@ -26,7 +26,6 @@ import { findOldHolder, resolveReplacement } from "./replacement/resolve-replace
 
 /** How long the leader may take to notice that a member has failed or restarted. */
 const SETTLE_MS = 8000;
-const POLL_MS = 1000;
 
 /** Parses the arguments. Omitted values are filled in later from the cluster's membership. */
 function parseReplacement({ args, flags }: CommandContext): Replacement {
@@ -91,7 +90,7 @@ async function readSettled(
       ({ isRunning, response }) => isRunning === (response !== undefined),
     );
     if (isSettled || isLast) return members;
-    await pause(POLL_MS);
+    await pause(SLOW_POLL_MS);
   }
 }
 

@@ -8,7 +8,7 @@ import { LAG_ENTRIES_MAX } from "../../diagnosis/checks/membership.ts";
 import { formatFault } from "../../diagnosis/checks/faults.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { pause } from "../../io/pause.ts";
+import { pause, POLL_MS } from "../../io/pause.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { summarizeError } from "../../session/error-summary.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -16,7 +16,6 @@ import { findMembers } from "../shared/find-members.ts";
 import { ClusterView, type MemberInfo } from "./replacement/cluster-view.ts";
 import { displayName } from "./replacement/next-step.ts";
 
-const POLL_MS = 500;
 const PROGRESS_INTERVAL_MS = 5_000;
 /** The longest delay of a Node.js timer. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;

@@ -1,11 +1,11 @@
 /** `status --watch`: keeps the status on screen and refreshes it. */
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Diagnosis } from "../../diagnosis/diagnose.ts";
 import type { Io } from "../../io/io.ts";
 import { requireTerminal } from "../../io/require-terminal.ts";
 import { displayWidth } from "../../printers/display-width.ts";
 import { singlePaneFrame, textLine } from "../../ui/frame.ts";
 import { isDumbTerminal, QUIT_KEYS, Terminal, terminalSize } from "../../ui/terminal/terminal.ts";
+import { tryPause } from "../../io/pause.ts";
 
 const REFRESH_INTERVAL_MS = 2_000;
 
@@ -67,7 +67,7 @@ export async function watchStatus(io: Io, poll: () => Promise<readonly string[]>
       if (lines === undefined) break;
       displayed = lines;
       draw();
-      await sleep(REFRESH_INTERVAL_MS, undefined, { signal: stop.signal }).catch(() => undefined);
+      if (!(await tryPause(REFRESH_INTERVAL_MS, stop.signal))) break;
     }
   } finally {
     terminal.close();

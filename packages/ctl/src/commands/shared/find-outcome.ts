@@ -1,9 +1,7 @@
 import { CallError, type CallOptions, type Client, NoLeaderError } from "@kvorum/client";
 import { MILLISECOND } from "@kvorum/proto/go";
-import { pause } from "../../io/pause.ts";
+import { FAST_POLL_MS, pause } from "../../io/pause.ts";
 import type { Session } from "../../session/session.ts";
-
-const POLL_MS = 250;
 
 /**
  * Sends a change once. If its outcome is unknown, `look` reads the cluster for one more `--command-timeout`, and returns
@@ -23,10 +21,10 @@ export async function findOutcome<T>(
     const client = session.createExtraClient({ failFast: false, onWait: undefined });
     const deadlineMs = performance.now() + session.flags.number("command-timeout") / MILLISECOND;
     do {
-      const timeoutMs = Math.max(POLL_MS, deadlineMs - performance.now());
+      const timeoutMs = Math.max(FAST_POLL_MS, deadlineMs - performance.now());
       const response = await look(client, { timeoutMs }).catch(() => undefined);
       if (response !== undefined) return response;
-      await pause(POLL_MS);
+      await pause(FAST_POLL_MS);
     } while (performance.now() < deadlineMs);
     throw error;
   }

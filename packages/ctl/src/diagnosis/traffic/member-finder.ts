@@ -2,7 +2,6 @@
  * Finds an address for every member, for requests that each member answers for itself. It needs no quorum, and a member
  * that does not respond delays none of the others.
  */
-import { setTimeout as sleep } from "node:timers/promises";
 import { type CallOptions, type Client, parseEndpoint, type TlsOptions } from "@kvorum/client";
 import type { Member } from "@kvorum/proto";
 import { tlsOptions } from "../../connection/client-options.ts";
@@ -15,6 +14,7 @@ import { NOT_STARTED, verifyIdentity } from "../collect.ts";
 import { EndpointProber, type EndpointView } from "../endpoint-prober.ts";
 import { type Missing, type Observation, valueOf } from "../observations.ts";
 import { Prober } from "../prober.ts";
+import { timeLimit } from "../../io/pause.ts";
 
 /** How long the configured endpoints have to respond before a member is tried at its advertised URLs. */
 const CONFIGURED_GRACE_MS = 1_000;
@@ -77,7 +77,7 @@ export class MemberFinder {
     };
     const configured = this.#session.endpoints.map(probe);
     const { members, clusterId } = await this.#listMembers(configured);
-    const grace = sleep(CONFIGURED_GRACE_MS, undefined, { ref: false });
+    const grace = timeLimit(CONFIGURED_GRACE_MS);
     const locate = async (member: Member): Promise<EndpointView> => {
       const verify = async (view: Promise<EndpointView>): Promise<EndpointView> =>
         verifyIdentity(await view, member, clusterId);

@@ -4,8 +4,7 @@ import type { MemberFinder } from "../../diagnosis/traffic/member-finder.ts";
 import { textLine } from "../frame.ts";
 import { QUIT_KEYS, Terminal, terminalSize } from "../terminal/terminal.ts";
 import { TopPage } from "./top-page.ts";
-
-const POLL_INTERVAL_MS = 1_000;
+import { SLOW_POLL_MS } from "../../io/pause.ts";
 
 /** Resolves when the user quits. Restores the terminal before it resolves or rejects. */
 export async function runTop(finder: MemberFinder, order: Order): Promise<void> {
@@ -33,7 +32,7 @@ export async function runTop(finder: MemberFinder, order: Order): Promise<void> 
     onError: fail,
   });
   const refresh = (): void => void page.refresh().catch(fail);
-  const timer = setInterval(refresh, POLL_INTERVAL_MS);
+  const timer = setInterval(refresh, SLOW_POLL_MS);
   try {
     terminal.open();
     refresh();

@@ -1,4 +1,3 @@
-import { setTimeout as pause } from "node:timers/promises";
 import type { Client } from "@kvorum/client";
 import type { KeyHolder, MemberDetails, MemberListResponse, StatusResponse } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
@@ -11,14 +10,9 @@ import { type RelayedReport, valueOf } from "../../../diagnosis/observations.ts"
 import { Prober } from "../../../diagnosis/prober.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import type { Session } from "../../../session/session.ts";
-import {
-  isRunning,
-  linksFromDetails,
-  linksFromMetrics,
-  METRICS_POLL_MS,
-  type Witness,
-} from "./liveness.ts";
+import { isRunning, linksFromDetails, linksFromMetrics, type Witness } from "./liveness.ts";
 import { AddedNames, type Named, type NamedMember } from "../../../diagnosis/added-names.ts";
+import { FAST_POLL_MS, pause } from "../../../io/pause.ts";
 
 export interface MemberInfo extends Named {
   readonly id: bigint;
@@ -169,7 +163,7 @@ export class ClusterView {
     const links = await linksFromMetrics(
       witness.id,
       async () => valueOf(parseMetrics(await readPage(endpoint, "/metrics", options))),
-      () => pause(METRICS_POLL_MS),
+      () => pause(FAST_POLL_MS),
     );
     return { ...witness, links };
   }

@@ -28,7 +28,6 @@ export function linksFromDetails(peers: readonly PeerLink[]): Links {
 
 /** A healthy follower responds to many heartbeats in this many polls. */
 const SILENT_POLLS = 20;
-export const METRICS_POLL_MS = 250;
 
 /**
  * Reads the links of a leader that runs etcd or Kvorum before 0.3.0. Its metrics show a frozen peer as active, so a peer

@@ -3,7 +3,7 @@
  * survives the loss of a leader, and rerunning the command resumes where it stopped.
  */
 import { classifyError, EtcdError, EtcdErrors, sharesUrl } from "@kvorum/proto";
-import { pause } from "../../../io/pause.ts";
+import { pause, SLOW_POLL_MS } from "../../../io/pause.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import { summarizeError } from "../../../session/error-summary.ts";
 import type { Session } from "../../../session/session.ts";
@@ -61,7 +61,6 @@ interface Wait {
   readonly isForNewMember?: boolean;
 }
 
-const POLL_MS = 1000;
 /** How long a run that does not wait retries one step. It covers an election and the connectivity check after it. */
 const RETRY_MS_MAX = 30_000;
 /** How long a member may take from using its invitation to connecting to the leader. */
@@ -106,7 +105,7 @@ export class Replacer {
       }
       if (outcome.reason !== this.#lastWaitReason) notify(`Waiting: ${outcome.reason}`);
       this.#lastWaitReason = outcome.reason;
-      await pause(POLL_MS);
+      await pause(SLOW_POLL_MS);
     }
   }
 

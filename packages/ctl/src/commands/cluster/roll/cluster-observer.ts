@@ -12,15 +12,13 @@ import {
 } from "../../../diagnosis/observations.ts";
 import { describeUnlisted, type Obstacle } from "../../../diagnosis/stop-safety.ts";
 import { ExitCode } from "../../../exit-codes.ts";
-import { pause } from "../../../io/pause.ts";
+import { pause, POLL_MS } from "../../../io/pause.ts";
 import type { Session } from "../../../session/session.ts";
 
 export interface Sample {
   readonly state: ClusterState;
   readonly diagnosis: Diagnosis;
 }
-
-const POLL_MS = 500;
 
 export const pausePolling = (signal?: AbortSignal): Promise<void> => pause(POLL_MS, signal);
 

@@ -1,5 +1,4 @@
 /** Coordinates `migrate switch` or `migrate revert`: prepares every host, and only then commits any. */
-import { setTimeout as sleep } from "node:timers/promises";
 import { CtlError } from "../../../ctl-error.ts";
 import { listEtcdMembers } from "../../../diagnosis/checks/migration.ts";
 import type { ClusterState } from "../../../diagnosis/observations.ts";
@@ -13,6 +12,7 @@ import {
   recognizeMigration,
   withFlags,
 } from "./migration-command.ts";
+import { tryPause } from "../../../io/pause.ts";
 
 /** A host whose ssh has failed may have begun its commit. The others then convert within this time, and ignore an abort. */
 const ABORT_DELAY_MS = 5_000;
@@ -118,7 +118,7 @@ export class MigrationSteps {
   async #abort(options: RunOptions): Promise<void> {
     const { signal } = options;
     for (let round = 0; round < ABORT_ROUNDS; round++) {
-      if (!(await sleep(ABORT_DELAY_MS, true, { signal }).catch(() => false))) return;
+      if (!(await tryPause(ABORT_DELAY_MS, signal))) return;
       if (this.#committing.size === 0) return;
       await Promise.all([...this.#committing].map((each) => this.#run(each, "abort", options)));
     }

@@ -2,7 +2,6 @@
  * Keeps rolls from overlapping. The lock is a lease with a fixed ID, so it needs no key and no permission, works on etcd,
  * and expires if its holder is killed. A lease does not expire while the cluster has no leader.
  */
-import { setTimeout as pause } from "node:timers/promises";
 import type { Client } from "@kvorum/client";
 import { EtcdError, EtcdErrors, ROLL_LOCK_ID } from "@kvorum/proto";
 import { CtlError } from "../../../ctl-error.ts";
@@ -10,6 +9,7 @@ import { ExitCode } from "../../../exit-codes.ts";
 import { summarizeError } from "../../../session/error-summary.ts";
 import type { Session } from "../../../session/session.ts";
 import { pausePolling } from "./cluster-observer.ts";
+import { tryPause } from "../../../io/pause.ts";
 
 export const LOCK_ID: bigint = ROLL_LOCK_ID;
 /** The lock of Kvorum 0.5.0, whose rolls announce no turns, is recognized by its TTL of 35. */
@@ -145,7 +145,7 @@ export class RollLock {
 
   async #keepRenewing(): Promise<void> {
     const { signal } = this.#stop;
-    while (await pause(RENEW_MS, true, { signal }).catch(() => false)) await this.#renew();
+    while (await tryPause(RENEW_MS, signal)) await this.#renew();
   }
 
   async #revoke(id: bigint): Promise<void> {

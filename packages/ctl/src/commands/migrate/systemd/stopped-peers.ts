@@ -1,10 +1,7 @@
 /** Lets hosts that no roll coordinates find out that all of them have stopped their members. */
 import { once } from "node:events";
 import { connect } from "node:net";
-import { setTimeout as sleep } from "node:timers/promises";
-
-/** A peer stays down at least while a new process converts its data, which takes far longer than this. */
-const POLL_MS = 100;
+import { FASTEST_POLL_MS, pause } from "../../../io/pause.ts";
 
 /** An unreachable peer may still be running, so only a refused connection counts. */
 async function isRefused(url: string, signal: AbortSignal): Promise<boolean> {
@@ -27,7 +24,9 @@ export async function waitForStoppedPeers(
   signal: AbortSignal,
 ): Promise<boolean> {
   const waitFor = async (url: string): Promise<boolean> => {
-    for (; !signal.aborted; await sleep(POLL_MS)) if (await isRefused(url, signal)) return true;
+    // A peer stays down at least while a new process converts its data, which takes far longer than this interval.
+    for (; !signal.aborted; await pause(FASTEST_POLL_MS))
+      if (await isRefused(url, signal)) return true;
     return false;
   };
   return (await Promise.all(urls.map(waitFor))).every(Boolean);

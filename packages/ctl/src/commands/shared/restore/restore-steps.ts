@@ -1,6 +1,5 @@
 /** The client's side of the live restore protocol. Every step is idempotent, and only `commit` changes the cluster. */
 import { randomBytes } from "node:crypto";
-import { setTimeout as sleep } from "node:timers/promises";
 import { type CallOptions, type RetryLimits, retryTransient } from "@kvorum/client";
 import {
   isTransient,
@@ -14,6 +13,7 @@ import {
 import { CtlError } from "../../../ctl-error.ts";
 import { ExitCode } from "../../../exit-codes.ts";
 import { formatError } from "../../../format-error.ts";
+import { FASTEST_POLL_MS, pause } from "../../../io/pause.ts";
 
 export interface Upload {
   readonly totalBytes: number;
@@ -32,7 +32,6 @@ const ABORT_LIMIT_MS = 10_000;
 const CHUNKS_IN_FLIGHT = { min: 4, max: 128 };
 /** The cluster aborts a prepared restore after an hour without a step. */
 const RENEW_MS = 10 * 60_000;
-const POLL_MS = 100;
 /** A member that cannot report its free space notices a low disk only once a second, with as little as 16 MiB left. */
 const UNMEASURED_BYTES_PER_MS = (4 * 1024 * 1024) / 1000;
 /** How long members that may not support a restore get to prepare it, beyond twice the time that the others took. */
@@ -90,7 +89,7 @@ export class RestoreSteps {
       sending.catch(() => undefined);
       inFlight.push(sending);
       while (inFlight.length >= window.size) await inFlight.shift();
-      if (isPaced) await sleep(data.length / UNMEASURED_BYTES_PER_MS);
+      if (isPaced) await pause(data.length / UNMEASURED_BYTES_PER_MS);
     }
     await Promise.all(inFlight);
   }
@@ -127,7 +126,7 @@ export class RestoreSteps {
       if (awaitsProven || prepared.length === 0) provenMs = elapsedMs;
       else if (elapsedMs > 2 * provenMs + graceMs) return;
       onPending(pendingMemberIds.map(nameOf));
-      await sleep(POLL_MS, undefined, { signal: this.#signal });
+      await pause(FASTEST_POLL_MS, this.#signal);
     }
   }
 
