@@ -6,7 +6,8 @@
  * a context, and a command that rewrote the contexts file to update an ID could undo a concurrent `context add`. The
  * file is a cache, so errors are ignored.
  */
-import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
+import { AtomicFile } from "../io/atomic-file.ts";
 import { ENDPOINT_FLAGS } from "./choose-context.ts";
 import { type Context, contextsPath } from "./context-file.ts";
 
@@ -41,14 +42,9 @@ function read(path: string | undefined): Ids {
 }
 
 function write(path: string, ids: Ids): void {
-  const tempPath = `${path}.${process.pid}.part`;
+  const text = `${JSON.stringify(ids, undefined, 2)}\n`;
   try {
-    try {
-      writeFileSync(tempPath, `${JSON.stringify(ids, undefined, 2)}\n`, { mode: OWNER_ONLY });
-      renameSync(tempPath, path);
-    } finally {
-      rmSync(tempPath, { force: true });
-    }
+    AtomicFile.writeSync({ path, text, mode: OWNER_ONLY, isShared: true });
   } catch {
     // Without the file, the ID is fetched whenever it is needed.
   }

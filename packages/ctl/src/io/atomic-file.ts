@@ -8,6 +8,7 @@
  * If the file was replaced in the meantime, the writer copies the data from its open descriptor.
  */
 import { randomBytes } from "node:crypto";
+import * as fs from "node:fs";
 import { type FileHandle, open, readdir, rename, rm, unlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { followLinks, isSameFile, tryStat } from "./file-identity.ts";
@@ -60,6 +61,39 @@ export async function syncDirectory(path: string): Promise<void> {
   }
 }
 
+export interface SmallFile {
+  readonly path: string;
+  readonly text: string;
+  /** The exact permissions. By default, the umask decides. */
+  readonly mode?: number;
+  /** True if processes may write the file concurrently. Each then uses its own temporary file, which a kill leaves behind. */
+  readonly isShared?: boolean;
+}
+
+function stageSync(partPath: string, { text, mode }: SmallFile): void {
+  fs.rmSync(partPath, { force: true });
+  const fd = fs.openSync(partPath, "wx", mode);
+  try {
+    if (mode !== undefined && (mode & ~fs.fstatSync(fd).mode) !== 0) fs.fchmodSync(fd, mode);
+    fs.writeFileSync(fd, text);
+    fs.fsyncSync(fd);
+  } finally {
+    fs.closeSync(fd);
+  }
+}
+
+function syncParentSync(path: string): void {
+  let fd: number | undefined;
+  try {
+    fd = fs.openSync(dirname(path), "r");
+    fs.fsyncSync(fd);
+  } catch (error) {
+    ignoreErrors(...DIR_SYNC_UNSUPPORTED)(error);
+  } finally {
+    if (fd !== undefined) fs.closeSync(fd);
+  }
+}
+
 export class AtomicFile implements Destination {
   readonly partPath: string;
   readonly #path: string;
@@ -95,6 +129,24 @@ export class AtomicFile implements Destination {
     } finally {
       await file.close();
     }
+  }
+
+  /**
+   * Replaces small files durably, and none until all have been written. It installs no signal handler, so a command may
+   * call it while it traps signals or exits. Unlike `write`, it replaces a symbolic link, and throws Node's own errors.
+   */
+  static writeSync(...files: readonly SmallFile[]): void {
+    const unique = `.${randomBytes(8).toString("hex")}`;
+    const partOf = ({ path, isShared }: SmallFile): string =>
+      `${path}${isShared ? unique : ""}.part`;
+    try {
+      for (const file of files) stageSync(partOf(file), file);
+      for (const file of files) fs.renameSync(partOf(file), file.path);
+    } catch (error) {
+      for (const part of files.map(partOf)) if (fs.existsSync(part)) fs.rmSync(part);
+      throw error;
+    }
+    for (const { path } of files) syncParentSync(path);
   }
 
   append(data: string | Uint8Array): Promise<void> {

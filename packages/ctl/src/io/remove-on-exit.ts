@@ -1,7 +1,6 @@
 /** Removes a temporary file or directory if a signal or `process.exit` terminates the process before normal cleanup. */
 import { rmSync, unlinkSync } from "node:fs";
-
-const SIGNALS = ["SIGHUP", "SIGINT", "SIGTERM"] as const;
+import { runOnExit } from "./run-on-exit.ts";
 
 /** Returns a function that cancels the removal. */
 export function removeOnExit(
@@ -17,16 +16,5 @@ export function removeOnExit(
       // Ignore the error, so that the exit status reflects why the process is exiting.
     }
   };
-  const onSignal = (signal: NodeJS.Signals): void => {
-    remove();
-    cancel();
-    process.kill(process.pid, signal);
-  };
-  const cancel = (): void => {
-    process.off("exit", remove);
-    for (const name of SIGNALS) process.off(name, onSignal);
-  };
-  process.on("exit", remove);
-  for (const name of SIGNALS) process.on(name, onSignal);
-  return cancel;
+  return runOnExit(remove);
 }

@@ -2,7 +2,6 @@
  * Creates and removes the scripts `etcd`, `etcdctl` and `etcdutl`. They are not symbolic links, because installers such
  * as kubespray copy the file, and a copied launcher would not find the rest of its package.
  */
-import { randomUUID } from "node:crypto";
 import * as fs from "node:fs";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { quote } from "@kvorum/proto/go";
@@ -10,6 +9,7 @@ import { shellQuote } from "@kvorum/proto/text";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
+import { AtomicFile } from "../../io/atomic-file.ts";
 import type { Io } from "../../io/io.ts";
 import { formatOsError } from "../../io/os-error.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -69,22 +69,11 @@ function formatCommand(bin: string, name: string, launcher: string): string {
 function writeScripts(directory: string, bin: string): void {
   const scripts = Object.entries(LAUNCHERS).map(([name, launcher]) => ({
     path: join(directory, name),
-    staged: join(directory, `.${name}.${randomUUID()}`),
+    mode: 0o755,
+    isShared: true,
     text: `${HEADER}exec ${formatCommand(bin, name, launcher)} "$@"\n`,
   }));
-  try {
-    for (const { path, staged, text } of scripts) {
-      attempt("write", path, () => {
-        fs.writeFileSync(staged, text, { flag: "wx" });
-        fs.chmodSync(staged, 0o755);
-      });
-    }
-    for (const { path, staged } of scripts) {
-      attempt("write", path, () => fs.renameSync(staged, path));
-    }
-  } finally {
-    for (const { staged } of scripts) if (fs.existsSync(staged)) fs.rmSync(staged);
-  }
+  attempt("write", scripts[0]!.path, () => AtomicFile.writeSync(...scripts));
 }
 
 function realPath(path: string): string | undefined {

@@ -1,10 +1,11 @@
 /** The lines that the arrow keys recall. Credentials are never kept, and values only until the shell exits. */
-import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, readFileSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { allFlags, type CommandSpec, isRunnable, leafCommand } from "../../grammar/command-spec.ts";
 import { countExtraArguments } from "../../grammar/extra-arguments.ts";
 import { findCommand } from "../../grammar/find-command.ts";
 import { scanArguments } from "../../grammar/scan-arguments.ts";
+import { AtomicFile } from "../../io/atomic-file.ts";
 
 export const HISTORY_LINES = 1000;
 
@@ -49,7 +50,9 @@ export class History {
       const all = readFileSync(path, "utf8").split("\n").slice(0, -1);
       const kept = all.slice(-HISTORY_LINES);
       this.lines.push(...kept.toReversed());
-      if (all.length > 2 * HISTORY_LINES) writeFileSync(path, `${kept.join("\n")}\n`);
+      if (all.length <= 2 * HISTORY_LINES) return;
+      const text = `${kept.join("\n")}\n`;
+      AtomicFile.writeSync({ path: realpathSync(path), text, mode: 0o600, isShared: true });
     });
   }
 

@@ -1,9 +1,15 @@
-import { readFile, rename, writeFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { toUtf8 } from "@kvorum/proto/text";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
+import { AtomicFile } from "../../io/atomic-file.ts";
+import { runOnExit } from "../../io/run-on-exit.ts";
 import { formatOpenError, formatOsError } from "../../io/os-error.ts";
 import type { KeyRange } from "../../input/key-range.ts";
+
+const SAVE_DELAY_MIN_MS = 100;
+/** Saving takes at most a tenth of a busy watch's time, however slow the disk is. */
+const SAVE_DELAY_FACTOR = 9;
 
 const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
 
@@ -20,6 +26,9 @@ export interface WatchIdentity {
 export class PositionFile {
   readonly #path: string;
   readonly #identity: { readonly cluster: string; readonly key: string; readonly rangeEnd: string };
+  #unsaved: number | undefined;
+  #delay: NodeJS.Timeout | undefined;
+  #cancelExitSave: (() => void) | undefined;
 
   constructor(path: string, { range, clusterId }: WatchIdentity) {
     this.#path = path;
@@ -48,14 +57,43 @@ export class PositionFile {
     return Number(stored["revision"]);
   }
 
-  /** Replaces the file atomically. */
-  async write(revision: number): Promise<void> {
-    const temporary = `${this.#path}.part`;
+  /** Saves the position at once, unless a save has just ended. It is then saved after a delay, or when the process exits. */
+  write(revision: number): void {
+    this.#unsaved = revision;
+    this.#cancelExitSave ??= runOnExit(() => this.#trySave());
+    if (this.#delay === undefined) this.#save();
+  }
+
+  close(): void {
     try {
-      await writeFile(temporary, `${JSON.stringify({ ...this.#identity, revision })}\n`);
-      await rename(temporary, this.#path);
+      this.#save();
+    } finally {
+      clearTimeout(this.#delay);
+      this.#cancelExitSave?.();
+    }
+  }
+
+  #save(): void {
+    clearTimeout(this.#delay);
+    this.#delay = undefined;
+    if (this.#unsaved === undefined) return;
+    const [path, startMs] = [this.#path, performance.now()];
+    const text = `${JSON.stringify({ ...this.#identity, revision: this.#unsaved })}\n`;
+    try {
+      AtomicFile.writeSync({ path, text });
     } catch (error) {
-      throw ioError(`could not write ${this.#path} (${formatOpenError(error, temporary)})`, error);
+      throw ioError(`could not write ${path} (${formatOpenError(error, `${path}.part`)})`, error);
+    }
+    this.#unsaved = undefined;
+    const delayMs = Math.max(SAVE_DELAY_MIN_MS, SAVE_DELAY_FACTOR * (performance.now() - startMs));
+    this.#delay = setTimeout(() => this.#trySave(), delayMs);
+  }
+
+  #trySave(): void {
+    try {
+      this.#save();
+    } catch {
+      // The next `write` or `close` tries again, and reports the error. An old position only repeats events.
     }
   }
 

@@ -42,6 +42,14 @@ class ResumedWatch {
   }
 
   async *run(): Responses {
+    try {
+      yield* this.#watchAcrossCompactions();
+    } finally {
+      this.#file.close();
+    }
+  }
+
+  async *#watchAcrossCompactions(): Responses {
     for (;;) {
       try {
         yield* this.#watch();
@@ -49,15 +57,15 @@ class ResumedWatch {
       } catch (error) {
         const position = this.#position;
         if (!(error instanceof WatchCompactedError) || position === undefined) throw error;
-        await this.#advanceTo(yield* this.#catchUp(position, error.compactRevision));
+        this.#advanceTo(yield* this.#catchUp(position, error.compactRevision));
       }
     }
   }
 
-  async #advanceTo(revision: number): Promise<void> {
+  #advanceTo(revision: number): void {
     if (revision <= (this.#position ?? 0)) return;
     this.#position = revision;
-    await this.#file.write(revision);
+    this.#file.write(revision);
   }
 
   async *#watch(): Responses {
@@ -73,7 +81,7 @@ class ResumedWatch {
         const isCurrent = !created || options.startRevision === 0;
         const reachedRevision =
           events.at(-1)?.kv?.modRevision ?? (isCurrent ? header?.revision : undefined);
-        await this.#advanceTo(reachedRevision ?? 0);
+        this.#advanceTo(reachedRevision ?? 0);
       }
     } finally {
       watcher.cancel();

@@ -1,6 +1,6 @@
 /** Records the progress of a roll in a local file, which can be written while the cluster is down. */
 import { createHash } from "node:crypto";
-import { mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 import type { EtcdFlags } from "../../../diagnosis/inherited-differences.ts";
@@ -8,6 +8,7 @@ import type { MemberState } from "../../../diagnosis/observations.ts";
 import type { Io } from "../../../io/io.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import type { MemberProcess } from "./member-process.ts";
+import { AtomicFile } from "../../../io/atomic-file.ts";
 
 export interface Attempt {
   /** The process that the command is to replace; absent if the member was down. */
@@ -127,8 +128,7 @@ export class RollJournal {
         pid: process.pid,
       };
       await mkdir(dirname(this.#path), { recursive: true, mode: 0o700 });
-      await writeFile(`${this.#path}.tmp`, JSON.stringify(contents));
-      await rename(`${this.#path}.tmp`, this.#path);
+      AtomicFile.writeSync({ path: this.#path, text: JSON.stringify(contents) });
     });
   }
 

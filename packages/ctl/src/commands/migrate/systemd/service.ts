@@ -2,12 +2,12 @@
 import { execFile } from "node:child_process";
 import { createHash, randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
-import { mkdir, readdir, readFile, readlink, rename, rm, rmdir, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, readlink, rm, rmdir, writeFile } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { promisify } from "node:util";
 import { CtlError } from "../../../ctl-error.ts";
 import { ExitCode } from "../../../exit-codes.ts";
-import { syncDirectory } from "../../../io/atomic-file.ts";
+import { AtomicFile, syncDirectory } from "../../../io/atomic-file.ts";
 import { withOsError } from "../../../io/os-error.ts";
 import { DROP_IN, formatOneShot, isFromDropIn, parseSettings, type Setting } from "./unit-file.ts";
 
@@ -161,9 +161,8 @@ export class Service {
     const [path, directory] = [this.dropInPath, dirname(this.dropInPath)];
     await withOsError("write", path, async () => {
       await mkdir(directory, { recursive: true });
-      await writeFile(`${path}.part`, text, { mode: 0o644, flush: true });
-      await rename(`${path}.part`, path);
-      for (const changed of [directory, ADMIN_UNITS]) await syncDirectory(changed);
+      AtomicFile.writeSync({ path, text, mode: 0o644 });
+      await syncDirectory(ADMIN_UNITS);
     });
     await systemctl("daemon-reload");
   }
