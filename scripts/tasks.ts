@@ -34,9 +34,11 @@ const build: Tasks = {
 
 const generate: Tasks = {
   "": {
-    summary: "the protobuf code, deploy/kvorum.conf.yml, the chart's alerts and docs/reference/",
+    summary:
+      "the protobuf code, the types of suggested commands, deploy/kvorum.conf.yml, the chart's alerts and docs/reference/",
     programs: [
       ["scripts/generate-proto.ts"],
+      ["scripts/generate-command-flags.ts"],
       ["scripts/generate-sample-config.ts"],
       ["scripts/generate-chart-rules.ts"],
       ["scripts/generate-reference.ts"],

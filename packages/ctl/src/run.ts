@@ -1,5 +1,6 @@
 /** Runs a command line: resolves the command, parses its flags, calls its handler and returns the exit code. */
 import { DecodeError, EtcdError } from "@kvorum/proto";
+import { getScope } from "./advice/invocation-scope.ts";
 import type { Command, CommandContext, ShellLine } from "./command.ts";
 import { addsToCause, CtlError, SilentExit } from "./ctl-error.ts";
 import { selectProgram } from "./etcd-programs.ts";
@@ -279,6 +280,7 @@ async function dispatch(root: CommandSpec, run: Run, words: readonly string[]): 
   if (argumentError !== undefined) throw await createUsageError(argumentError, path);
   const flags = resolveFlags(run, path, scanned);
   policy.escapesInPipes ||= flags.changed("output");
+  Object.assign(getScope(), { flags, env: io.env, context: undefined });
   return new Invocation(run, path, flags).command(scanned);
 }
 
@@ -310,7 +312,8 @@ export async function run(rawIo: Io, programName = "kvorumctl", line?: ShellLine
     const { message, code, usage } = describeError(error);
     const { bad } = await io.loadStyle("stderr");
     const hint = io.stderrIsTTY && (await import("./session/hints.ts")).hintFor(error);
-    io.err(`${bad("Error:")} ${message}${hint ? `; ${hint}` : ""}\n`);
+    const { withMemberAdvice } = await import("./advice/member-advice.ts");
+    io.err(`${bad("Error:")} ${withMemberAdvice(message, error)}${hint ? `; ${hint}` : ""}\n`);
     if (usage !== "") io.err(markLineBreaks(usage));
     return code;
   }

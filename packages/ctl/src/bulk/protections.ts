@@ -4,10 +4,10 @@
  */
 import { EtcdError, GrpcCode, type Protection } from "@kvorum/proto";
 import { fromBytes } from "@kvorum/proto/go";
+import { kvorumctl } from "../advice/suggested-command.ts";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { startsWith } from "../input/key-range.ts";
-import { formatCommand } from "../io/shell-quote.ts";
 import type { Store } from "../keyspace/pages.ts";
 import { formatPrefix } from "../printers/format-key.ts";
 import type { Plan } from "./plan.ts";
@@ -40,7 +40,7 @@ export async function checkDeletions(
   const exceeded = tallies.find(({ count, keysMax }) => count > keysMax);
   if (exceeded === undefined) return;
   const { prefix, count, keysMax } = exceeded;
-  const remedy = formatCommand("protect set", [fromBytes(prefix)], `--max-deletes ${count}`);
+  const remedy = kvorumctl("protect set", [fromBytes(prefix)], { "max-deletes": count });
   const text =
     `this deletes ${count} keys under the protected prefix ${formatPrefix(prefix)}, which allows ${keysMax}; ` +
     `${outcome}; if it is intended, first run as root: ${remedy}`;

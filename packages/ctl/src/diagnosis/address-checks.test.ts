@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { MemberDetails } from "@kvorum/proto";
-import { diagnose, QUICK_CHECKS } from "./diagnose.ts";
+import { QUICK_CHECKS } from "./diagnose.ts";
+import { diagnose } from "./testing/diagnose.ts";
 import type { MemberState } from "./observations.ts";
 import { cluster, down, member, memberStatus } from "./testing/observations.ts";
 import { managedMember } from "./testing/pki.ts";

@@ -8,7 +8,8 @@ import {
   type SecurityDetails,
 } from "@kvorum/proto";
 import { unstyled } from "../io/style.ts";
-import { CHECKS, diagnose, isHealthy, listUnsafe, QUICK_CHECKS } from "./diagnose.ts";
+import { CHECKS, isHealthy, listUnsafe, QUICK_CHECKS } from "./diagnose.ts";
+import { diagnose } from "./testing/diagnose.ts";
 import { diagnosisLines } from "./format-findings.ts";
 import { withNotes } from "./notes.ts";
 import type { MemberState } from "./observations.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BackupGap, BackupMember, BackupProgress, BackupState, BackupStatus } from "@kvorum/proto";
 import { archive, backups } from "./checks/backups.ts";
-import { diagnose } from "./diagnose.ts";
+import { diagnose } from "./testing/diagnose.ts";
 import type { MemberState } from "./observations.ts";
 import { cluster, member, memberStatus, metrics, NOW } from "./testing/observations.ts";
 

@@ -1,5 +1,7 @@
 /** Checks that continuous backup would go on unchanged, whichever member became the archiver. Read replicas never do. */
 import { type BackupMember, BackupState, type BackupStatus } from "@kvorum/proto";
+import { type Step, step } from "../advice/step.ts";
+import { kvorumctl } from "../advice/suggested-command.ts";
 import { CLUSTER, type Finding, type Gap } from "./finding.ts";
 import { groupBy } from "./group-by.ts";
 import { isKnownOnlyByLinks } from "./liveness.ts";
@@ -62,7 +64,7 @@ export function examineMembers(
   const results: (Finding | Gap)[] = [];
   const addUnknown = (where: string, reason: string): void => {
     const problem = `whether it could continue the backup is unknown: ${reason}`;
-    const next = ["see the state of the members: kvorumctl status"];
+    const next = [step`see the state of the members: ${kvorumctl("status")}`];
     results.push(
       unknown === "gap" ? { where, reason } : { where, severity: "warning", problem, next },
     );
@@ -105,9 +107,9 @@ function withoutLocation(where: string, status: BackupStatus): Finding {
   return { where, severity: "warning", problem, next: [setLocationStep(status)] };
 }
 
-function setLocationStep({ progress }: BackupStatus): string {
+function setLocationStep({ progress }: BackupStatus): Step {
   const url = progress?.url || "URL";
-  return `use one location on all members: kvorumctl config set backup-to ${/[?&]/.test(url) ? `'${url}'` : url}`;
+  return step`use one location on all members: ${kvorumctl("config set", ["backup-to", url])}`;
 }
 
 /** A fault that the archiver has too is the archive's, and is reported once for the cluster. */
@@ -147,7 +149,7 @@ function findDifference(setting: string, candidates: readonly Candidate[]): Find
     ([value, holders]) => `${value} (${holders.map(({ name }) => name).join(", ")})`,
   );
   const problem = `--${setting} differs between members: ${parts.join(", ")}`;
-  const next = [`choose one for all members: kvorumctl config set ${setting} VALUE`];
+  const next = [step`choose one for all members: ${kvorumctl("config set", [setting, "VALUE"])}`];
   return [{ where: CLUSTER, severity: "warning", problem, next }];
 }
 

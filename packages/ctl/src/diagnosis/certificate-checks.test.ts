@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { test } from "node:test";
 import { rootCertificates } from "node:tls";
 import { certificates, goClients } from "./checks/certificates.ts";
-import { diagnose } from "./diagnose.ts";
+import { diagnose } from "./testing/diagnose.ts";
 import type { ClusterState, MemberState } from "./observations.ts";
 import { cluster, deepObservations, down, member, NOW } from "./testing/observations.ts";
 import { DAY_MS, managedMember, servedCertificate, trustedCa } from "./testing/pki.ts";

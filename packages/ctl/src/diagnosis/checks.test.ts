@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClusterState, MemberState } from "./observations.ts";
-import { CHECKS, diagnose } from "./diagnose.ts";
+import { CHECKS } from "./diagnose.ts";
+import { diagnose } from "./testing/diagnose.ts";
 import { cluster, down, member, NOW, memberStatus } from "./testing/observations.ts";
 import { Metrics } from "./metrics.ts";
 

@@ -4,6 +4,8 @@
  */
 import type { Client } from "@kvorum/client";
 import { Auth, EtcdError, EtcdErrors, Permission } from "@kvorum/proto";
+import { step } from "../advice/step.ts";
+import { kvorumctl } from "../advice/suggested-command.ts";
 import { hexId } from "../printers/table-data.ts";
 import type { Session } from "../session/session.ts";
 import type { Finding } from "./finding.ts";
@@ -96,7 +98,7 @@ async function compareMember(
       const problem = `differs from ${reference.name} in ${names.slice(0, NAMES_SHOWN_MAX).join(", ")}${more}`;
       const next = [
         "keep all data directories, and compare these records through each member's endpoint",
-        `remove the members that differ from the majority; for this one: kvorumctl member remove ${hexId(id)}`,
+        step`remove the members that differ from the majority; for this one: ${kvorumctl("member remove", [hexId(id)])}`,
       ];
       finding = { where, severity: "critical", problem, next };
     } catch (error) {
@@ -106,7 +108,7 @@ async function compareMember(
       const next = [
         isDenied
           ? "authenticate as a user with the root role"
-          : "run kvorumctl migrate status again",
+          : step`run ${kvorumctl("migrate status")} again`,
       ];
       finding ??= { where, severity: "warning", problem, next };
     }
@@ -121,7 +123,7 @@ export function findLostRecords({ name: where, about }: MemberState): Finding[] 
   if (emptyPasswords !== undefined) {
     const problem = `has no password for ${emptyPasswords} of its users, and rejects their logins`;
     const next = [
-      "its log names them when it starts; for each: kvorumctl user passwd NAME",
+      step`its log names them when it starts; for each: ${kvorumctl("user passwd", ["NAME"])}`,
       "if a user should have none, delete it, and add it again with --no-password",
     ];
     findings.push({ where, severity: "critical", problem, next });

@@ -1,5 +1,6 @@
 /** The steps that give up a member's data. They compare it with the cluster's first, and never delete it. */
-import { shellQuote } from "../io/shell-quote.ts";
+import { type Step, step, withEffect } from "../advice/step.ts";
+import { kvorumctl } from "../advice/suggested-command.ts";
 import { hexId } from "../printers/table-data.ts";
 import { usesAutoJoin } from "./auto-join.ts";
 import { type ClusterState, isMigrating, type MemberState } from "./observations.ts";
@@ -10,23 +11,21 @@ export const KEEP_BOTH_STEP =
 type Side = Pick<MemberState, "name" | "endpoint">;
 
 /** A name is chosen by its member, so it must not select a directory. */
-const fileOf = ({ name }: Side): string => `${name.replace(/^-|[^\w.-]/g, "_")}.db`;
+export const fileOf = ({ name }: Pick<Side, "name">): string =>
+  `${name.replace(/^-|[^\w.-]/g, "_")}.db`;
 
-const saveCommand = (side: Side): string =>
-  `kvorumctl snapshot save ${fileOf(side)} --endpoints=${shellQuote(side.endpoint)}`;
+const saveCommand = (side: Side): Step =>
+  kvorumctl("snapshot save", [fileOf(side)], { endpoints: side.endpoint });
 
 /** A member that does not respond is read from its data directory. */
-export function compareSteps(
-  member: Side & Pick<MemberState, "status">,
-  reference: Side,
-): string[] {
+export function compareSteps(member: Side & Pick<MemberState, "status">, reference: Side): Step[] {
   return [
     KEEP_BOTH_STEP,
     "value" in member.status
       ? saveCommand(member)
-      : `on the host of ${member.name}, stop it, then: kvorumctl snapshot save ${fileOf(member)} --data-dir DATA_DIR`,
+      : step`on the host of ${member.name}, stop it, then: ${kvorumctl("snapshot save", [fileOf(member)], { "data-dir": "DATA_DIR" })}`,
     saveCommand(reference),
-    `kvorumctl diff ${fileOf(reference)} ${fileOf(member)}`,
+    kvorumctl("diff", [fileOf(reference), fileOf(member)]).standalone(),
   ];
 }
 
@@ -35,14 +34,14 @@ export function isAutoJoinCluster({ members }: Pick<ClusterState, "members">): b
 }
 
 /** Returns the step that gives a member the cluster's data in place of its own. */
-export function rebuildStep({ id, name }: MemberState, state: ClusterState): string {
+export function rebuildStep({ id, name }: MemberState, state: ClusterState): Step {
   const aside = "stop it, move its data and WAL directories aside";
   if (isMigrating(state)) {
-    return `${aside}, and add a new member after: kvorumctl member remove ${hexId(id)}`;
+    return step`${aside}, and add a new member after: ${kvorumctl("member remove", [hexId(id)])}`;
   }
   return isAutoJoinCluster(state)
-    ? `${aside}, and start it: it rejoins by itself`
-    : `${aside}, then: kvorumctl member replace ${shellQuote(name)}`;
+    ? withEffect("discard", `${aside}, and start it: it rejoins by itself`)
+    : step`${aside}, then: ${kvorumctl("member replace", [name])}`;
 }
 
 /** A busy member on a slow disk still hashes at this rate. */
@@ -54,8 +53,12 @@ export function hashSeconds(bytes: number): number {
 }
 
 /** Returns the command that hashes the stores, with a timeout if they are too large for the default. */
-export function hashCommand({ members }: ClusterState, target = "--cluster"): string {
+export function hashCommand({ members }: ClusterState, endpoints?: string): Step {
   const sizes = members.map(({ status }) => ("value" in status ? status.value.dbSizeInUse : 0));
   const minutes = Math.round(hashSeconds(Math.max(0, ...sizes)) / 60);
-  return `kvorumctl endpoint hashkv ${target}${minutes === 0 ? "" : ` --command-timeout=${minutes}m`}`;
+  return kvorumctl("endpoint hashkv", [], {
+    cluster: endpoints === undefined,
+    endpoints,
+    "command-timeout": minutes > 0 && `${minutes}m`,
+  });
 }

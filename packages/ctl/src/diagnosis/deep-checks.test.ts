@@ -11,7 +11,8 @@ import {
   type Observation,
 } from "./observations.ts";
 import { Metrics } from "./metrics.ts";
-import { CHECKS, diagnose, QUICK_CHECKS } from "./diagnose.ts";
+import { CHECKS, QUICK_CHECKS } from "./diagnose.ts";
+import { diagnose } from "./testing/diagnose.ts";
 import {
   cluster,
   deepObservations,
@@ -216,6 +217,14 @@ test("advises a common quota that config set accepts", () => {
       (value) => `kvorumctl config set quota-backend-bytes ${value}`,
     ),
   );
+});
+
+test("never advises turning auto-compaction off", () => {
+  const deep = deepObservations({ settings: settings({ "auto-compaction-retention": "1h" }) });
+  const state = cluster([member(1), member(2), member(3, { deep })]);
+  assert.deepEqual(diagnose(state, [settingsCheck]).findings[0]?.next, [
+    "kvorumctl config set auto-compaction-retention 1h",
+  ]);
 });
 
 test("reports mismatched settings and releases", () => {

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type MemberHealth, ResponseHeader } from "@kvorum/proto";
-import { diagnose, isHealthy, QUICK_CHECKS } from "./diagnose.ts";
+import { isHealthy, QUICK_CHECKS } from "./diagnose.ts";
+import { diagnose } from "./testing/diagnose.ts";
 import { type MemberState, NO_DEEP_OBSERVATIONS } from "./observations.ts";
 import { cluster, HEALTHY, member, memberStatus } from "./testing/observations.ts";
 

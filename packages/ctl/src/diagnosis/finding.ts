@@ -1,3 +1,4 @@
+import type { Step } from "../advice/step.ts";
 import type { ClusterState, Observation, MemberState } from "./observations.ts";
 import type { Metrics } from "./metrics.ts";
 
@@ -14,7 +15,7 @@ export interface Finding {
   /** The start time in Unix milliseconds, if known. */
   readonly since?: number | undefined;
   /** The steps that fix the problem, each a command or one sentence. */
-  readonly next: readonly string[];
+  readonly next: readonly Step[];
 }
 
 /** A state that an operator has chosen, and that others may need to know. It does not affect the exit status. */

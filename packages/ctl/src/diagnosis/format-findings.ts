@@ -1,4 +1,5 @@
 /** Formats findings as text that is wrapped at 80 columns, and as JSON. */
+import { flattenStep, type Step } from "../advice/step.ts";
 import type { Style } from "../io/style.ts";
 import { formatKey } from "../printers/format-key.ts";
 import { formatTime } from "../printers/wall-time.ts";
@@ -33,12 +34,14 @@ const WORD = /(?:`[^`]*`|[^ ])+/g;
 const wrapText = (text: string, indent: string): string[] =>
   wrapWords(text.match(WORD) ?? [], indent);
 
-const TRAILING_COMMAND = /^(?:(.*?:) )?(kvorumctl .*)$/;
-
-/** Keeps a command on one line, so that it can be pasted. */
-function wrapStep(step: string): string[] {
-  const [, prose, command] = TRAILING_COMMAND.exec(step) ?? [];
-  const words = command === undefined ? step.split(" ") : [...(prose?.split(" ") ?? []), command];
+/** Keeps each command on one line, so that it can be pasted. */
+function wrapStep(step: Step): string[] {
+  const words = [""];
+  for (const part of flattenStep(step)) {
+    const text = sanitize(String(part));
+    const [first = "", ...rest] = typeof part === "string" ? text.split(" ") : [text];
+    words.push(`${words.pop()}${first}`, ...rest);
+  }
   return wrapWords(words, STEP_INDENT, STEP_INDENT);
 }
 
@@ -50,7 +53,7 @@ export function findingLines(
   const time = since === undefined ? "" : ` (since ${formatTime(since)})`;
   const [first = "", ...rest] = wrapText(`${name}: ${sanitize(problem)}${time}`, "  ");
   const highlight = severity === "critical" ? bad : strong;
-  const steps = next.flatMap((step) => wrapStep(sanitize(step)));
+  const steps = next.flatMap(wrapStep);
   return [highlight(name) + first.slice(name.length), ...rest, ...steps];
 }
 
@@ -99,9 +102,11 @@ export function diagnosisJson(diagnosis: Diagnosis): Readonly<Record<string, unk
       severity,
       problem,
       ...(since === undefined ? {} : { since: new Date(since).toISOString() }),
-      next,
+      next: next.map(String),
     })),
     notChecked: gaps.map(({ check, where, reason }) => ({ check, where, reason })),
-    ...(notes.length > 0 && { notes }),
+    ...(notes.length > 0 && {
+      notes: notes.map((note) => ({ ...note, next: note.next.map(String) })),
+    }),
   };
 }

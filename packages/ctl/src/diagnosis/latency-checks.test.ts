@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { peers, timeouts } from "./checks/latency.ts";
-import { diagnose } from "./diagnose.ts";
+import { diagnose } from "./testing/diagnose.ts";
 import { roundTripLines } from "./format-findings.ts";
 import { Metrics } from "./metrics.ts";
 import type { ClusterState, MemberState } from "./observations.ts";

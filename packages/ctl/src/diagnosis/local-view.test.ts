@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { STARTUP_DISK_FULL } from "@kvorum/proto";
-import { diagnose, QUICK_CHECKS } from "./diagnose.ts";
+import { QUICK_CHECKS } from "./diagnose.ts";
+import { diagnose } from "./testing/diagnose.ts";
 import { type PageRequester, readLocalReport, readOpenEndpoints } from "./local-view.ts";
 import { cluster, down, member } from "./testing/observations.ts";
 

@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type MemberDetails, OTHER_CLUSTER_ERROR, type PeerLink } from "@kvorum/proto";
+import { step } from "../advice/step.ts";
+import { kvorumctl } from "../advice/suggested-command.ts";
 import { unstyled } from "../io/style.ts";
 import { connectionAdvice } from "../session/causes.ts";
-import { CHECKS, diagnose, QUICK_CHECKS } from "./diagnose.ts";
+import { CHECKS, QUICK_CHECKS } from "./diagnose.ts";
+import { diagnose } from "./testing/diagnose.ts";
 import { diagnosisLines } from "./format-findings.ts";
 import { memberRows } from "./member-rows.ts";
 import type { ClusterState, MemberState } from "./observations.ts";
@@ -207,8 +210,11 @@ test("replacement is not suggested while the running voters have no leader", () 
 });
 
 test("a command in a step is never wrapped", () => {
-  const command = `kvorumctl backup restore --from s3://${"b".repeat(50)} --output other.db`;
-  const next = [command, `or: ${command}`];
+  const command = kvorumctl("backup restore", [], {
+    from: `s3://${"b".repeat(50)}`,
+    output: "other.db",
+  });
+  const next = [command, step`or: ${command}`];
   const finding = { check: "", where: "m1", severity: "warning", problem: "a", next } as const;
   const lines = diagnosisLines({ findings: [finding], gaps: [] }, unstyled);
   assert.deepEqual(lines.slice(1), [`    ${command}`, "    or:", `    ${command}`]);

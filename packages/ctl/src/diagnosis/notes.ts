@@ -1,5 +1,6 @@
 /** Lists what an operator has chosen and others may not know. A blocked or limited client sees only "too many requests". */
-import { formatCommand } from "../io/shell-quote.ts";
+import { step } from "../advice/step.ts";
+import { kvorumctl } from "../advice/suggested-command.ts";
 import { formatAge } from "../printers/format-age.ts";
 import { formatKey } from "../printers/format-key.ts";
 import type { Diagnosis } from "./diagnose.ts";
@@ -23,8 +24,8 @@ export function withNotes(diagnosis: Diagnosis, state: ClusterState): Diagnosis 
     else gaps.push({ where: name, check: "limits", reason: restraints.missing });
   }
   const notes = [
-    ...truncate(blockNotes(all)),
-    ...truncate(limitNotes(all)),
+    ...truncate("block", blockNotes(all)),
+    ...truncate("limit", limitNotes(all)),
     ...backupNotes(state),
     ...compactionNotes(state),
   ];
@@ -34,11 +35,10 @@ export function withNotes(diagnosis: Diagnosis, state: ClusterState): Diagnosis 
 const names = (items: readonly { readonly name: string }[]): string =>
   items.map(({ name }) => name).join(", ");
 
-function truncate(notes: readonly Note[]): readonly Note[] {
+function truncate(kind: "block" | "limit", notes: readonly Note[]): readonly Note[] {
   if (notes.length <= NOTES_MAX + 1) return notes;
-  const { kind } = notes[0]!;
   const text = `${notes.length - NOTES_MAX} more ${kind}s are not shown`;
-  return [...notes.slice(0, NOTES_MAX), { kind, text, next: [`kvorumctl ${kind} list`] }];
+  return [...notes.slice(0, NOTES_MAX), { kind, text, next: [kvorumctl(`${kind} list`)] }];
 }
 
 function blockNotes(all: readonly MemberRestraints[]): Note[] {
@@ -49,7 +49,7 @@ function blockNotes(all: readonly MemberRestraints[]): Note[] {
       kind: "block",
 
       text: `${formatClient(group[0]!)} is blocked on ${names(group)} for another ${remaining}`,
-      next: [`to end the block: ${formatCommand("block unset", clientSelector(group[0]!))}`],
+      next: [step`to end the block: ${kvorumctl("block unset", clientSelector(group[0]!))}`],
     };
   });
 }
@@ -74,8 +74,8 @@ function limitNotes(all: readonly MemberRestraints[]): Note[] {
 
         text: `the limit on ${label === "" ? "all keys" : `${kind} ${label}`} is rejecting requests on ${names(group)} (${count} so far)`,
         next: [
-          "to see its rates: kvorumctl limit list",
-          ...(isPrintable ? [`to remove it: ${formatCommand("limit unset", [kind, label])}`] : []),
+          step`to see its rates: ${kvorumctl("limit list")}`,
+          ...(isPrintable ? [step`to remove it: ${kvorumctl("limit unset", [kind, label])}`] : []),
         ],
       };
     },
@@ -88,8 +88,8 @@ function backupNotes(state: ClusterState): Note[] {
   if (flags.length === 0 || flags.includes(false)) return [];
   const text = "continuous backup is off, although the cluster was restored from one that had it";
   const next = [
-    "to resume it: kvorumctl config set backup-to URL",
-    "to do without: kvorumctl config set backup-to none",
+    step`to resume it: ${kvorumctl("config set", ["backup-to", "URL"])}`,
+    step`to do without: ${kvorumctl("config set", ["backup-to", "none"])}`,
   ];
   return [{ kind: "backup", text, next }];
 }
@@ -104,9 +104,9 @@ function compactionNotes(state: ClusterState): Note[] {
   const age = formatAge(0, Math.max(1000, state.now - timeMs));
   const text = `an early compaction to revision ${revision} shortened the retention to ${keptRevisions.toLocaleString("en")} revisions ${age} ago, because the ${cause} was nearly exhausted`;
   const next = [
-    "to see which keys have old versions: kvorumctl du --old-versions --top 10",
+    step`to see which keys have old versions: ${kvorumctl("du", [], { "old-versions": true, top: "10" })}`,
     cause === "quota"
-      ? "to keep more: kvorumctl config set quota-backend-bytes SIZE"
+      ? step`to keep more: ${kvorumctl("config set", ["quota-backend-bytes", "SIZE"])}`
       : "to keep more, restart the members with more memory",
   ];
   return [{ kind: "compaction", text, next }];

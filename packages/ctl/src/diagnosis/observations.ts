@@ -8,6 +8,7 @@ import type {
   StatusResponse,
 } from "@kvorum/proto";
 import type { GoRejection } from "@kvorum/server/offline";
+import type { Step } from "../advice/step.ts";
 import type { CallerCertificate } from "./caller-certificate.ts";
 import type { Usage } from "../keyspace/usage.ts";
 import type { Metrics } from "./metrics.ts";
@@ -158,7 +159,7 @@ export interface RecordFinding {
   readonly where: string;
   readonly severity: "critical" | "warning";
   readonly problem: string;
-  readonly next: readonly string[];
+  readonly next: readonly Step[];
 }
 
 export interface ClusterState {

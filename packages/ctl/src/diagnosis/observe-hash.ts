@@ -1,5 +1,6 @@
 /** Reads a member's hash. The member reads every value for it, and sends nothing until it has finished. */
 import { setTimeout as sleep } from "node:timers/promises";
+import { kvorumctl } from "../advice/suggested-command.ts";
 import { humanizeBytes } from "../go/humanize.ts";
 import { hashSeconds } from "./data-advice.ts";
 import { type HistoryHash, type MemberState, type Observation, valueOf } from "./observations.ts";
@@ -60,6 +61,6 @@ export async function observeHash(
   if (hash === undefined) return { missing: NO_RESPONSE };
   if ("value" in hash || hash.missing !== NO_RESPONSE || !(await responds())) return hash;
   const minutes = Math.ceil(Math.max(hashSeconds(bytes), (4 * timeoutMs) / 1000) / 60);
-  const command = `kvorumctl doctor --command-timeout=${minutes}m`;
+  const command = kvorumctl("doctor", [], { "command-timeout": `${minutes}m` });
   return { missing: `still hashing ${humanizeBytes(bytes)}; to wait for it, run \`${command}\`` };
 }

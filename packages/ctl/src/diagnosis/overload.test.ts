@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CHECKS, diagnose, QUICK_CHECKS } from "./diagnose.ts";
+import { CHECKS, QUICK_CHECKS } from "./diagnose.ts";
+import { diagnose } from "./testing/diagnose.ts";
 import type { MemberState, MemberTraffic } from "./observations.ts";
 import { cluster, deepObservations, down, member, metrics } from "./testing/observations.ts";
 import { NO_LOAD } from "./traffic/load.ts";

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { RescueDetails, StatusResponse } from "@kvorum/proto";
-import { diagnose, QUICK_CHECKS } from "./diagnose.ts";
+import { QUICK_CHECKS } from "./diagnose.ts";
+import { diagnose } from "./testing/diagnose.ts";
 import { type MemberState, valueOf } from "./observations.ts";
 import { observeSides } from "./sides.ts";
 import { cluster, down, member, memberStatus, NOW } from "./testing/observations.ts";

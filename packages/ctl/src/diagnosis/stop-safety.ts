@@ -1,5 +1,7 @@
 /** Decides whether members may be stopped. A voter counts toward the remaining quorum only on positive evidence. */
 import { type PeerLink, quorumSize } from "@kvorum/proto";
+import { hasEffect } from "../advice/step.ts";
+import { kvorumctl } from "../advice/suggested-command.ts";
 import { hexId } from "../printers/table-data.ts";
 import { LAG_ENTRIES_MAX } from "./checks/membership.ts";
 import { type Diagnosis, isUnsafe } from "./diagnose.ts";
@@ -46,7 +48,7 @@ function isRelevant(finding: Finding): boolean {
   if (!isUnsafe(finding) || UNRELATED_CHECKS.has(check)) return false;
   // The remedy for a planned move, for a missing flag and for an old etcd is to restart one member after another.
   if (check === "addresses") return severity === "critical";
-  return check !== "migration" || (where !== CLUSTER && !next[0]?.startsWith("restart it"));
+  return check !== "migration" || (where !== CLUSTER && !hasEffect(next[0] ?? "", "restart"));
 }
 
 /** Returns false if the metrics are another member's, as they can be behind a load balancer. */
@@ -199,7 +201,7 @@ export function countTolerated(state: ClusterState, diagnosis: Diagnosis): numbe
 
 export function formatTolerance(count: number | undefined): string {
   if (count === undefined) {
-    return "The cluster is not known to have a healthy quorum; see kvorumctl status.";
+    return `The cluster is not known to have a healthy quorum; see ${kvorumctl("status")}.`;
   }
   return `The cluster tolerates ${count === 0 ? "no" : count} failure${count > 1 ? "s" : ""} now.`;
 }

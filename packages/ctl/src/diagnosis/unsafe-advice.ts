@@ -2,6 +2,7 @@
  * While a cluster has two sides, each looks faulty from the other. Drops the findings that compare the sides, and every
  * step that would discard a member or its data.
  */
+import { hasEffect } from "../advice/step.ts";
 import { agreement } from "./checks/agreement.ts";
 import { divergence } from "./checks/divergence.ts";
 import { splitBrain } from "./checks/split-brain.ts";
@@ -24,8 +25,6 @@ const COMPARING_CHECKS: ReadonlySet<string> = new Set([
   "behind",
   "hashes",
 ]);
-const DESTRUCTIVE_STEP =
-  /member (replace|remove)|cluster rescue|restore a snapshot|rejoins by itself/;
 
 export function withoutUnsafeAdvice<T extends Finding & { readonly check: string }>(
   findings: readonly T[],
@@ -41,7 +40,7 @@ export function withoutUnsafeAdvice<T extends Finding & { readonly check: string
   return findings
     .filter(({ check }) => !isReported || !COMPARING_CHECKS.has(check))
     .map((finding) => {
-      const isUnsafe = finding.next.some((step) => DESTRUCTIVE_STEP.test(step));
+      const isUnsafe = finding.next.some((step) => hasEffect(step, "discard"));
       if (finding.check === split.check.name || !isUnsafe) return finding;
       return { ...finding, next: [split.firstStep] };
     });

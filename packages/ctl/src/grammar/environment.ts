@@ -2,7 +2,8 @@
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { type CommandPath, type FlagSpec, inheritedFlags, leafCommand } from "./command-spec.ts";
-import { type FlagValues, parseFlagValue, unitHint } from "./flag-values.ts";
+import { type FlagValues, formatFlagValue, parseFlagValue, unitHint } from "./flag-values.ts";
+import { CONTEXT_FLAGS } from "./global-flags.ts";
 
 const OWN_PREFIX = "KVORUMCTL_";
 const ETCD_PREFIX = "ETCDCTL_";
@@ -60,14 +61,29 @@ export function applyVariables(
   return flags;
 }
 
-/** Returns one of etcdctl's variables whose flag is given too, which etcdctl rejects. */
+/**
+ * Returns one of etcdctl's variables whose flag is given too, which etcdctl rejects. kvorumctl accepts a connection flag with
+ * the variable's value, because its suggested commands repeat variables as flags.
+ */
 export function findConflict(
   path: CommandPath,
   flags: FlagValues,
   env: NodeJS.ProcessEnv,
 ): string | undefined {
+  const agrees = (flag: FlagSpec): boolean => {
+    const parsed = parseFlagValue(flag, env[toEnvName(flag.name)] ?? "");
+    return (
+      parsed.error === undefined && formatFlagValue(flag.kind, parsed.value) === flags.text(flag)
+    );
+  };
   const shadowed = inheritedFlags(path)
     .filter(({ name, extension }) => extension !== true && flags.isGiven(name))
+    .filter(
+      (flag) =>
+        path[0].isDropIn === true ||
+        !CONTEXT_FLAGS.some(({ name }) => name === flag.name) ||
+        !agrees(flag),
+    )
     .map(({ name }) => toEnvName(name));
   return Object.keys(env).find((name) => shadowed.includes(name));
 }

@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { Backoff, EtcdError, EtcdErrors } from "@kvorum/proto";
+import { kvorumctl } from "../advice/suggested-command.ts";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { Session } from "../session/session.ts";
@@ -36,7 +37,7 @@ export async function backOff<T>(send: () => Promise<T>, options: BackoffOptions
     } catch (error) {
       if (!(error instanceof EtcdError && error.is(EtcdErrors.tooManyRequests))) throw error;
       if (waitedMs >= patienceMs) {
-        const text = `${error.message}, still after ${patienceMs / 1000} s (for the cause, see kvorumctl limit list and kvorumctl top)`;
+        const text = `${error.message}, still after ${patienceMs / 1000} s (for the cause, see ${kvorumctl("limit list")} and ${kvorumctl("top")})`;
         throw new CtlError(ExitCode.error, text);
       }
     }

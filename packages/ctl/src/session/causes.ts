@@ -10,6 +10,8 @@ import {
   type UnreachableReason,
 } from "@kvorum/client";
 import { Auth, Backup, EtcdErrors } from "@kvorum/proto";
+import { type Step, step } from "../advice/step.ts";
+import { kvorumctl } from "../advice/suggested-command.ts";
 import { Explanation } from "../ctl-error.ts";
 import type { Io } from "../io/io.ts";
 
@@ -38,22 +40,25 @@ export function connectionAdvice(reason: UnreachableReason): string | undefined 
 }
 
 /** The command that shows whether a write was applied, by the write's gRPC path. The first match counts. */
-const CHECKS: readonly (readonly [RegExp, string])[] = [
-  [/KV\/DeleteRange$/, "count or get, which wait until a large deletion has finished"],
-  [/KV\/Compact$/, "get --rev"],
-  [/\.KV\//, "get"],
-  [/\.Lease\//, "lease list"],
-  [/\.(Cluster|Replicas)\//, "member list"],
-  [/Auth\/User/, "user get"],
-  [/Auth\/Role/, "role get"],
-  [/\.Auth\//, "auth status"],
-  [/\/Alarm$/, "alarm list"],
-  [/\.Settings\//, "config list"],
-  [/Traffic\/Limit/, "limit list"],
-  [/Traffic\/Protection/, "protect list"],
-  [/\.History\//, "history"],
-  [/\.Certificates\//, "cert status"],
-  [/\.Backup\//, "backup status"],
+const CHECKS: readonly (readonly [RegExp, Step])[] = [
+  [
+    /KV\/DeleteRange$/,
+    step`${kvorumctl("count")} or get, which wait until a large deletion has finished`,
+  ],
+  [/KV\/Compact$/, kvorumctl("get", ["KEY"], { rev: "REVISION" })],
+  [/\.KV\//, kvorumctl("get")],
+  [/\.Lease\//, kvorumctl("lease list")],
+  [/\.(Cluster|Replicas)\//, kvorumctl("member list")],
+  [/Auth\/User/, kvorumctl("user get")],
+  [/Auth\/Role/, kvorumctl("role get")],
+  [/\.Auth\//, kvorumctl("auth status")],
+  [/\/Alarm$/, kvorumctl("alarm list")],
+  [/\.Settings\//, kvorumctl("config list")],
+  [/Traffic\/Limit/, kvorumctl("limit list")],
+  [/Traffic\/Protection/, kvorumctl("protect list")],
+  [/\.History\//, kvorumctl("history")],
+  [/\.Certificates\//, kvorumctl("cert status")],
+  [/\.Backup\//, kvorumctl("backup status")],
 ];
 
 /** Groups endpoints with the same failure on one line. */
@@ -99,9 +104,9 @@ function remedyLines(error: CallError): string[] {
   }
   // A live restore finds out its outcome, and its own message states it.
   if (!error.isOutcomeUnknown || error.method === Backup.restore.path) return [];
-  const check = CHECKS.find(([pattern]) => pattern.test(error.method))?.[1] ?? "status";
+  const check = CHECKS.find(([pattern]) => pattern.test(error.method))?.[1] ?? kvorumctl("status");
   return [
-    `the outcome is unknown: the change may have been applied, or may still be; check with kvorumctl ${check}`,
+    `the outcome is unknown: the change may have been applied, or may still be; check with ${String(check)}`,
   ];
 }
 

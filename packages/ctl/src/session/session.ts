@@ -5,6 +5,7 @@
 import { type CallOptions, type Client, type ClientOptions, createClient } from "@kvorum/client";
 import { EtcdError, EtcdErrors, isTransient } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
+import { getScope } from "../advice/invocation-scope.ts";
 import {
   chooseContexts,
   type ContextSelection,
@@ -383,6 +384,8 @@ export async function openSession(
   const contexts = chooseContexts(flagsWithEnv, io.env);
   const context = contexts.applied;
   const flags = context === undefined ? flagsWithEnv : withContextDefaults(flagsWithEnv, context);
+  const hasAlternatives = (contexts.all?.length ?? 0) > 1;
+  getScope().context = context && { name: context.name, hasAlternatives };
   const commandName = path
     .slice(1)
     .map(({ name }) => name)

@@ -1,6 +1,7 @@
 /** `backup restore --data-dir` and `--output`, which need only the archive. */
 import { dirname } from "node:path";
 import { defaultRestoreRevision } from "@kvorum/proto";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { CommandContext } from "../../command.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
@@ -60,6 +61,8 @@ function dryRunReport(
 
 function nextSteps({ name, dataDir, walDir, initialCluster }: DataDirTarget): string[] {
   const wal = walDir === "" ? "" : ` --wal-dir ${shellQuote(walDir)}`;
+  // The invocation's context and the current one belong to the cluster that wrote the archive.
+  const restored = { endpoints: "RESTORED_MEMBER_URL" };
   const names = new Set(initialCluster.split(",").map((member) => member.split("=")[0]));
   return [
     'For a cluster with TLS, run "kvorum init" on this directory before its first start.',
@@ -70,9 +73,12 @@ function nextSteps({ name, dataDir, walDir, initialCluster }: DataDirTarget): st
       ? [
           "Restore the other members of --initial-cluster with the same --timeline and --to revision.",
         ]
-      : ["Then add each of the other members:", "  kvorumctl member invite --name NAME"]),
+      : [
+          "Then add each of the other members:",
+          `  ${kvorumctl("member invite", [], { name: "NAME", ...restored }).standalone()}`,
+        ]),
     "Backup settings from config set are not restored. Without --backup-to, set them again:",
-    "  kvorumctl config set backup-to URL    # for an encrypted archive, add: backup-recipients KEYS",
+    `  ${kvorumctl("config set", ["backup-to", "URL"], restored).standalone()}    # for an encrypted archive, add: backup-recipients KEYS`,
   ];
 }
 

@@ -139,7 +139,7 @@ export class WaitReporter {
     this.reason = reason;
     if (isMoving) {
       const { text, remedy } = describeCatchUp(transfer);
-      this.reason = sanitize(remedy === undefined ? `it ${text}` : `it ${text}; ${remedy}`);
+      this.reason = sanitize(remedy === undefined ? `it ${text}` : `it ${text}; ${String(remedy)}`);
       if (remedy === undefined) this.progressMs = nowMs;
     }
     const topic = isMoving ? `${transfer.snapshot === undefined} ${transfer.obstacle}` : reason;

@@ -1,5 +1,6 @@
 /** `config set` and `config unset`: change cluster-wide settings. */
 import { toGoDuration } from "@kvorum/proto";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
@@ -30,7 +31,9 @@ export const configSet: Command = async ({ args, session }) => {
     kind: "listing",
     lines: () => [
       ...pairs.map(([name, value]) => `${name} is ${value} for all members`),
-      ...("backup-to" in set ? ["To see the result on every member: kvorumctl backup status"] : []),
+      ...("backup-to" in set
+        ? [`To see the result on every member: ${kvorumctl("backup status")}`]
+        : []),
     ],
     json: () => ({ set }),
   };

@@ -8,6 +8,7 @@ import {
   GrpcCode,
 } from "@kvorum/proto";
 import type { Client } from "@kvorum/client";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -153,7 +154,7 @@ function purgeReport(outcome: Outcome): Listing {
 
 function erasureLines({ response, erasure, mustErase }: Outcome): string[] {
   const revision = getRevision(response);
-  const compaction = `  kvorumctl compaction ${revision}`;
+  const compaction = `  ${kvorumctl("compaction", [revision])}`;
   if (erasure === undefined) {
     return [
       `${pluralize(response.uncompacted, "old value")} can still be read through etcd's API (get --rev, watch) until a compaction:`,

@@ -1,6 +1,7 @@
 import { CallError, randomLeaseId } from "@kvorum/client";
 import type { EtcdError } from "@kvorum/proto";
 import { parseInt64, toSafeNumber } from "@kvorum/proto/go";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -98,7 +99,7 @@ export const leaseKeepAlive: Command = async ({ path, args, flags, session, prin
       // A cluster without a leader expires no lease.
       const text =
         error instanceof CallError
-          ? "no renewal succeeded within the TTL, so the lease may have expired; check with kvorumctl lease timetolive"
+          ? `no renewal succeeded within the TTL, so the lease may have expired; check with ${kvorumctl("lease timetolive")}`
           : "the lease is lost, and so are its keys; grant a new one";
       throw new CtlError(ExitCode.error, text, { cause: error });
     }

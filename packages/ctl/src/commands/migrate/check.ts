@@ -1,5 +1,6 @@
 /** `migrate check`: reports whether Kvorum can take over a running etcd cluster. */
 import { getConvertibleMinor, getEtcdMinor, SECURITY_DEFAULTS } from "@kvorum/proto";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
 import { CtlError, SilentExit } from "../../ctl-error.ts";
 import {
@@ -198,7 +199,7 @@ function describeMembership(state: ClusterState, canShadow: boolean): string[] {
         `${name} is a learner, and etcd allows one by default: a shadow member may have to wait for its slot`,
     ),
     ...(learners.some(isUnnamedLearner)
-      ? ["before you switch, remove a shadow member: kvorumctl migrate remove-shadow"]
+      ? [`before you switch, remove a shadow member: ${kvorumctl("migrate remove-shadow")}`]
       : []),
   ];
 }
@@ -220,7 +221,7 @@ export const migrateCheck: Command = async (context) => {
   const etcd = listEtcdMembers(state);
   if (etcd.length === 0) {
     const advice = isMigrating(state)
-      ? "run kvorumctl migrate status"
+      ? `run ${kvorumctl("migrate status")}`
       : "point --endpoints at the etcd cluster";
     throw new CtlError(ExitCode.error, `no member that responds runs etcd: ${advice}`);
   }

@@ -1,5 +1,6 @@
 /** `migrate cleanup`: deletes the files that the members have kept from etcd. */
 import { EtcdError, EtcdErrors, GrpcCode, Migration } from "@kvorum/proto";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { listEtcdMembers } from "../../diagnosis/checks/migration.ts";
@@ -57,7 +58,7 @@ export const migrateCleanup: Command = async (context) => {
   if (isMigrating(state) || listEtcdMembers(state).length > 0) {
     throw new CtlError(
       ExitCode.error,
-      "the migration is not finalized: run kvorumctl migrate finalize first; nothing was changed",
+      `the migration is not finalized: run ${kvorumctl("migrate finalize")} first; nothing was changed`,
     );
   }
   await session.checkWritable();

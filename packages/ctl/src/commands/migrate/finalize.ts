@@ -1,5 +1,6 @@
 /** `migrate finalize`: ends a migration from etcd. */
 import { EtcdError, EtcdErrors, Migration } from "@kvorum/proto";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { isMigrating, responsiveMembers } from "../../diagnosis/observations.ts";
@@ -27,7 +28,7 @@ function checkMembers({ state }: ObservedCluster): void {
     }
     if (about.migration?.isShadow === true) {
       throw refuse(
-        `${name} is a shadow member: run kvorumctl migrate promote or migrate remove-shadow`,
+        `${name} is a shadow member: run ${kvorumctl("migrate promote")} or ${kvorumctl("migrate remove-shadow")}`,
       );
     }
   }
@@ -67,7 +68,7 @@ async function checkHashes(cluster: ObservedCluster): Promise<void> {
     const hashes = await readHashes(cluster, attempt % 2 === 1);
     if (hashes === undefined) await pause(RETRY_MS);
     else if (new Set(hashes).size === 1) return;
-    else throw refuse("the members hold different data: run kvorumctl doctor");
+    else throw refuse(`the members hold different data: run ${kvorumctl("doctor")}`);
   }
   throw refuse(
     "the members' hashes cannot be compared, because one lags or is compacting: try again",
@@ -99,7 +100,7 @@ export const migrateFinalize: Command = async (context) => {
   const lines = ["The migration is finalized: all of Kvorum's features are available"];
   if (state.members.some(({ about }) => about?.etcdFiles !== undefined)) {
     lines.push(
-      "The members still keep etcd's files, with the old values. To delete them: kvorumctl migrate cleanup",
+      `The members still keep etcd's files, with the old values. To delete them: ${kvorumctl("migrate cleanup")}`,
     );
   }
   return changed ? resultReport(lines, { changed }) : unchanged;

@@ -1,13 +1,16 @@
 /** Names the commands that take an unfinished migration forward or back. */
 import { getEtcdMinor } from "@kvorum/proto";
+import { kvorumctl, type SuggestedCommand } from "../../advice/suggested-command.ts";
 import { findVersionProblems, listEtcdMembers } from "../../diagnosis/checks/migration.ts";
 import { type ClusterState, isMigrating } from "../../diagnosis/observations.ts";
 
-const HOST_COMMAND = "ssh {host} sudo kvorumctl migrate";
+/** Returns the program with which `cluster roll` or `cluster exec` runs a command on each host. */
+export const overSsh = (command: SuggestedCommand): string =>
+  `ssh {host} sudo ${command.standalone()}`;
 
 export const DOWN_ADVICE: string =
   "If a switch or a revert was interrupted, each host finishes or undoes it by itself, which can take a minute. " +
-  "Then repeat the cluster roll. If a member stays down, run sudo kvorumctl migrate switch or migrate revert on its host.";
+  `Then repeat the cluster roll. If a member stays down, run sudo ${kvorumctl("migrate switch").standalone()} or migrate revert on its host.`;
 
 function mustStopTogether(state: ClusterState): boolean {
   if (findVersionProblems(state, "voter").length > 0) return true;
@@ -28,12 +31,13 @@ export function listNextCommands(state: ClusterState): string[] {
   const advice = isAnyDown && (hasEtcd || isMigrating(state)) ? [DOWN_ADVICE] : [];
   const hasConverted = members.some(({ about }) => about?.migration?.isShadow === false);
   if (!hasConverted || !(hasEtcd || isAnyDown)) return advice;
-  const together = mustStopTogether(state) ? " --all-at-once" : "";
-  const hasDowntime = together !== "" || members.filter(({ isLearner }) => !isLearner).length < 3;
-  const roll = `kvorumctl cluster roll${together}${hasDowntime ? " --allow-downtime" : ""} -- ${HOST_COMMAND}`;
+  const together = { "all-at-once": mustStopTogether(state) };
+  const hasDowntime =
+    together["all-at-once"] || members.filter(({ isLearner }) => !isLearner).length < 3;
+  const roll = kvorumctl("cluster roll", [], { ...together, "allow-downtime": hasDowntime });
   return [
-    `To continue under systemd: ${roll} switch${together}`,
-    `To go back: ${roll} revert`,
+    `To continue under systemd: ${roll.running(overSsh(kvorumctl("migrate switch", [], together)))}`,
+    `To go back: ${roll.running(overSsh(kvorumctl("migrate revert")))}`,
     ...advice,
   ];
 }

@@ -1,6 +1,7 @@
 /** Reads a cluster for the `migrate` commands. */
 import { Auth, EtcdError, EtcdErrors } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { CommandContext } from "../../command.ts";
 import { tlsOptions } from "../../connection/client-options.ts";
 import { CtlError } from "../../ctl-error.ts";
@@ -67,7 +68,7 @@ export function requireSafe({ state }: ObservedCluster): void {
   if (reason === undefined) return;
   throw new CtlError(
     ExitCode.error,
-    `${sanitize(reason)}; run kvorumctl migrate status for the remedy; nothing was changed`,
+    `${sanitize(reason)}; run ${kvorumctl("migrate status")} for the remedy; nothing was changed`,
   );
 }
 

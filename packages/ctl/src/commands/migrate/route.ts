@@ -7,8 +7,10 @@ import {
   getConvertibleMinor,
   hasEtcdBehavior,
 } from "@kvorum/proto";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { listEtcdMembers } from "../../diagnosis/checks/migration.ts";
 import { type ClusterState, valueOf } from "../../diagnosis/observations.ts";
+import { overSsh } from "./next-commands.ts";
 
 export interface Route {
   readonly kind: "rolling" | "stopped" | "snapshot";
@@ -56,19 +58,19 @@ export function chooseRoute(state: ClusterState, usage: EtcdUsage): Route {
 }
 
 export function routeSteps({ kind, downtimeSeconds, reason }: Route): string[] {
-  const together = kind === "stopped" ? " --all-at-once" : "";
-  const command = `ssh {host} sudo kvorumctl migrate switch${together}`;
+  const together = { "all-at-once": kind === "stopped" };
   const hasDowntime = downtimeSeconds !== 0;
+  const roll = kvorumctl("cluster roll", [], { ...together, "allow-downtime": hasDowntime });
   const how = kind === "stopped" ? "all members together" : "one member at a time";
   return [
     `Route: ${how}, ${hasDowntime ? `with about ${downtimeSeconds} s of downtime` : "without downtime"}.`,
     ...(reason === undefined ? [] : [`${reason}.`]),
     "On systemd hosts, run these commands, and the last one once you are sure to stay:",
-    "  kvorumctl snapshot save before.db",
-    `  kvorumctl cluster exec -- ${command} --dry-run`,
-    `  kvorumctl cluster roll${together}${hasDowntime ? " --allow-downtime" : ""} -- ${command}`,
-    "  kvorumctl migrate finalize",
+    `  ${kvorumctl("snapshot save", ["before.db"])}`,
+    `  ${kvorumctl("cluster exec").running(overSsh(kvorumctl("migrate switch", [], { ...together, "dry-run": true })))}`,
+    `  ${roll.running(overSsh(kvorumctl("migrate switch", [], together)))}`,
+    `  ${kvorumctl("migrate finalize")}`,
     "Elsewhere, run this with etcd's flags on each host, and then without --dry-run in place of etcd:",
-    `  kvorum --adopt-etcd-data${together && " --adopt-all-at-once"} --dry-run`,
+    `  kvorum --adopt-etcd-data${kind === "stopped" ? " --adopt-all-at-once" : ""} --dry-run`,
   ];
 }

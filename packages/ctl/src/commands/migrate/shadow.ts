@@ -1,4 +1,5 @@
 /** `migrate promote` and `migrate remove-shadow`: end a member's time as a shadow. */
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { findMissingFlags, findVersionProblems } from "../../diagnosis/checks/migration.ts";
@@ -26,7 +27,7 @@ function findShadow({ state }: ObservedCluster, advise: (id: string) => string):
 /** A shadow member accepts no changes, and only the leader can judge a promotion. */
 async function sendToLeader({ session, state }: ObservedCluster): Promise<void> {
   const leader = responsiveMembers(state).find(([{ id }, status]) => status.leader === id);
-  if (leader === undefined) throw fail("no leader responds: run kvorumctl status");
+  if (leader === undefined) throw fail(`no leader responds: run ${kvorumctl("status")}`);
   session.client.setEndpoints([leader[0].endpoint]);
   await session.checkWritable();
 }
@@ -59,7 +60,7 @@ export const migrateRemoveShadow: Command = async (context) => {
   const { id, name } = findShadow(
     cluster,
     (unnamed) =>
-      `; if it is down, and is the learner without a name, run kvorumctl member remove ${unnamed}`,
+      `; if it is down, and is the learner without a name, run ${kvorumctl("member remove", [unnamed])}`,
   );
   await sendToLeader(cluster);
   const { client, call } = cluster.session;

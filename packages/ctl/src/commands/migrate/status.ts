@@ -1,4 +1,6 @@
 /** `migrate status`: shows how far a migration from etcd has come. */
+import { step } from "../../advice/step.ts";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
 import { SilentExit } from "../../ctl-error.ts";
 import { applyLagByMember } from "../../diagnosis/checks/membership.ts";
@@ -33,7 +35,7 @@ const unpromoted: Check = {
         where: name,
         severity: "warning",
         problem: "is still a learner",
-        next: [`send this to the leader: kvorumctl member promote ${hexId(id)}`],
+        next: [step`send this to the leader: ${kvorumctl("member promote", [hexId(id)])}`],
       })),
 };
 
@@ -49,7 +51,7 @@ function getPhase(
         phase: "etcd",
         text: isAnyDown
           ? "All members that respond run etcd."
-          : "All members run etcd. To begin: kvorumctl migrate check",
+          : `All members run etcd. To begin: ${kvorumctl("migrate check")}`,
       };
     }
     return { phase: "none", text: "The cluster runs Kvorum, and no migration is in progress." };
@@ -59,7 +61,7 @@ function getPhase(
       phase: "converted",
       text: !isSafe
         ? "All listed members run Kvorum. Resolve the following before you finalize."
-        : "All members run Kvorum, and etcd members can still join. To end that: kvorumctl migrate finalize",
+        : `All members run Kvorum, and etcd members can still join. To end that: ${kvorumctl("migrate finalize")}`,
     };
   }
   const isShadowOnly = state.members.every(({ about }) => about?.migration?.isShadow !== false);

@@ -1,9 +1,9 @@
 /** Compares the most up-to-date survivor with the backup archive, and describes the result. */
 import type { BackupStatus } from "@kvorum/proto";
 import type { ArchiveComparison, Rescue, TimelineSummary } from "@kvorum/server/offline";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { CommandContext } from "../../command.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
-import { shellQuote } from "../../io/shell-quote.ts";
 import { withOffline } from "../../offline.ts";
 import { readArchiveUrl, readIdentities } from "../shared/archive-flags.ts";
 
@@ -131,8 +131,15 @@ export function losesWrites({ state }: ArchiveComparison): boolean {
 export function restoreCommand(
   { url = "", timeline = "", encrypted = false }: ArchiveComparison,
   identity: string,
+  clientUrls: readonly string[],
 ): string {
-  const words = ["--live", "--from", url, "--timeline", timeline];
-  if (identity !== "" || encrypted) words.push("--identity", identity || "FILE");
-  return sanitize(`kvorumctl backup restore ${words.map(shellQuote).join(" ")}`);
+  const endpoints = clientUrls.join() || "CLIENT_URL";
+  const flags = {
+    live: true,
+    from: url,
+    timeline,
+    identity: identity || (encrypted && "FILE"),
+    endpoints,
+  };
+  return sanitize(`${kvorumctl("backup restore", [], flags)}`);
 }

@@ -94,6 +94,6 @@ test("the follow-up commands can be pasted into a shell", () => {
     "Start m1 with its usual flags or service:",
     "  kvorum --name m1 --data-dir '/var/lib/my data' …",
     "Then add new members one at a time. This prints the command that starts a member on its host:",
-    "  kvorumctl --endpoints=http://10.0.0.1:2379 member invite",
+    "  kvorumctl member invite --endpoints=http://10.0.0.1:2379",
   ]);
 });

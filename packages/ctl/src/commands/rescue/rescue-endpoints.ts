@@ -4,6 +4,7 @@
  */
 import { quorumSize } from "@kvorum/proto";
 import type { ArchiveComparison } from "@kvorum/server/offline";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { CommandContext } from "../../command.ts";
 import { CtlError, SilentExit } from "../../ctl-error.ts";
 import { findSplitBrain } from "../../diagnosis/checks/split-brain.ts";
@@ -11,7 +12,6 @@ import { Collector } from "../../diagnosis/collect.ts";
 import { responsiveMembers, type ClusterState } from "../../diagnosis/observations.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { shellQuote } from "../../io/shell-quote.ts";
 import { tlsOptions } from "../../connection/client-options.ts";
 import type { Session } from "../../session/session.ts";
 import { hexId } from "../../printers/table-data.ts";
@@ -50,17 +50,20 @@ function runningMembers(state: ClusterState): readonly SurvivingMember[] {
 
 function checkRecoveryApplies(state: ClusterState, running: readonly SurvivingMember[]): void {
   if (running.length === 0) throw new CtlError(ExitCode.badConnection, "no member is responding");
+  const status = kvorumctl("status", [], {
+    endpoints: running.map(({ endpoint }) => endpoint).join(),
+  });
   // Fenced members have no leader either, but rescuing one of them would create yet another cluster.
   const split = findSplitBrain(state);
   if (split !== undefined) {
-    throw new CtlError(ExitCode.error, `${sanitize(split.problem)}: see "kvorumctl status"`);
+    throw new CtlError(ExitCode.error, `${sanitize(split.problem)}: see "${status}"`);
   }
   const [, follower] = responsiveMembers(state).find(([, { leader }]) => leader !== 0n) ?? [];
   if (follower !== undefined) {
     const leader = state.members.find(({ id }) => id === follower.leader);
     throw new CtlError(
       ExitCode.error,
-      `the cluster still has a quorum, led by ${sanitize(leader?.name ?? "another member")}: see "kvorumctl status"`,
+      `the cluster still has a quorum, led by ${sanitize(leader?.name ?? "another member")}: see "${status}"`,
     );
   }
   const unsupported = running.find(({ term }) => term === undefined);
@@ -84,7 +87,7 @@ function formatRecoverySteps(
     "Nothing was changed, because running members cannot be recovered remotely.",
     `1. Stop ${joinNames(names)}.`,
     `2. On the host of ${sanitize(newest.name)}:`,
-    `     kvorumctl cluster rescue ${shellQuote(newest.dataDir ?? "DATA_DIRECTORY")}${from && ` --from ${shellQuote(from)}`}`,
+    `     ${kvorumctl("cluster rescue", [newest.dataDir ?? "DATA_DIRECTORY"], { from: from || undefined }).standalone()}`,
     ...(state === "ahead" ? ["   That command also recovers the archived writes."] : []),
   ];
 }

@@ -1,5 +1,6 @@
 /** Describes which member is most up to date, which writes may be missing, and what to do next. */
 import type { ArchiveComparison } from "@kvorum/server/offline";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { shellQuote } from "../../io/shell-quote.ts";
 import { describeArchive, losesWrites } from "./archive.ts";
@@ -93,8 +94,7 @@ export function formatNextSteps({
   hasAutoJoin,
   wasReadReplica,
 }: RecoveredMember): readonly string[] {
-  const endpoints =
-    clientUrls.length === 0 ? "" : ` --endpoints=${shellQuote(clientUrls.join(","))}`;
+  const endpoints = clientUrls.join() || "CLIENT_URL";
   return [
     `Start ${sanitize(name)} with its usual flags or service${wasReadReplica === true ? ", but without --read-replica" : ""}:`,
     `  kvorum --name ${shellQuote(name)} --data-dir ${shellQuote(dataDir)} …`,
@@ -102,18 +102,18 @@ export function formatNextSteps({
       ? [
           "Unless you start it with --ca-key-file, it needs a new CA to invite members. The old members do not trust",
           "that CA and so cannot hear of this rescue: keep them stopped.",
-          `  kvorumctl${endpoints} cert rotate-ca`,
+          `  ${kvorumctl("cert rotate-ca", [], { endpoints })}`,
         ]
       : []),
     ...(hasAutoJoin === true
       ? [
           "Empty members with --auto-join then join it. On a member that still has data, first move the data directory",
           "aside. Follow their progress with:",
-          `  kvorumctl${endpoints} status`,
+          `  ${kvorumctl("status", [], { endpoints })}`,
         ]
       : [
           "Then add new members one at a time. This prints the command that starts a member on its host:",
-          `  kvorumctl${endpoints} member invite`,
+          `  ${kvorumctl("member invite", [], { endpoints })}`,
         ]),
   ];
 }

@@ -1,5 +1,6 @@
 /** Finds the signers, which are the members that hold the CA key, and makes other members signers. */
 import { Certificates, type PkiDetails } from "@kvorum/proto";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
 import type { MemberState } from "../../diagnosis/observations.ts";
@@ -66,7 +67,7 @@ export function noSignerError(members: readonly MemberPki[]): CtlError {
     if (unchecked.length > 0) return `start a signer, or make it reachable (${problems})`;
     if (failed !== undefined) return `${failed.name} reports: ${failed.pki?.error}`;
     return members.every(({ pki }) => pki?.isManaged === true)
-      ? "if the key is lost, create a new CA with kvorumctl cert rotate-ca"
+      ? `if the key is lost, create a new CA with ${kvorumctl("cert rotate-ca")}`
       : "start a member of Kvorum 0.3.0 or later with --ca-key-file, or use your own CA";
   };
   return new CtlError(ExitCode.error, `no reachable member holds the CA key: ${remedy()}`);

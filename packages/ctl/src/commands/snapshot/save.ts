@@ -1,5 +1,6 @@
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
@@ -10,7 +11,6 @@ import { deriveIo, type Io } from "../../io/io.ts";
 import { logWarning } from "../../io/log.ts";
 import type { OutputStream } from "../../io/output-stream.ts";
 import { openProgress } from "../../io/progress.ts";
-import { shellQuote } from "../../io/shell-quote.ts";
 import type { Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { elapsedSince, printResult } from "../shared/print-result.ts";
@@ -116,7 +116,7 @@ async function save(context: CommandContext, target: SaveTarget): Promise<void> 
     ];
     return printSummary(context, title, rows, [
       "Keep a copy away from the members' hosts, and verify it there:",
-      `  kvorumctl snapshot status ${target.stream ? "FILE" : shellQuote(file)}`,
+      `  ${kvorumctl("snapshot status", [target.stream ? "FILE" : file]).standalone()}`,
     ]);
   }
   const lines = [

@@ -1,8 +1,8 @@
 import { stat } from "node:fs/promises";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { logWarning } from "../../io/log.ts";
-import { shellQuote } from "../../io/shell-quote.ts";
 import { hasDigest } from "../shared/snapshot-digest.ts";
 import { withSnapshotFile } from "../../input/snapshot-input.ts";
 import { withOffline } from "../../offline.ts";
@@ -51,7 +51,7 @@ export const snapshotStatus: Command = withQuiet(async (context) => {
     const title = `${path === "-" ? "The snapshot" : path} ${isVerified ? "matches its digest" : "has no digest"}`;
     printSummary(context, title, rows, [
       "To preview a restore into the running cluster:",
-      `  kvorumctl snapshot restore ${shellQuote(path)} --live --dry-run${isVerified ? "" : " --skip-hash-check"}`,
+      `  ${kvorumctl("snapshot restore", [path], { live: true, "dry-run": true, "skip-hash-check": !isVerified })}`,
     ]);
   });
   return undefined;

@@ -2,6 +2,7 @@
 import { isIP } from "node:net";
 import { canonicalUrl, type LimitTarget, parseSize } from "@kvorum/proto";
 import { quote, toBytes } from "@kvorum/proto/go";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { CommandContext } from "../../command.ts";
 import { fullCommandName, leafCommand } from "../../grammar/command-spec.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -46,7 +47,9 @@ export const formatConnectionId = (member: string, id: number): string => `${mem
 function parseConnectionId(text: string): ClientSelection["connection"] {
   const [, member, id] = /^(.+)\/([1-9]\d{0,14})$/s.exec(text) ?? [];
   if (member !== undefined) return { member, id: Number(id) };
-  throw badArguments(`invalid connection ${quote(text)}; use MEMBER/ID from kvorumctl client list`);
+  throw badArguments(
+    `invalid connection ${quote(text)}; use MEMBER/ID from ${kvorumctl("client list")}`,
+  );
 }
 
 const HOST_AND_PORT = /^(?:\[(.+)\]|([^:]+)):\d{1,5}$/;
@@ -57,7 +60,7 @@ function checkAddress(text: string): void {
   const [, v6, v4] = HOST_AND_PORT.exec(text) ?? [];
   if (isIP(v6 ?? v4 ?? text) !== 0) return;
   throw badArguments(
-    `invalid address ${quote(text)}; use IP or IP:PORT from kvorumctl client list`,
+    `invalid address ${quote(text)}; use IP or IP:PORT from ${kvorumctl("client list")}`,
   );
 }
 

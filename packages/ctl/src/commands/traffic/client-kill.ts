@@ -1,6 +1,7 @@
 /** `client kill`, `block set` and `block unset`: close connections on all members, and keep a client out for a while. */
 import type { ClientKillResponse } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { formatClient } from "../../diagnosis/traffic/client-name.ts";
@@ -36,7 +37,8 @@ import { prepareChange } from "./prepare-change.ts";
 import { isUnknownUser, lookupOptions, unknownUserWarning } from "./rules.ts";
 
 const BLOCK_MS_MAX = 3_600_000;
-const NO_MATCH = "no connection matches; to list them: kvorumctl client list";
+const describeNoMatch = (): string =>
+  `no connection matches; to list them: ${kvorumctl("client list")}`;
 
 type Answers = readonly Answer<ClientKillResponse>[];
 
@@ -53,7 +55,7 @@ function killReport(answers: Answers): Listing {
       `Closed ${pluralize(count, "connection")} with ${atLeast}${pluralize(watchers, "watcher")}.`,
       ...(blocks.length > 0
         ? blockLines(blocks)
-        : ["Most clients reconnect at once. To keep one out, use kvorumctl block set."]),
+        : [`Most clients reconnect at once. To keep one out, use ${kvorumctl("block set")}.`]),
     ],
     table: () => connectionTable(connections),
     json: () => ({
@@ -119,7 +121,7 @@ async function toBlockedClient(
   const failures = failuresOf(answers);
   const missing =
     failures.length === 0 ? "" : `could not ask ${formatFailures(failures)}; elsewhere `;
-  throw new CtlError(ExitCode.error, `${missing}${NO_MATCH}`);
+  throw new CtlError(ExitCode.error, `${missing}${describeNoMatch()}`);
 }
 
 /** A block succeeds even if it names the wrong client. A lookup that fails only omits its warning. */
@@ -148,7 +150,7 @@ async function warnAboutBlock(
   const remaining = responsesOf(lists).flatMap(({ response }) => response.connections);
   if (remaining.some(({ isCaller }) => isCaller)) {
     const own = selection.user === "" ? "address" : "user";
-    io.err(`Warning: the block covers your own ${own}; kvorumctl block unset still works\n`);
+    io.err(`Warning: the block covers your own ${own}; ${kvorumctl("block unset")} still works\n`);
   }
 }
 
@@ -159,7 +161,7 @@ async function closeConnections(context: CommandContext, blockFlag: string): Pro
   const blockMs = Math.ceil(flags.number(blockFlag) / MILLISECOND);
   if (flags.changed(blockFlag) && (blockMs <= 0 || blockMs > BLOCK_MS_MAX)) {
     throw badArguments(
-      `--${blockFlag} must be above 0 and at most 1h; for longer, use kvorumctl limit set`,
+      `--${blockFlag} must be above 0 and at most 1h; for longer, use ${kvorumctl("limit set")}`,
     );
   }
   await prepareChange(context, killReport([]));
@@ -172,7 +174,11 @@ async function closeConnections(context: CommandContext, blockFlag: string): Pro
   );
   if (blockMs > 0) await warnAboutBlock(context, members, selection, answers);
   const rest = "the client may still be served";
-  return finish(context, answers, { report: killReport(answers), noMatch: NO_MATCH, rest });
+  return finish(context, answers, {
+    report: killReport(answers),
+    noMatch: describeNoMatch(),
+    rest,
+  });
 }
 
 export const clientKill: Command = (context) => closeConnections(context, "block");
@@ -199,7 +205,7 @@ export const blockUnset: Command = async (context) => {
   );
   return finish(context, answers, {
     report: unblockReport(answers),
-    noMatch: "no block matches; to list them: kvorumctl block list",
+    noMatch: `no block matches; to list them: ${kvorumctl("block list")}`,
     rest: "the client may still be blocked",
   });
 };

@@ -1,6 +1,7 @@
 /** Selects the members for `client` commands, and formats their connections and blocks. */
 import type { ClientBlock, ClientFilter, ConnectionInfo, WatchedRange } from "@kvorum/proto";
 import { formatDuration, MILLISECOND, quote } from "@kvorum/proto/go";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { groupBy } from "../../diagnosis/group-by.ts";
@@ -131,7 +132,7 @@ export function blockLines(
     const line = `${client} is blocked on ${members} for ${formatDuration(seconds * 1000 * MILLISECOND)}`;
     const lacking = expected.filter((name) => !group.some(({ member }) => member === name));
     if (lacking.length === 0) return line;
-    return `${line}, but not on ${lacking.join(", ")}; a restart ends a block, so repeat kvorumctl block set`;
+    return `${line}, but not on ${lacking.join(", ")}; a restart ends a block, so repeat ${kvorumctl("block set")}`;
   });
 }
 

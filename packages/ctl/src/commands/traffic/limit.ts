@@ -1,5 +1,6 @@
 /** `limit set` and `limit unset`: change the rate limits of users and prefixes. */
 import { type Limit, Limit_Mode, type LimitTarget } from "@kvorum/proto";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
 import { pluralize } from "../../printers/format-key.ts";
 import type { Listing } from "../../report.ts";
@@ -88,7 +89,7 @@ export const limitUnset: Command = async (context) => {
   const { client, call } = await prepareChange(context, report);
   await awaitRuleResponse(
     call((options) => client.traffic.limitUnset(target, options)),
-    `${name} has no limit; to list the limits: kvorumctl limit list`,
+    `${name} has no limit; to list the limits: ${kvorumctl("limit list")}`,
   );
   return report;
 };

@@ -1,6 +1,7 @@
 /** `protect set`, `unset` and `list`: manage the prefixes that are protected from mass deletion. */
 import type { Protection } from "@kvorum/proto";
 import { toBytes } from "@kvorum/proto/go";
+import { kvorumctl, type SuggestedCommand } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
 import { leafCommand } from "../../grammar/command-spec.ts";
 import { prefixRange } from "../../input/key-range.ts";
@@ -12,9 +13,9 @@ import { prepareChange } from "./prepare-change.ts";
 import { awaitRuleResponse, lookupOptions } from "./rules.ts";
 
 /** Words that are more likely a mistyped subcommand than a prefix. */
-const MISTYPED: ReadonlyMap<string, string> = new Map([
-  ...["ls", "show"].map((word) => [word, "list"] as const),
-  ...["rm", "delete", "del"].map((word) => [word, "unset PREFIX"] as const),
+const MISTYPED: ReadonlyMap<string, SuggestedCommand> = new Map([
+  ...["ls", "show"].map((word) => [word, kvorumctl("protect list")] as const),
+  ...["rm", "delete", "del"].map((word) => [word, kvorumctl("protect unset", ["PREFIX"])] as const),
 ]);
 
 function protectionJson({ prefix, keysMax }: Protection): Readonly<Record<string, unknown>> {
@@ -28,7 +29,7 @@ export const protect: Command = async (context) => {
   const meant = dashIndex === 0 ? undefined : MISTYPED.get(text ?? "");
   if (meant !== undefined) {
     throw badArguments(
-      `unknown command "${text}"; use kvorumctl protect ${meant}, or put -- before a prefix of that name`,
+      `unknown command "${text}"; use ${meant}, or put -- before a prefix of that name`,
     );
   }
   if (text === undefined || args.length > 1) {
@@ -45,7 +46,9 @@ export const protectSet: Command = async (context) => {
   const [text = "set"] = args;
   if (args.length > 1) throw badArguments("protect set takes one prefix ('' for all keys)");
   if (args.length === 0) {
-    io.err('Warning: taking "set" as the prefix; for another, run kvorumctl protect set PREFIX\n');
+    io.err(
+      `Warning: taking "set" as the prefix; for another, run ${kvorumctl("protect set", ["PREFIX"])}\n`,
+    );
   }
   const protection = { prefix: toBytes(text), keysMax: flags.number("max-deletes") };
   if (protection.keysMax < 1) throw badArguments("--max-deletes must be at least 1");
@@ -82,7 +85,7 @@ export const protectUnset: Command = async (context) => {
   const { client, call } = await prepareChange(context, report);
   await awaitRuleResponse(
     call((options) => client.traffic.protectionUnset(prefix, options)),
-    `${formatPrefix(prefix)} has no protection of its own; to list them: kvorumctl protect list`,
+    `${formatPrefix(prefix)} has no protection of its own; to list them: ${kvorumctl("protect list")}`,
   );
   return report;
 };

@@ -3,6 +3,8 @@
  * linearizable read: the others may merely be behind, and have findings of their own.
  */
 import type { Member } from "@kvorum/proto";
+import { type Step, step } from "../../advice/step.ts";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { compareSteps, KEEP_BOTH_STEP } from "../data-advice.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
@@ -51,7 +53,7 @@ function compareLists(current: readonly MemberState[]): Finding[] {
   const [reference, ...others] = sides
     .toSorted((a, b) => b.length - a.length)
     .map(([first]) => first!);
-  const steps = new Set(others.flatMap((member) => compareSteps(member, reference!)));
+  const steps = withoutRepeats(others.flatMap((member) => compareSteps(member, reference!)));
   const problem = `the members disagree on the membership, so they may form separate quorums: ${differences.join("; ")}`;
   return [{ where: CLUSTER, severity: "critical", problem, next: [...steps, CHOOSE_STEP] }];
 }
@@ -86,7 +88,11 @@ function compareLeaders(current: readonly MemberState[], { members }: ClusterSta
   });
   const problem = `the members name different leaders: ${parts.join(", ")}`;
   const next = [
-    "if the leader keeps changing, check the disks and the network: kvorumctl status --watch",
+    step`if the leader keeps changing, check the disks and the network: ${kvorumctl("status", [], { watch: true })}`,
   ];
   return [{ where: CLUSTER, severity: "critical", problem, next }];
+}
+
+function withoutRepeats(steps: readonly Step[]): Step[] {
+  return [...new Map(steps.map((next) => [String(next), next])).values()];
 }

@@ -1,6 +1,7 @@
 /** Checks that the cluster is backed up, continuously or by saved snapshots. */
 import { BackupProgress, BackupState, type BackupStatus } from "@kvorum/proto";
-import { shellQuote } from "../../io/shell-quote.ts";
+import { type Step, step } from "../../advice/step.ts";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { formatAge } from "../../printers/format-age.ts";
 import { examineMembers, findBackupView } from "../backup-members.ts";
 import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
@@ -19,8 +20,7 @@ const DAY_MS = 24 * HOUR_MS;
 const LAG_MS_MAX = 60_000;
 const VERIFICATION_AGE_MS_MAX = 2 * DAY_MS;
 
-export const ENABLE_STEP =
-  "enable continuous backup: kvorumctl config set backup-to s3://BUCKET/PATH (or file:///PATH), or start the members with --backup-to";
+export const ENABLE_STEP: Step = step`enable continuous backup: ${kvorumctl("config set", ["backup-to", "s3://BUCKET/PATH"])} (or file:///PATH), or start the members with --backup-to`;
 const LOG_STEP = "look for backup errors in the archiver's log";
 
 /** Returns undefined if continuous backup is disabled. */
@@ -61,10 +61,10 @@ function examineState(
   now: number,
 ): (Problem | Omit<Gap, "where">)[] {
   const { archiver, lagMs, member } = status;
-  const critical = (problem: string, ...next: string[]): Problem[] => [
+  const critical = (problem: string, ...next: Step[]): Problem[] => [
     { severity: "critical", problem, next },
   ];
-  const warning = (problem: string, ...next: string[]): Problem[] => [
+  const warning = (problem: string, ...next: Step[]): Problem[] => [
     { severity: "warning", problem, next },
   ];
   switch (status.state || inferState(status)) {
@@ -75,7 +75,7 @@ function examineState(
     case BackupState.NO_QUORUM:
       return warning(
         "the state of continuous backup is unknown: no member has confirmed it with a quorum",
-        "see which members are running: kvorumctl status",
+        step`see which members are running: ${kvorumctl("status")}`,
       );
     case BackupState.WAITING:
       return critical(`new writes are not backed up: ${error}`);
@@ -99,11 +99,11 @@ function examineState(
         restorableRevision === 0
           ? "nothing can be restored yet: the first full snapshot is not archived"
           : `the writes after revision ${restorableRevision} cannot be restored until a full snapshot is archived`,
-        "wait for it: kvorumctl backup now",
+        step`wait for it: ${kvorumctl("backup now")}`,
       );
     case BackupState.UNCHECKED:
       return member?.snapshot?.error
-        ? critical(member.snapshot.error, "start a new chain: kvorumctl backup now")
+        ? critical(member.snapshot.error, step`start a new chain: ${kvorumctl("backup now")}`)
         : warning(
             `${archiver} has not confirmed yet that the archive matches this cluster's history`,
             `try again shortly; if it lasts, ${LOG_STEP}`,
@@ -131,7 +131,7 @@ function inferState({ archiver, lagMs, lagLimitMs, progress }: BackupStatus): Ba
 
 function examineDamage({ damage }: BackupProgress): Problem[] {
   if (!damage) return [];
-  const next = ["see what can be restored: kvorumctl backup list"];
+  const next = [step`see what can be restored: ${kvorumctl("backup list")}`];
   return [{ severity: "warning", problem: `the archive is damaged: ${damage}`, next }];
 }
 
@@ -153,7 +153,7 @@ function examineGaps({ spoolOverflowed, lastGap }: BackupProgress, now: number):
           ? `earlier backups are lost: ${lastGap.reason}`
           : `the backup has a gap after revision ${lastGap.afterRevision}: ${lastGap.reason}`,
       since: lastGap.detectedTime,
-      next: ["see what can be restored: kvorumctl backup list"],
+      next: [step`see what can be restored: ${kvorumctl("backup list")}`],
     });
   }
   return problems;
@@ -163,10 +163,13 @@ function examineVerification(
   { verifyFailedTime, verifiedTime, snapshotTime }: BackupProgress,
   now: number,
 ): Problem[] {
-  const verify = "kvorumctl backup verify";
+  const verify = kvorumctl("backup verify");
   if (verifyFailedTime > 0) {
     const problem = "the last verification of the backup failed";
-    const next = [`name the problems: ${verify}`, "start a new chain: kvorumctl backup now"];
+    const next = [
+      step`name the problems: ${verify}`,
+      step`start a new chain: ${kvorumctl("backup now")}`,
+    ];
     return [{ severity: "critical", problem, since: verifyFailedTime, next }];
   }
   // The archiver verifies its first snapshot right after uploading it.
@@ -210,8 +213,8 @@ function examineBackups(state: ClusterState): readonly (Finding | Gap)[] {
     ...(responsive.every(supportsContinuousBackup)
       ? [ENABLE_STEP, "or save a snapshot daily, and store it on another host:"]
       : ["save one daily, and store it on another host:"]),
-    "kvorumctl snapshot save backup.db",
-    "if you use another backup method: kvorumctl doctor --skip backups",
+    kvorumctl("snapshot save", ["backup.db"]),
+    step`if you use another backup method: ${kvorumctl("doctor", [], { skip: "backups" })}`,
   ];
   return [{ where: CLUSTER, severity: "warning", problem, since: latestPossible, next }];
 }
@@ -232,12 +235,16 @@ function examineDivergence(status: BackupStatus, state: ClusterState): readonly 
   const problem = formatDivergence(status);
   if (problem === undefined || !hasDivergedRecently(status, state.now)) return [];
   const { url = "", encrypted = false } = status.progress ?? {};
-  const source = `--from ${shellQuote(url)}${encrypted ? " --identity FILE" : ""}`;
+  const source = { from: url, identity: encrypted && "FILE" };
   const next = [
     "compare the two, before retention removes it:",
-    `kvorumctl backup restore ${source} --timeline ${status.divergedFrom} --output other.db`,
-    `kvorumctl snapshot save cluster.db --endpoints=${endpoint}`,
-    "kvorumctl diff cluster.db other.db",
+    kvorumctl("backup restore", [], {
+      ...source,
+      timeline: status.divergedFrom,
+      output: "other.db",
+    }).standalone(),
+    kvorumctl("snapshot save", ["cluster.db"], { endpoints: endpoint }),
+    kvorumctl("diff", ["cluster.db", "other.db"]).standalone(),
   ];
   return [{ where: CLUSTER, severity: "warning", problem, since: status.divergedTime, next }];
 }

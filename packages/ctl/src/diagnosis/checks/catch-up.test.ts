@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { CatchUp } from "@kvorum/proto";
-import { diagnose, QUICK_CHECKS } from "../diagnose.ts";
+import { QUICK_CHECKS } from "../diagnose.ts";
+import { diagnose } from "../testing/diagnose.ts";
 import { CATCH_UP, cluster, member, memberStatus } from "../testing/observations.ts";
 
 function findings(transfer: CatchUp): string[] {

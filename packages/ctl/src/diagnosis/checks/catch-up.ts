@@ -1,11 +1,12 @@
 import type { CatchUp, MemberDetails } from "@kvorum/proto";
+import { type Step, step } from "../../advice/step.ts";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { hexId } from "../../printers/table-data.ts";
 import type { Check, Finding } from "../finding.ts";
 import { applyLagByMember } from "./membership.ts";
 
-const SLOW_REMEDY =
-  "give it a faster link to the leader or a faster disk, or write less; to find the writers: kvorumctl top";
+const SLOW_REMEDY = step`give it a faster link to the leader or a faster disk, or write less; to find the writers: ${kvorumctl("top")}`;
 
 /** Only the leader reports transfers. */
 export function findCatchUp(
@@ -34,9 +35,9 @@ function formatTimeLeft({ snapshot, logBytes, ...rates }: CatchUp): string {
 }
 
 /** `remedy` is present if the member will not catch up as things are. */
-export function describeCatchUp(catchUp: CatchUp): { text: string; remedy?: string } {
+export function describeCatchUp(catchUp: CatchUp): { text: string; remedy?: Step } {
   const progress = formatProgress(catchUp);
-  const failing = (reason: string, remedy: string) => ({
+  const failing = (reason: string, remedy: Step) => ({
     text: `cannot catch up, because ${reason}: ${progress}`,
     remedy,
   });
@@ -83,8 +84,10 @@ export const catchUp: Check = {
       if (isIdle && found.obstacle !== "failing") return [];
       // The leader counts unacknowledged entries, at another moment, which would contradict the table.
       const entries = applyLagByMember(state).get(id) ?? found.entries;
-      const { text, remedy = "wait until it has caught up: kvorumctl status --watch" } =
-        describeCatchUp({ ...found, entries });
+      const {
+        text,
+        remedy = step`wait until it has caught up: ${kvorumctl("status", [], { watch: true })}`,
+      } = describeCatchUp({ ...found, entries });
       return [{ where: name, severity: "warning", problem: text, next: [remedy] }];
     }),
 };

@@ -1,6 +1,7 @@
 /** Checks of certificates, their renewal and the CA. */
 import type { CertificateValidity, PkiDetails, RotationPhase } from "@kvorum/proto";
-import { shellQuote } from "../../io/shell-quote.ts";
+import { type Step, step } from "../../advice/step.ts";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { pluralize } from "../../printers/format-key.ts";
 import {
   formatExpiry,
@@ -18,8 +19,8 @@ import { type ClusterState, type MemberState, responsiveMembers } from "../obser
 
 const DAYS_MIN = 14;
 const DAY_MS = 86_400_000;
-const ROTATE = "kvorumctl cert rotate-ca";
-const FINISH = "kvorumctl cert rotate-ca --finish";
+const ROTATE = kvorumctl("cert rotate-ca");
+const FINISH = kvorumctl("cert rotate-ca", [], { finish: true });
 
 /** A member's view of the certificates. */
 interface View extends PkiDetails {
@@ -91,7 +92,7 @@ function presentedCertificate(
 }
 
 /** Returns the steps that make the cluster stop trusting the CA `fingerprint`. */
-function rotationSteps({ views, isManaged }: PkiState, fingerprint: string): readonly string[] {
+function rotationSteps({ views, isManaged }: PkiState, fingerprint: string): readonly Step[] {
   const rotation = unfinishedRotation(views);
   if (rotation !== undefined && rotation.ca !== fingerprint) return NEXT_STEPS[rotation.phase];
   if (isManaged) return [ROTATE];
@@ -113,7 +114,7 @@ function expiringCas(pki: PkiState): readonly Finding[] {
     }));
 }
 
-function signerSteps({ views, isManaged }: PkiState, members: readonly MemberState[]): string[] {
+function signerSteps({ views, isManaged }: PkiState, members: readonly MemberState[]): Step[] {
   const holders = new Set(keyHolders(views).map(({ id }) => id));
   const down = members.filter(({ status, hasStarted }) => "missing" in status && hasStarted);
   const downSigners = down.filter(({ id }) => holders.has(id.toString(16)));
@@ -124,7 +125,7 @@ function signerSteps({ views, isManaged }: PkiState, members: readonly MemberSta
       : `start the signer ${names}`;
   if (!isManaged) return [start];
   const remove = down.length === 0 ? "" : "remove the members that are down, then ";
-  return [start, `if the key is lost, ${remove}create a new CA: ${ROTATE}`];
+  return [start, step`if the key is lost, ${remove}create a new CA: ${ROTATE}`];
 }
 
 function missingSigner(pki: PkiState, state: ClusterState): readonly Finding[] {
@@ -202,16 +203,16 @@ function differingCas({ views, isManaged }: PkiState): readonly Finding[] {
         problem: `members trust different CAs on the ${side} port (${parts.join("; ")})`,
         next: [
           `give all members the same ${flag}; they reload it automatically`,
-          ...(isManaged ? [`or move all of them to a new CA: ${ROTATE}`] : []),
+          ...(isManaged ? [step`or move all of them to a new CA: ${ROTATE}`] : []),
         ],
       },
     ];
   });
 }
 
-const NEXT_STEPS: Readonly<Record<RotationPhase, readonly string[]>> = {
+const NEXT_STEPS: Readonly<Record<RotationPhase, readonly Step[]>> = {
   distributing: [ROTATE],
-  overlapping: ["give each client new files: kvorumctl cert issue USER", FINISH],
+  overlapping: [step`give each client new files: ${kvorumctl("cert issue", ["USER"])}`, FINISH],
   retiring: [FINISH],
   complete: [],
 };
@@ -243,8 +244,8 @@ function expiringCaller({ now, callerCertificate }: ClusterState): readonly Find
   const { user, notBeforeMs, notAfterMs, isClusterIssued } = callerCertificate;
   if (notAfterMs - now >= Math.min(DAYS_MIN * DAY_MS, (notAfterMs - notBeforeMs) / 3)) return [];
   const isExpired = notAfterMs <= now;
-  const issue = `kvorumctl cert issue ${shellQuote(user)}`;
-  const command = isExpired ? `on a signer's host: ${issue} --data-dir DIR` : issue;
+  const issue = kvorumctl("cert issue", [user], { "data-dir": isExpired && "DIR" });
+  const command = isExpired ? step`on a signer's host: ${issue}` : issue;
   return [
     {
       where: CLUSTER,
@@ -271,7 +272,9 @@ export const goClients: Check = {
           : "reissue the certificate without that URI; if the cluster issued it, first run Kvorum 0.4.0 or newer on all members",
         hosts:
           "reissue the certificate with its hosts as subject alternative names that the CA permits",
-        ca: about?.pki?.isManaged ? `replace the CA: ${ROTATE}` : "replace the CA (docs/tls.md)",
+        ca: about?.pki?.isManaged
+          ? step`replace the CA: ${ROTATE}`
+          : "replace the CA (docs/tls.md)",
       };
       const problem = `Go clients, such as etcdctl and Kubernetes, reject its certificate: ${reason}`;
       return [{ where, severity: "critical", problem, next: [steps[kind]] }];

@@ -1,5 +1,6 @@
 /** Checks that all members have the same settings and release. */
 import { CLUSTER_QUOTA_BYTES_MIN, CLUSTER_SETTINGS, COMPARED_SETTINGS } from "@kvorum/proto";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import {
   type ClusterState,
   type MemberState,
@@ -13,6 +14,7 @@ import { type Check, CLUSTER, type Finding, checkEachMember } from "../finding.t
 import { groupBy } from "../group-by.ts";
 import { isSecurityDifference } from "./security-settings.ts";
 
+const RETENTION = "auto-compaction-retention";
 const QUOTA = "quota-backend-bytes";
 /** `config set` accepts this setting only together with the retention. */
 const MODE = "auto-compaction-mode";
@@ -52,9 +54,11 @@ function findDifferences({ members }: ClusterState, name: string): readonly Find
   });
   const byValue = groupBy(known, ({ value }) => value);
   if (byValue.size < 2) return [];
-  // In a tie, 0 comes last, because it turns a setting such as auto-compaction off.
+  // 0 turns a setting off, so it loses a tie. For auto-compaction it always loses, because it is only the default.
+  const weigh = (value: string, count: number): number =>
+    value !== "0" ? count : name === RETENTION ? 0 : count - 0.5;
   const [[mostCommon] = [""]] = [...byValue].toSorted(
-    ([x, a], [y, b]) => b.length - a.length || Number(x === "0") - Number(y === "0"),
+    ([x, a], [y, b]) => weigh(y, b.length) - weigh(x, a.length),
   );
   const parts = [...byValue].map(
     ([value, holders]) => `${value} (${holders.map((holder) => holder.name).join(", ")})`,
@@ -63,7 +67,7 @@ function findDifferences({ members }: ClusterState, name: string): readonly Find
   const advised = name === QUOTA ? toClusterQuota(Number(mostCommon)) : mostCommon;
   const next = [
     canSetClusterWide(members, name)
-      ? `kvorumctl config set ${name} ${advised}`
+      ? kvorumctl("config set", [name, advised])
       : "give all members the same value, and restart them one by one",
   ];
   return [{ where: CLUSTER, severity: "warning", problem, next }];
@@ -112,7 +116,7 @@ export const versions: Check = {
 function unfinishedMigration({ members }: ClusterState): readonly Finding[] {
   if (members.every(({ about }) => about?.migration?.isShadow !== false)) return [];
   const problem = "the migration from etcd has not been finalized";
-  return [{ where: CLUSTER, severity: "warning", problem, next: ["kvorumctl migrate status"] }];
+  return [{ where: CLUSTER, severity: "warning", problem, next: [kvorumctl("migrate status")] }];
 }
 
 /** Kvorum 0.1.0 does not report its own version. */

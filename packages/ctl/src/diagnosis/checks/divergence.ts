@@ -1,7 +1,8 @@
 /** Detects members that hold different histories, as after the disks of a majority were reverted. */
-import { shellQuote } from "../../io/shell-quote.ts";
+import { type Step, step } from "../../advice/step.ts";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { hexId } from "../../printers/table-data.ts";
-import { KEEP_BOTH_STEP } from "../data-advice.ts";
+import { fileOf, KEEP_BOTH_STEP } from "../data-advice.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
 import { type ClusterState, valueOf } from "../observations.ts";
 
@@ -37,11 +38,11 @@ function findDivergence(state: ClusterState): Finding | undefined {
   const endpoint = kept.find(({ servingAt }) => servingAt !== undefined)?.servingAt;
   const next = [
     KEEP_BOTH_STEP,
-    ...exported.map((party) => exportStep(party, `${party.name}.db`)),
+    ...exported.map((party) => exportStep(party, fileOf(party))),
     endpoint === undefined
       ? exportStep(kept[0]!, "cluster.db")
-      : `kvorumctl snapshot save cluster.db --endpoints=${endpoint}`,
-    ...exported.map(({ name }) => `kvorumctl diff cluster.db ${shellQuote(`${name}.db`)}`),
+      : kvorumctl("snapshot save", ["cluster.db"], { endpoints: endpoint }),
+    ...exported.map((party) => kvorumctl("diff", ["cluster.db", fileOf(party)]).standalone()),
     'then choose the side to continue with: see "Divergent histories" in docs/recovery.md',
   ];
   const problem = `the members hold different histories, probably because disks were reverted: ${described.join(" versus ")}`;
@@ -52,9 +53,9 @@ function isServing(side: readonly Party[]): boolean {
   return side.some(({ servingAt }) => servingAt !== undefined);
 }
 
-function exportStep({ name, dataDir = "DATA_DIR" }: Party, file: string): string {
-  const save = `kvorumctl snapshot save ${shellQuote(file)} --data-dir ${shellQuote(dataDir)}`;
-  return `on the host of ${name}: stop the member, then ${save}`;
+function exportStep({ name, dataDir = "DATA_DIR" }: Party, file: string): Step {
+  const save = kvorumctl("snapshot save", [file], { "data-dir": dataDir });
+  return step`on the host of ${name}: stop the member, then ${save}`;
 }
 
 /** Groups the members that do not contradict each other. A serving side comes first, then the larger ones. */

@@ -1,5 +1,7 @@
 /** Checks of the faults that members find in themselves, and of their agreement on the revision. */
 import type { MemberFault, StatusResponse } from "@kvorum/proto";
+import { step, withEffect } from "../../advice/step.ts";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { compareSteps, rebuildStep } from "../data-advice.ts";
 import { type Check, checkEachMember, type Finding } from "../finding.ts";
 import { type ClusterState, type MemberState, responsiveMembers } from "../observations.ts";
@@ -41,11 +43,14 @@ function describeFault(
 ): Pick<Finding, "problem" | "next"> {
   const problem = formatFault(fault);
   if (fault.kind === "fileLost" || fault.kind === "corrupt") {
-    const save = `do not restart it yet: it may not start again; first: kvorumctl snapshot save FILE --endpoints=${member.endpoint}`;
+    const save = step`do not restart it yet: it may not start again; first: ${kvorumctl("snapshot save", ["FILE"], { endpoints: member.endpoint })}`;
     const replace =
       state.members.length === 1
-        ? "then stop it, and restore that file or a backup into a new data directory"
-        : `if the other members are healthy, ${rebuildStep(member, state)}`;
+        ? withEffect(
+            "discard",
+            "then stop it, and restore that file or a backup into a new data directory",
+          )
+        : step`if the other members are healthy, ${rebuildStep(member, state)}`;
     return { problem, next: [save, replace] };
   }
   const steps: Partial<Record<MemberFault["kind"], string>> = {

@@ -1,4 +1,6 @@
 /** Checks of alarms and data integrity. */
+import { step } from "../../advice/step.ts";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import {
   responsiveMembers,
   type ClusterState,
@@ -58,9 +60,9 @@ function describeAlarm(
   if (kind === "NOSPACE") return describeNoSpace(state, member);
   if (kind === "CORRUPT") {
     const problem = "alarm CORRUPT: its data differs from the other members' data";
-    return { problem, next: [`find the member that differs: ${hashCommand(state)}`] };
+    return { problem, next: [step`find the member that differs: ${hashCommand(state)}`] };
   }
-  return { problem: `alarm ${kind}`, next: ["kvorumctl alarm list"] };
+  return { problem: `alarm ${kind}`, next: [kvorumctl("alarm list")] };
 }
 
 /** Below this fraction of the quota, a full database cannot be what keeps the alarm raised. */
@@ -77,18 +79,18 @@ function describeNoSpace(
     return { problem: because("its disk is full"), next: [FREE_DISK_STEP] };
   }
   const usage = member && valueOf(quotaUsage(member));
-  const disarm = "kvorumctl alarm disarm";
+  const disarm = kvorumctl("alarm disarm");
   if (member === undefined || "missing" in member.status) {
     const isFull = space.examine(state).some((result) => "problem" in result);
     const next = [
       ...(isFull ? freeSpaceSteps(state) : []),
-      `if the alarm stays although the other members have free space: ${disarm}`,
+      step`if the alarm stays although the other members have free space: ${disarm}`,
     ];
     return { problem: because("a member that does not respond ran out of space"), next };
   }
   if (member.about !== undefined && usage && usage.size < usage.quota * QUOTA_USAGE_MIN) {
     const problem = because("it is still raised, although disk and database have free space");
-    return { problem, next: [`if it does not clear within ten seconds: ${disarm}`] };
+    return { problem, next: [step`if it does not clear within ten seconds: ${disarm}`] };
   }
   // etcd and Kvorum 0.1.0, which send no member details, do not clear the alarm automatically.
   const next = [...freeSpaceSteps(state), ...(member.about === undefined ? [disarm] : [])];
@@ -134,9 +136,9 @@ function mismatchFinding(
     severity: "critical",
     problem: `its data differs from the other members' data (${compared.length} compared at the same revision)`,
     next: [
-      `verify: ${hashCommand(state)}`,
+      step`verify: ${hashCommand(state)}`,
       ...compareSteps(member, reference),
-      `if this member is the inconsistent one, ${rebuildStep(member, state)}`,
+      step`if this member is the inconsistent one, ${rebuildStep(member, state)}`,
     ],
   };
 }
@@ -163,7 +165,7 @@ export const corruption: Check = {
       if (count === 0) return [];
       const problem = `${count === 1 ? "1 record is" : `${count} records are`} corrupt on its disk`;
       const next = [
-        `identify the keys: ${hashCommand(state, `--endpoints=${endpoint}`)}`,
+        step`identify the keys: ${hashCommand(state, endpoint)}`,
         "read each value from another member, put it again, and compact",
       ];
       return [{ where: name, severity: "critical", problem, next }];

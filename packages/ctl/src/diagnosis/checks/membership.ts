@@ -1,5 +1,7 @@
 /** Checks of quorum, and of the role and progress of each member. */
 import { quorumSize, type RejectedMember } from "@kvorum/proto";
+import { type Step, step, withEffect } from "../../advice/step.ts";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import {
   responsiveMembers,
   type ClusterState,
@@ -58,14 +60,14 @@ function examineLeader(state: ClusterState): readonly Finding[] {
 }
 
 /** Returns the steps to take if the unreachable members have lost their data. */
-function recoverySteps(up: ReturnType<typeof responsiveMembers>): readonly string[] {
+function recoverySteps(up: ReturnType<typeof responsiveMembers>): readonly Step[] {
   if (up.some(([{ about }]) => about === undefined)) {
-    return ["if their data is lost, restore a snapshot"];
+    return [withEffect("discard", "if their data is lost, restore a snapshot")];
   }
   const endpoints = up.map(([{ endpoint }]) => endpoint.replace(/^http:\/\//, ""));
   return [
-    "if their data is lost, recover from the surviving members:",
-    `kvorumctl cluster rescue ${endpoints.join(" ")}`,
+    withEffect("discard", "if their data is lost, recover from the surviving members:"),
+    kvorumctl("cluster rescue", endpoints),
   ];
 }
 
@@ -131,7 +133,9 @@ function describeAbsence(member: MemberState, status: Missing, state: ClusterSta
   }
   if (status.kind === "diskFull") return { problem: `down: ${missing}`, next: [FREE_DISK_STEP] };
   if (status.kind === "waiting") {
-    const next = ["once that is resolved, check that it joins: kvorumctl status --watch"];
+    const next = [
+      step`once that is resolved, check that it joins: ${kvorumctl("status", [], { watch: true })}`,
+    ];
     return { problem: `serves no clients yet: ${missing}`, next };
   }
   if (!member.hasStarted) return describeUnstarted(member, isHeard, state);
@@ -147,7 +151,7 @@ function describeAbsence(member: MemberState, status: Missing, state: ClusterSta
 }
 
 /** Either side may hold the real data, as when the majority has bootstrapped again without its volumes. */
-function otherClusterSteps(member: MemberState, state: ClusterState): string[] {
+function otherClusterSteps(member: MemberState, state: ClusterState): Step[] {
   const check =
     "on its host: check --data-dir and the --initial-cluster flags; that member has other data";
   const [reference] =
@@ -155,13 +159,16 @@ function otherClusterSteps(member: MemberState, state: ClusterState): string[] {
     [];
   if (reference === undefined) return [check];
   if (!member.hasStarted) {
-    return [check, `if it was added with a wrong URL: kvorumctl member remove ${hexId(member.id)}`];
+    return [
+      check,
+      step`if it was added with a wrong URL: ${kvorumctl("member remove", [hexId(member.id)])}`,
+    ];
   }
   return [
     check,
     "if the process is meant to be this member and its flags are right, compare the data:",
     ...compareSteps(member, reference),
-    `only if the cluster has all that you need, ${rebuildStep(member, state)}`,
+    step`only if the cluster has all that you need, ${rebuildStep(member, state)}`,
   ];
 }
 
@@ -173,7 +180,10 @@ function describeUnstarted(
   const mayBeShadow = isLearner && (isMigrating(state) || serviceName(state) === "etcd");
   const shadow = mayBeShadow ? ["if it is a shadow member, add its client URL to --endpoints"] : [];
   if (isHeard) {
-    const next = [...shadow, "wait until it has caught up: kvorumctl status --watch"];
+    const next = [
+      ...shadow,
+      step`wait until it has caught up: ${kvorumctl("status", [], { watch: true })}`,
+    ];
     return { severity: "warning", problem: "is joining, and serves no clients yet", next };
   }
   const problem = "was added and has not started yet";
@@ -184,7 +194,7 @@ function describeUnstarted(
     : "the settings that were printed when it was added";
   const start = `otherwise start it with ${settings}`;
   const abandon = mayBeShadow
-    ? [`if it will never start: kvorumctl member remove ${hexId(id)}`]
+    ? [step`if it will never start: ${kvorumctl("member remove", [hexId(id)])}`]
     : [];
   // A learner does not count toward the quorum, and `member replace` may be waiting for it.
   if (isLearner) {
@@ -192,7 +202,7 @@ function describeUnstarted(
   }
   return {
     problem,
-    next: [checkLog, `${start}, or remove it:`, `kvorumctl member remove ${hexId(id)}`],
+    next: [checkLog, `${start}, or remove it:`, kvorumctl("member remove", [hexId(id)])],
   };
 }
 
@@ -205,7 +215,7 @@ function describeDown(
     kind === "silent"
       ? [
           "its process is paused, hung or still starting, possibly on a full disk: check its log",
-          "if a client overloads it, a restart does not help; to find one: kvorumctl top",
+          step`if a client overloads it, a restart does not help; to find one: ${kvorumctl("top")}`,
         ]
       : [];
   if (member.id === 0n) {
@@ -219,7 +229,7 @@ function describeDown(
   const tolerance = hasLeader ? failureTolerance(state) : -1;
   const risk = tolerance === 0 ? "; if one more fails, writes stop" : "";
   const problem = `down: ${missing}${member.isReadReplica ? "; it is a read replica, so the quorum is unaffected" : risk}`;
-  const restart = `on its host: ${restartStep(member, state)}`;
+  const restart = withEffect("restart", `on its host: ${restartStep(member, state)}`);
   // A member cannot be replaced without quorum. The `leader` check gives the advice for that case.
   const next = [...inspect, restart, ...(tolerance < 0 ? [] : lostDataSteps(member, state))];
   return { problem, next, ...(member.isReadReplica && { severity: "warning" }) };
@@ -237,15 +247,15 @@ function restartStep(member: MemberState, state: ClusterState): string {
   return `systemctl restart ${shellQuote(service)}`;
 }
 
-function lostDataSteps({ id, name }: MemberState, state: ClusterState): string[] {
-  const remove = `kvorumctl member remove ${hexId(id)}`;
-  if (isMigrating(state)) return [`if its data is lost, add a new member after: ${remove}`];
+function lostDataSteps({ id, name }: MemberState, state: ClusterState): Step[] {
+  const remove = kvorumctl("member remove", [hexId(id)]);
+  if (isMigrating(state)) return [step`if its data is lost, add a new member after: ${remove}`];
   if (!isAutoJoinCluster(state)) {
-    return [`if its data is lost: kvorumctl member replace ${shellQuote(name)}`];
+    return [step`if its data is lost: ${kvorumctl("member replace", [name])}`];
   }
   return [
-    "if its data is lost, start it all the same: it rejoins by itself",
-    `if a member with another name takes its place: ${remove}`,
+    withEffect("discard", "if its data is lost, start it all the same: it rejoins by itself"),
+    step`if a member with another name takes its place: ${remove}`,
   ];
 }
 
@@ -297,7 +307,9 @@ export const endpoints: Check = {
       // Clients with the same endpoints would write to two clusters.
       isAdvisory: responds !== true,
       problem: `not a member of this cluster: ${problem}`,
-      next: ["correct --endpoints; to list the members' addresses: kvorumctl member list"],
+      next: [
+        step`correct --endpoints; to list the members' addresses: ${kvorumctl("member list")}`,
+      ],
     })),
 };
 
@@ -324,7 +336,7 @@ export const applyLag: Check = {
       if (entries <= LAG_ENTRIES_MAX) return [];
       const problem = `lagging ${entries.toLocaleString("en")} log entries behind the other members`;
       const next = [
-        "check whether it catches up: kvorumctl status --watch; its disk or network may be slow",
+        step`check whether it catches up: ${kvorumctl("status", [], { watch: true })}; its disk or network may be slow`,
       ];
       return [{ where: name, severity: "warning", problem, next }];
     });
@@ -344,10 +356,10 @@ export const voters: Check = {
     const problem = `${count} voters survive ${survives}; ${count + 1} survive the loss of ${tolerance + 1}`;
     const next = [
       serviceName(state) === "etcd" || isMigrating(state)
-        ? "add a member: kvorumctl member add NAME --learner --peer-urls=URL"
+        ? step`add a member: ${kvorumctl("member add", ["NAME"], { learner: true, "peer-urls": "URL" })}`
         : isAutoJoinCluster(state)
           ? "start one more member with --auto-join, and add it to every member's --initial-cluster"
-          : "add a member by running the command that this prints: kvorumctl member invite",
+          : step`add a member by running the command that this prints: ${kvorumctl("member invite")}`,
     ];
     return [{ where: CLUSTER, severity: "warning", problem, next }];
   },
@@ -368,7 +380,7 @@ export const learners: Check = {
         }
         const problem = "is still a learner: it has caught up but has not been promoted";
         const since = processStartTime(valueOf(metrics));
-        const next = [`kvorumctl member promote ${hexId(id)}`];
+        const next = [kvorumctl("member promote", [hexId(id)])];
         return [{ where: name, severity: "warning", problem, since, next }];
       },
     );
@@ -388,7 +400,7 @@ export const replicaFlags: Check = {
           ] as const)
         : ([
             "is a read replica, but runs without --read-replica",
-            `set the flag and restart it; to make it a voter: kvorumctl member promote ${hexId(id)}`,
+            step`set the flag and restart it; to make it a voter: ${kvorumctl("member promote", [hexId(id)])}`,
           ] as const);
       return [{ where, severity: "warning", problem, next }];
     }),

@@ -1,5 +1,7 @@
 /** Checks of each member's heap, and of the memory of its machine or container. */
 import type { MemoryDetails } from "@kvorum/proto";
+import { step } from "../../advice/step.ts";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { type Check, checkEachMember, type Finding, kvorumMetric } from "../finding.ts";
 import type { ClusterState, MemberState } from "../observations.ts";
@@ -23,7 +25,7 @@ export const memory: Check = {
             : "the memory of its machine or container";
         const problem = `uses ${Math.floor(ratio * 100)}% of ${available}`;
         const next = [
-          "give it more memory, or remove keys and old versions: kvorumctl du --top 10",
+          step`give it more memory, or remove keys and old versions: ${kvorumctl("du", [], { top: "10" })}`,
         ];
         return [{ where: name, severity: "warning", problem, next }];
       },
@@ -68,8 +70,7 @@ export function withoutMemorySymptoms<T extends Finding & { readonly check: stri
 
 type Shortage = Pick<Finding, "severity" | "problem" | "next">;
 
-const FIND_WATCHERS_STEP =
-  "find the client that leaks watchers, and restart it: kvorumctl client list";
+const FIND_WATCHERS_STEP = step`find the client that leaks watchers, and restart it: ${kvorumctl("client list")}`;
 
 function describeUsage({ kind, neededBytes, limitBytes }: MemoryDetails): string {
   const limit = `${humanizeBytes(limitBytes)} of ${kind === "heap" ? "heap" : "memory"}`;
@@ -94,7 +95,7 @@ function describeData(
     isLearner && isDataLarge
       ? `; not far above ${budget}, it stops serving`
       : `; at ${budget}, the cluster rejects puts and lease grants`;
-  const deletion = "delete keys or revoke leases, and compact again: kvorumctl du --top 10";
+  const deletion = step`delete keys or revoke leases, and compact again: ${kvorumctl("du", [], { top: "10" })}`;
   return {
     severity: rejectsWrites ? "critical" : "warning",
     problem:

@@ -7,6 +7,8 @@ import {
   hasEtcdBehavior,
   type MigrationRole,
 } from "@kvorum/proto";
+import { type Step, step, withEffect } from "../../advice/step.ts";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { findLostRecords } from "../compare-records.ts";
 import { compareSteps, KEEP_BOTH_STEP, rebuildStep } from "../data-advice.ts";
@@ -140,7 +142,8 @@ function examineVersions(state: ClusterState): Finding[] {
   const isAuthCause = hasAuth && !suit("auth");
   const causes = [isAuthCause && "auth is enabled", hasAlarm && "an alarm is active"];
   const cause = suit("plain") && causes.filter(Boolean).join(" and ");
-  const undo = [isAuthCause && "kvorumctl auth disable", hasAlarm && "kvorumctl alarm disarm"];
+  const undo = step`${isAuthCause ? kvorumctl("auth disable") : ""}${isAuthCause && hasAlarm ? "; " : ""}${hasAlarm ? kvorumctl("alarm disarm") : ""}`;
+  const switchAll = kvorumctl("migrate switch", [], { "all-at-once": true }).standalone();
   // With cluster version 3.4, Kvorum ignores every release.
   const isOn34 = details.some(({ etcdVersion }) => getConvertibleMinor(etcdVersion) === 4);
   const first = isOn34
@@ -151,18 +154,17 @@ function examineVersions(state: ClusterState): Finding[] {
     : `applies some requests differently${cause ? ` while ${cause}` : ""}`;
   const next = [
     // A member that ignores its peers would never learn of the change.
-    cause && !isIgnored && `end that: ${undo.filter(Boolean).join("; ")}`,
+    cause && !isIgnored && step`end that: ${undo}`,
     role === "voter" &&
-      `convert ${list(etcd)} together: on each, stop etcd, and start kvorum with --adopt-etcd-data ` +
-        "--adopt-all-at-once; under systemd, run sudo kvorumctl migrate switch --all-at-once",
+      step`convert ${list(etcd)} together: on each, stop etcd, and start kvorum with --adopt-etcd-data --adopt-all-at-once; under systemd, run sudo ${switchAll}`,
     first !== undefined &&
       !versions.includes(first) &&
       `upgrade ${list(older)} to etcd ${first} or later`,
-  ].flatMap((step) => step || []);
+  ].flatMap((option): Step | [] => option || []);
   const problem =
     `etcd ${versions.join(", ")} on ${list(older)} ${reason}, so ` +
     (isIgnored ? "Kvorum exchanges no Raft messages with it" : "the members' data can diverge");
-  const alternatives = next.map((step, i) => (i === 0 ? step : `or ${step}`));
+  const alternatives = next.map((option, i) => (i === 0 ? option : step`or ${option}`));
   return [{ where: CLUSTER, severity: "critical", problem, next: alternatives }];
 }
 
@@ -191,9 +193,9 @@ function examineMember(member: MemberState, state: ClusterState): Finding[] {
     const problem = `its data differs from etcd's at revision ${mismatchRevision}`;
     const [etcd] = listEtcdMembers(state);
     const next = [
-      "find the members that differ from the majority: kvorumctl endpoint hashkv --cluster",
+      step`find the members that differ from the majority: ${kvorumctl("endpoint hashkv", [], { cluster: true })}`,
       ...(etcd === undefined ? [KEEP_BOTH_STEP] : compareSteps(member, etcd)),
-      `if this member is the inconsistent one, ${rebuildStep(member, state)}`,
+      step`if this member is the inconsistent one, ${rebuildStep(member, state)}`,
     ];
     findings.push({ where, severity: "critical", problem, next });
   }
@@ -219,12 +221,12 @@ function examineReadiness(member: MemberState, state: ClusterState): Finding[] {
   const findings = [
     flags.length > 0 && {
       problem: FLAGS_DIFFER,
-      next: [`restart it with ${flags.join(" ")}`],
+      next: [withEffect("restart", `restart it with ${flags.join(" ")}`)],
     },
     verifiedRevision === 0 &&
       mismatchRevision === undefined && {
         problem: "has not compared its hash with etcd's yet",
-        next: ["wait, and check again: kvorumctl migrate status"],
+        next: [step`wait, and check again: ${kvorumctl("migrate status")}`],
       },
   ];
   return findings.flatMap((finding) =>
@@ -242,6 +244,6 @@ export const etcdFiles: Check = {
         where: name,
         severity: "warning",
         problem: "still keeps etcd's files from its conversion, which hold old values",
-        next: ["kvorumctl migrate cleanup"],
+        next: [kvorumctl("migrate cleanup")],
       })),
 };

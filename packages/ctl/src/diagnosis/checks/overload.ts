@@ -1,4 +1,6 @@
 /** Names the client behind an overload, and corrects the advice of the findings that an overload causes. */
+import { hasEffect, type Step, step } from "../../advice/step.ts";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Check, Finding, Gap } from "../finding.ts";
 import { type ClusterState, type MemberState, valueOf } from "../observations.ts";
 import { NO_RESPONSE } from "../prober.ts";
@@ -21,7 +23,7 @@ export const overload: Check = {
         `overloaded by ${formatClient(dominant)}, which takes ${formatTimeShare(serverMsPerSecond)} of its time ` +
         `with ${formatRate(requestsPerSecond)} requests and ${formatByteRate(bytesPerSecond)} per second`;
       const next = [
-        "to see its keys: kvorumctl top",
+        step`to see its keys: ${kvorumctl("top")}`,
         ...stopSteps(dominant),
         ...limitSteps(dominant),
       ];
@@ -41,8 +43,7 @@ const SYMPTOMS: ReadonlySet<string> = new Set([
   "watchers",
 ]);
 /** After a restart the client would overload the member again, or the next one. */
-const RESTART_STEP =
-  /systemctl restart|start the member again|member (replace|remove)|cluster rescue|if (its|their) data is lost/;
+const isFutile = (next: Step): boolean => hasEffect(next, "restart") || hasEffect(next, "discard");
 
 const isSilent = ({ status }: MemberState): boolean =>
   "missing" in status && (status.kind === "silent" || status.missing === NO_RESPONSE);
@@ -69,7 +70,7 @@ export function withOverloadAdvice<T extends Finding & { readonly check: string 
   return findings.map((finding) => {
     if (!isSymptom(finding, state)) return finding;
     const keepsAll = isAnyGone && finding.check === "leader";
-    const rest = finding.next.filter((step) => keepsAll || !RESTART_STEP.test(step));
+    const rest = finding.next.filter((next) => keepsAll || !isFutile(next));
     return { ...finding, next: keepsAll ? [...rest, ...first] : [...first, ...rest] };
   });
 }

@@ -1,6 +1,8 @@
 /** Checks of network exposure. */
 import { BlockList, isIP } from "node:net";
 import { canonicalHost, isUnspecifiedHost, type ListenerDetails } from "@kvorum/proto";
+import { step } from "../../advice/step.ts";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { type ClusterState, type MemberState, valueOf } from "../observations.ts";
 import { type Check, CLUSTER, type Finding, type Gap, checkEachMember } from "../finding.ts";
 
@@ -96,7 +98,7 @@ function plaintextPeers(members: readonly MemberState[]): readonly Finding[] {
         severity: "warning",
         problem: `${url} accepts peers without TLS, although other peer ports require a certificate: anyone who can reach it can ${OPEN_RISKS.peer}`,
         next: [
-          "use https: in its --listen-peer-urls, and in its peer URLs (kvorumctl member update)",
+          step`use https: in its --listen-peer-urls, and in its peer URLs (${kvorumctl("member update")})`,
         ],
       })),
   );
@@ -139,7 +141,7 @@ function describeExposure(
   const problem = `${url} is exposed to all networks with ${missingProtections.join(" and ")}: ${risk}`;
   const flag = kind === "peer" ? "--peer-" : "--";
   const authenticate = hasUsers
-    ? "kvorumctl user add root && kvorumctl auth enable"
+    ? step`${kvorumctl("user add", ["root"])} && ${kvorumctl("auth enable")}`
     : `${flag}client-cert-auth ${flag}trusted-ca-file=FILE`;
   const next = [
     `listen on private addresses only (--${LISTENER_FLAGS[kind]}), or secure it:`,

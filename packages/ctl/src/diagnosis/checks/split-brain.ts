@@ -1,7 +1,8 @@
 /** Detects members of one cluster that have separated into two clusters, usually after a rescue. */
 import type { RescueSummary } from "@kvorum/proto";
+import { step } from "../../advice/step.ts";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { hexId } from "../../printers/table-data.ts";
-import { shellQuote } from "../../io/shell-quote.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
 import { groupBy } from "../group-by.ts";
 import type { ClusterState, Responder } from "../observations.ts";
@@ -151,12 +152,13 @@ function describeLeaders(contested: readonly Responder[], state: ClusterState): 
   return {
     problem: `split brain: ${sides.length} leaders are serving, so writes diverge: ${sides.join(" and ")}`,
     next: [
-      'run "kvorumctl member list" against each side: a side that was rescued does not list the members of the other',
-      ...groups.map(
-        ([, [first]], i) =>
-          `kvorumctl snapshot save side${i + 1}.db --endpoints=${shellQuote(first!.endpoint)}`,
+      step`run "${kvorumctl("member list", [], { endpoints: "ENDPOINT" })}" against each side: a side that was rescued does not list the members of the other`,
+      ...groups.map(([, [first]], i) =>
+        kvorumctl("snapshot save", [`side${i + 1}.db`], { endpoints: first!.endpoint }),
       ),
-      ...groups.slice(1).map((_, i) => `kvorumctl diff side1.db side${i + 2}.db`),
+      ...groups
+        .slice(1)
+        .map((_, i) => kvorumctl("diff", ["side1.db", `side${i + 2}.db`]).standalone()),
       "choose one side, after a rescue normally the rescued one, and stop the members of the other",
       KEEP_DATA,
     ],

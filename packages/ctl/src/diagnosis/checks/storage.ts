@@ -1,4 +1,6 @@
 /** Checks of the database size against the quota. */
+import { type Step, step } from "../../advice/step.ts";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import {
   canScanUsage,
@@ -30,51 +32,54 @@ const WARNING_RATIO = 0.75;
 const CRITICAL_RATIO = 0.9;
 
 /** Returns the compaction and the removal that may have to follow it. Repeating a compaction would fail. */
-export function compactionSteps(state: ClusterState, removal: string): string[] {
+export function compactionSteps(state: ClusterState, removal: Step): Step[] {
   const responsive = responsiveMembers(state);
   const revision = Math.max(0, ...responsive.map(([, { header }]) => header?.revision ?? 0));
   if (responsive.some(([member]) => getCompactRevision(member) === revision)) {
-    return [`all old versions are compacted; ${removal}`];
+    return [step`all old versions are compacted; ${removal}`];
   }
-  return [`kvorumctl compaction ${revision || "REVISION"}`, `if that frees too little, ${removal}`];
+  return [
+    kvorumctl("compaction", [revision || "REVISION"]),
+    step`if that frees too little, ${removal}`,
+  ];
 }
 
 /** Returns the commands that compact all history and reclaim its space. */
-export function freeSpaceSteps(state: ClusterState): readonly string[] {
+export function freeSpaceSteps(state: ClusterState): readonly Step[] {
   const steps = compactionSteps(
     state,
-    "delete keys and compact again, or: kvorumctl config set quota-backend-bytes SIZE",
+    step`delete keys and compact again, or: ${kvorumctl("config set", ["quota-backend-bytes", "SIZE"])}`,
   );
   const needsDefrag = !responsiveMembers(state).every(([member]) => reclaimsSpace(member));
   return [
-    ...(needsDefrag ? [...steps.slice(0, -1), "kvorumctl defrag --cluster"] : steps),
+    ...(needsDefrag ? [...steps.slice(0, -1), kvorumctl("defrag", [], { cluster: true })] : steps),
     ...usageSteps(state),
     ...earlyCompactionSteps(state),
   ];
 }
 
-function usageSteps({ largestPrefixes }: ClusterState): string[] {
+function usageSteps({ largestPrefixes }: ClusterState): Step[] {
   if (largestPrefixes === undefined) return [];
   const describe = ({ name, bytes, oldBytes = 0 }: Usage): string =>
     `${formatKey(name)} uses ${humanizeBytes(bytes)}${oldBytes === 0 ? "" : ` (${humanizeBytes(oldBytes)} in old versions)`}`;
   return [
     ...largestPrefixes.map(describe),
-    "to see what uses the space: kvorumctl du --old-versions --depth 2 --top 10",
+    step`to see what uses the space: ${kvorumctl("du", [], { "old-versions": true, depth: "2", top: "10" })}`,
   ];
 }
 
 const EARLY_COMPACTION = "early-compaction-keep";
 
 /** Only `doctor` reads the settings. */
-function earlyCompactionSteps({ members, largestPrefixes = [] }: ClusterState): string[] {
+function earlyCompactionSteps({ members, largestPrefixes = [] }: ClusterState): Step[] {
   const kept = members.flatMap(({ deep }) => valueOf(deep.settings)?.get(EARLY_COMPACTION) ?? []);
   if (kept.length === 0 || !canSetClusterWide(members, EARLY_COMPACTION)) return [];
-  const command = `kvorumctl config set ${EARLY_COMPACTION} ${EARLY_COMPACTION_REVISIONS}`;
+  const command = kvorumctl("config set", [EARLY_COMPACTION, EARLY_COMPACTION_REVISIONS]);
   const revisions = Math.max(...kept.map(Number));
-  if (revisions === 0) return [`to compact before the quota is full from now on: ${command}`];
+  if (revisions === 0) return [step`to compact before the quota is full from now on: ${command}`];
   const isMostlyOld = largestPrefixes.some(({ bytes, oldBytes = 0 }) => 2 * oldBytes > bytes);
   return isMostlyOld && revisions > EARLY_COMPACTION_REVISIONS
-    ? [`early compaction keeps the last ${revisions} revisions; to keep fewer: ${command}`]
+    ? [step`early compaction keeps the last ${revisions} revisions; to keep fewer: ${command}`]
     : [];
 }
 
@@ -151,7 +156,7 @@ export const fragmentation: Check = {
       const free = size - (valueOf(status)?.dbSizeInUse ?? size);
       if (size < SIZE_MIN * quota || free < FREE_MIN * size) return [];
       const problem = `${humanizeBytes(free)} of its ${humanizeBytes(size)} is free space that counts toward its quota`;
-      const next = [`kvorumctl defrag --endpoints=${endpoint}`];
+      const next = [kvorumctl("defrag", [], { endpoints: endpoint })];
       return [{ where: name, severity: "warning", problem, next }];
     }),
 };
@@ -183,7 +188,7 @@ function examineCompaction(state: ClusterState): readonly (Finding | Gap)[] {
   const problem = `the history is not being compacted: ${retained.toLocaleString("en")} revisions of ${keys} keys use ${size}`;
   const next = [
     canSetClusterWide(state.members, "auto-compaction-retention")
-      ? "kvorumctl config set auto-compaction-retention 1h, and for now:"
+      ? step`${kvorumctl("config set", ["auto-compaction-retention", "1h"])}, and for now:`
       : "set --auto-compaction-retention=1h on all members and restart them one at a time; for now:",
     ...freeSpaceSteps(state),
   ];

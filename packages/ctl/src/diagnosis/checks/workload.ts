@@ -1,4 +1,5 @@
 /** Checks of how clients use leases and watches. */
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { leaseId } from "../../printers/table-data.ts";
 import type { LeaseSample, MemberState } from "../observations.ts";
 import { type Check, CLUSTER, type Finding, type Gap, checkEachMember } from "../finding.ts";
@@ -38,7 +39,7 @@ function unusedLeases(
   const problem = `${empty.length} of ${keys.length} inspected leases have no keys (${count.toLocaleString("en")} leases in total)`;
   const next = [
     "find the client that grants leases without using them; to inspect one:",
-    `kvorumctl lease timetolive ${leaseId(empty[0].id)}`,
+    kvorumctl("lease timetolive", [leaseId(empty[0].id)]),
     ...leaseSteps(members),
   ];
   return [{ where: CLUSTER, severity: "warning", problem, next }];
@@ -54,7 +55,7 @@ function oversizedLeases({ keys }: LeaseSample): readonly Finding[] {
       problem: `one lease holds ${lease.keys.toLocaleString("en")} keys, which would all expire at once`,
       next: [
         "spread the keys over several leases; to inspect this one:",
-        `kvorumctl lease timetolive ${leaseId(lease.id)}`,
+        kvorumctl("lease timetolive", [leaseId(lease.id)]),
       ],
     }));
 }

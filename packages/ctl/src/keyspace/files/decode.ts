@@ -1,5 +1,6 @@
 /** Decodes a key file as it is read, and identifies binary files that were given by mistake. */
 import { decodeUtf8, detectUtf16, InputError, toUtf8Chunks } from "@kvorum/proto/text";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { peek } from "./peek.ts";
 
 const SNIFFED_BYTES = 32;
@@ -18,7 +19,7 @@ export function countLines(text: string): number {
 
 function describeBinaryInput(start: Buffer): string | undefined {
   if (start.indexOf(BOLT_MAGIC) === BOLT_MAGIC_OFFSET) {
-    return "this is a snapshot, not a key file; restore it with kvorumctl snapshot restore";
+    return `this is a snapshot, not a key file; restore it with ${kvorumctl("snapshot restore")}`;
   }
   if (ARCHIVE_MAGICS.includes(start.toString("hex", 0, 4))) {
     return "this is an archive; extract it first (only gzip is read directly)";
@@ -26,7 +27,7 @@ function describeBinaryInput(start: Buffer): string | undefined {
   if (detectUtf16(start) !== undefined || !start.subarray(0, SNIFFED_BYTES).includes(0)) {
     return undefined;
   }
-  return "this is binary data, not JSON, YAML or .env in UTF-8 or UTF-16; to store it as one value, use kvorumctl put KEY < FILE";
+  return `this is binary data, not JSON, YAML or .env in UTF-8 or UTF-16; to store it as one value, use ${kvorumctl("put", ["KEY"])} < FILE`;
 }
 
 /** Returns the length of `bytes` without a trailing multi-byte character, which may continue in the next chunk. */

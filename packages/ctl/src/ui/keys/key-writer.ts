@@ -2,6 +2,7 @@
 import { deleteOp, putOp } from "@kvorum/client";
 import type { RequestOp } from "@kvorum/proto";
 import { fromBytes } from "@kvorum/proto/go";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { singleKeyRange, prefixRange } from "../../input/key-range.ts";
 import { formatKeyCount, formatKey } from "../../printers/format-key.ts";
 import {
@@ -73,7 +74,10 @@ export class KeyWriter {
 
   /** Prepares to revert the last change of a key. */
   async prepareUndo({ name, isDirectory }: SelectedKey): Promise<PendingWrite> {
-    if (isDirectory) throw new Error("select a key; for a directory, use kvorumctl undo --prefix");
+    if (isDirectory)
+      throw new Error(
+        `select a key; for a directory, use ${kvorumctl("undo", [], { prefix: true })}`,
+      );
     const range = singleKeyRange(fromBytes(name));
     const history = await openHistory(this.#store, range);
     const target = await findUndoTarget(this.#store, history, range);

@@ -1,5 +1,6 @@
 /** The keys page: a tree of keys, next to the selected key's value or history. */
 import { fromBytes, toBytes } from "@kvorum/proto/go";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { startsWith } from "../../input/key-range.ts";
 import { formatKeyCount, formatKey } from "../../printers/format-key.ts";
 import { type Hint, type Page, READ_ONLY_MESSAGE, type UiContext } from "../context.ts";
@@ -24,8 +25,8 @@ const WRITE_HINTS: readonly Hint[] = [
   ["^D", "delete"],
 ];
 
-const NO_DIRECTORY_HISTORY_MESSAGE =
-  "select a key; for a directory, use kvorumctl history --prefix";
+const describeDirectoryHistory = (): string =>
+  `select a key; for a directory, use ${kvorumctl("history", [], { prefix: true })}`;
 
 export class KeysPage implements Page {
   readonly name = "keys";
@@ -125,7 +126,7 @@ export class KeysPage implements Page {
     if (selected === undefined) return false;
     switch (key) {
       case "h":
-        if (selected.isDirectory) this.#context.notify(NO_DIRECTORY_HISTORY_MESSAGE);
+        if (selected.isDirectory) this.#context.notify(describeDirectoryHistory());
         else this.#details.showHistory();
         return true;
       case "w":

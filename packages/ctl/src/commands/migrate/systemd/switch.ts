@@ -4,6 +4,7 @@ import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { MILLISECOND } from "@kvorum/proto/go";
+import { kvorumctl } from "../../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../../command.ts";
 import type { Listing } from "../../../report.ts";
 import { badArguments } from "../../shared/arguments.ts";
@@ -85,7 +86,7 @@ async function awaitCommit(run: Run): Promise<void> {
     if (performance.now() < deadlineMs) continue;
     child.kill();
     throw fail(
-      `${unit} is still starting, perhaps without a quorum: see ${logOf(unit)} and kvorumctl status`,
+      `${unit} is still starting, perhaps without a quorum: see ${logOf(unit)} and ${kvorumctl("status")}`,
     );
   }
   const { error, lines = [] } = (await files.read("result")) ?? {

@@ -1,6 +1,7 @@
 /** The flow of a live restore: check, confirm, stage on the members, save the previous state, commit. */
 import { EtcdError, GrpcCode, type RestorePurge, RESTORE_BUMP_DEFAULT } from "@kvorum/proto";
 import type { SnapshotContents } from "@kvorum/server/offline";
+import { kvorumctl } from "../../../advice/suggested-command.ts";
 import type { CommandContext } from "../../../command.ts";
 import { CtlError } from "../../../ctl-error.ts";
 import { ExitCode } from "../../../exit-codes.ts";
@@ -10,7 +11,6 @@ import { promptYesNo, requireInteractive } from "../../../io/confirm.ts";
 import type { Io } from "../../../io/io.ts";
 import { logLine } from "../../../io/log.ts";
 import { openSpinner } from "../../../io/progress.ts";
-import { shellQuote } from "../../../io/shell-quote.ts";
 import { trapSignals } from "../../../io/signals.ts";
 import { pluralize } from "../../../printers/format-key.ts";
 import type { Listing } from "../../../report.ts";
@@ -331,7 +331,7 @@ export function liveReport(
   ];
   if (previousFile !== undefined) {
     lines.push(
-      `To return to the previous state: kvorumctl snapshot restore ${shellQuote(previousFile)} --live`,
+      `To return to the previous state: ${kvorumctl("snapshot restore", [previousFile], { live: true })}`,
     );
   }
   if (unsaved) {

@@ -7,6 +7,7 @@ import {
   type SnapshotProvenance,
   type SnapshotResponse,
 } from "@kvorum/proto";
+import { kvorumctl } from "../../../advice/suggested-command.ts";
 import { formatError } from "../../../format-error.ts";
 import type { Session } from "../../../session/session.ts";
 import { DigestError } from "../snapshot-digest.ts";
@@ -179,7 +180,7 @@ class Download {
         // This was the best member, so the others have no quorum either.
         this.#canRestart &&= source.provenance.isConfirmed;
         throw new SourceError(
-          `no quorum confirmed that ${endpoint} has the latest writes, so nothing was saved; check kvorumctl status`,
+          `no quorum confirmed that ${endpoint} has the latest writes, so nothing was saved; check ${kvorumctl("status")}`,
         );
       }
       this.#canRestart = canRestart;
@@ -223,7 +224,7 @@ class Download {
       if (!stalled.signal.aborted) throw error;
       const seconds = Math.round(Number(stalled.signal.reason) / 1000);
       throw new SourceError(
-        `the member sent no data for ${seconds}s; check it with kvorumctl doctor, or wait longer with --command-timeout`,
+        `the member sent no data for ${seconds}s; check it with ${kvorumctl("doctor")}, or wait longer with --command-timeout`,
       );
     } finally {
       clearTimeout(timer);
