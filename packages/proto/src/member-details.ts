@@ -307,6 +307,12 @@ export interface PeerLink {
    * that heartbeats reach it but entries do not.
    */
   readonly errorKind?: "network" | "tls" | "otherCluster" | "refused" | "stalled";
+  /** The URL at which the peer is connected, if the member list lacks it. Not reported by 0.6.0 and earlier. */
+  readonly unlistedURL?: string;
+  /** Why the peer is not reached at its listed URLs. Present only with `unlistedURL`. */
+  readonly listedURLError?: string;
+  /** True if the member list or a move has had `unlistedURL`, and false if only the peer advertises it. */
+  readonly wasListed?: boolean;
 }
 
 /** The `error` of a link whose peer URL is served by a member of another cluster. */

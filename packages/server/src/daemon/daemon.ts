@@ -29,6 +29,7 @@ import { formatId } from "../membership/member.ts";
 import { Mover } from "../lifecycle/move/mover.ts";
 import { Dialer } from "../peer/dialer.ts";
 import { withNeededRelease } from "../peer/peer-builds.ts";
+import { ReachedUrls } from "../peer/reached-urls.ts";
 import { fetchRemoteCluster } from "../peer/remote-cluster.ts";
 import { DIAL_TIMEOUT_MS, peerTimeoutMs } from "../peer/protocol.ts";
 import { exchangeRescueReports } from "../peer/rescue-exchange.ts";
@@ -312,6 +313,7 @@ export class Daemon {
     const tokenSigner = await openTokenSigner(config.authToken, env);
     this.#tokenKey = tokenSigner?.publicKey;
     const { memory } = this.#limits;
+    const reached = await ReachedUrls.read(env, dataDir);
     const deps: KvorumDeps = {
       env,
       openStore: () =>
@@ -330,7 +332,7 @@ export class Daemon {
           fetchRemoteCluster(this.#dialer, url, marginMs + config.flags["election-timeout"]),
         initialState,
       },
-      connect: (identity, host) => this.#connect(identity, host, settings),
+      connect: (identity, host) => this.#connect(identity, host, settings, reached),
       openMigration: (opened) => this.#migration.open(settings, opened),
       exchangeRescueReports: (...call) =>
         exchangeRescueReports(
@@ -394,6 +396,7 @@ export class Daemon {
       identity: { ...member.identity, originId: () => host.originId },
       tls: this.#options.config.peerTls.trustedCaFile === "" ? undefined : peers,
       localAddress: this.#localAddress,
+      connectedUrl: (id: bigint) => this.#transport?.trustedUrl(id),
       electionTimeoutMs: this.#options.config.flags["election-timeout"],
     };
     const cluster: PkiCluster = {
@@ -413,7 +416,12 @@ export class Daemon {
     );
   }
 
-  #connect(local: Identity, host: PeerHandler, settings: MemberSettings): Transport {
+  #connect(
+    local: Identity,
+    host: PeerHandler,
+    settings: MemberSettings,
+    reached: ReachedUrls,
+  ): Transport {
     const { config, env } = this.#options;
     const identity = { ...local, originId: () => host.originId };
     const { log } = env;
@@ -425,6 +433,7 @@ export class Daemon {
       env,
       identity,
       localUrls: config.flags["initial-advertise-peer-urls"].map((url) => url.text),
+      reached,
       leaderPriority: config.flags["leader-priority"],
       requestTimeoutMs: requestTimeoutMs(settings),
       dialTimeoutMs: Math.max(DIAL_TIMEOUT_MS, silenceMs),

@@ -38,13 +38,13 @@ export class MessageLanes {
   /** Exists from when the control stream connects until one of its dials fails, so a peer that is down is dialed once. */
   #bulk: OutgoingStream | undefined;
 
-  constructor(urls: readonly string[], options: OutgoingStreamOptions) {
+  constructor(url: string, options: OutgoingStreamOptions) {
     this.#options = options;
-    this.control = new OutgoingStream(urls, {
+    this.control = new OutgoingStream(url, {
       ...options,
-      onUp: (url) => {
+      onUp: () => {
         this.#openBulk(url);
-        options.onUp(url);
+        options.onUp();
       },
       onDialFailed: () => {
         this.#bulk?.close();
@@ -78,6 +78,11 @@ export class MessageLanes {
     return [this.control, this.#bulk].some((stream) => stream?.acceptCallback(token, response));
   }
 
+  drain(): void {
+    this.control.drain();
+    this.#bulk?.drain();
+  }
+
   close(): void {
     this.control.close();
     this.#bulk?.close();
@@ -101,14 +106,14 @@ export class MessageLanes {
   }
 
   #openBulk(url: string): void {
-    if (this.#bulk !== undefined) return this.#bulk.setUrls([url]);
-    this.#bulk = new OutgoingStream([url], {
+    this.#bulk ??= new OutgoingStream(url, {
       ...this.#options,
       traffic: new Traffic(),
       onUnconfirmed: () => {
         if (this.control.failure === undefined) this.#bulk?.probe();
       },
       onUp: ignore,
+      onConfirmed: ignore,
       onDown: ignore,
       onDialFailed: ignore,
       onRemoved: ignore,

@@ -1,5 +1,5 @@
 /**
- * Sends Raft messages to one peer over a long-lived connection, and redials when it breaks.
+ * Sends Raft messages to one URL of a peer over a long-lived connection, and redials when it breaks.
  *
  * Delivery is at most once, and in order within a connection. Messages that cannot be queued are dropped and
  * reported; Raft is responsible for retransmission.
@@ -11,7 +11,7 @@ import { TLSSocket } from "node:tls";
 import { OTHER_CLUSTER_ERROR, type PeerLink } from "@kvorum/proto";
 import type { Clock, Random, Timer } from "../env/env.ts";
 import { LOCAL_BUILD } from "../lib/capabilities.ts";
-import { errorCode } from "../lib/error-code.ts";
+import { errorCode, toError } from "../lib/error-code.ts";
 import { KVORUM_VERSION } from "../lib/version.ts";
 import { formatId } from "../membership/member.ts";
 import type { Message } from "../raft/messages.ts";
@@ -64,7 +64,11 @@ export interface OutgoingStreamOptions {
   readonly requestTimeoutMs: number;
   /** Called once per outage, when the connection breaks or cannot be established. */
   readonly onDown: (reason: string) => void;
-  readonly onUp: (url: string) => void;
+  readonly onUp: () => void;
+  /** Called when the peer acknowledges a heartbeat. */
+  readonly onConfirmed: () => void;
+  /** True while the peer is reached at another URL, so that redialing this one is not urgent. */
+  readonly isSpare: () => boolean;
   /** Called when a connection ends after the peer has stopped acknowledging its heartbeats. */
   readonly onUnconfirmed?: () => void;
   /** Called for each dial that fails or is rejected. */
@@ -124,11 +128,7 @@ function rejectionReason({ statusCode, headers }: IncomingMessage): string {
 export class OutgoingStream {
   readonly #options: OutgoingStreamOptions;
   readonly #frames = new FrameWriter();
-  #urls: readonly string[];
-  /** The number of dial attempts. Each attempt uses the next URL. */
-  #attempt = 0;
-  /** The URL of the current dial or connection. */
-  #url: string | undefined;
+  readonly #url: string;
   #dialRequest: ClientRequest | undefined;
   /** The token of the current dial, and the response to the peer's callback once it has arrived. */
   #callback: { readonly token: string; response?: ServerResponse } | undefined;
@@ -154,8 +154,8 @@ export class OutgoingStream {
   #hasDialFailed = false;
   #isClosed = false;
 
-  constructor(urls: readonly string[], options: OutgoingStreamOptions) {
-    this.#urls = urls;
+  constructor(url: string, options: OutgoingStreamOptions) {
+    this.#url = url;
     this.#options = options;
     this.#dial();
   }
@@ -201,14 +201,7 @@ export class OutgoingStream {
     this.#probingSinceMs ??= this.#options.clock.monotonicMs();
   }
 
-  /** Keeps a connection to one of the URLs. */
-  setUrls(urls: readonly string[]): void {
-    this.#urls = urls;
-    if (this.#url === undefined || !urls.includes(this.#url)) this.reconnect();
-  }
-
   reconnect(): void {
-    this.#attempt = 0;
     this.#dialRequest?.destroy(new Error("peer URLs changed"));
     this.#socket?.destroy();
   }
@@ -227,10 +220,15 @@ export class OutgoingStream {
     return true;
   }
 
-  close(): void {
+  /** Stops dialing and heartbeats, but leaves the connection open for the messages and calls in flight. */
+  drain(): void {
     this.#isClosed = true;
     this.#timer?.cancel();
     this.#dialRequest?.destroy();
+  }
+
+  close(): void {
+    this.drain();
     this.#socket?.destroy();
   }
 
@@ -242,17 +240,21 @@ export class OutgoingStream {
 
   #dial(): void {
     if (this.#isClosed) return;
-    const url = this.#urls[this.#attempt % this.#urls.length];
-    this.#attempt++;
-    this.#url = url;
-    if (url === undefined) return this.#redial(networkFailure("peer has no URL"));
-    this.#request(url);
+    try {
+      this.#request();
+    } catch (error) {
+      // The member list can hold a URL that cannot be parsed. The timer keeps callbacks out of the constructor.
+      const failure = networkFailure(toError(error).message);
+      this.#timer = this.#options.clock.setTimer(0, () =>
+        this.#onDialFailed(failure, REJECTED_REDIAL_DELAY_MS),
+      );
+    }
   }
 
-  #request(url: string): void {
+  #request(): void {
     const token = Buffer.from(this.#options.random.bytes(16)).toString("hex");
     const { dialer, identity, peerId, localUrls, hasMoved, leaderPriority } = this.#options;
-    const dial = dialer.request(url, PATHS.stream, {
+    const dial = dialer.request(this.#url, PATHS.stream, {
       agent: false,
       timeout: this.#options.dialTimeoutMs,
       headers: {
@@ -273,9 +275,9 @@ export class OutgoingStream {
     this.#isOriginSent = identity.originId?.() !== undefined;
     dial.once("upgrade", (response: IncomingMessage, socket: Socket) => {
       socket.setNoDelay(true).setTimeout(0);
-      this.#attach(socket, response, url);
+      this.#attach(socket, response);
     });
-    dial.once("response", (response) => this.#onResponse(response, url));
+    dial.once("response", (response) => this.#onResponse(response));
     dial.once("timeout", () => dial.destroy(new Error("dial timed out")));
     dial.on("error", (error) => {
       // The connection may also break after the response.
@@ -284,10 +286,10 @@ export class OutgoingStream {
     dial.end();
   }
 
-  #onResponse(response: IncomingMessage, url: string): void {
+  #onResponse(response: IncomingMessage): void {
     const outgoing = this.#callback?.response;
     if (response.statusCode === 200 && outgoing !== undefined) {
-      return this.#attach(new ResponsePair(response, outgoing), response, url);
+      return this.#attach(new ResponsePair(response, outgoing), response);
     }
     response.destroy();
     if (isFromMember(response) || this.#omitsUpgrade || this.#isClosed) {
@@ -296,7 +298,7 @@ export class OutgoingStream {
     // This says nothing about the peer yet, so it is not reported.
     this.#omitsUpgrade = true;
     this.#endDial();
-    this.#request(url);
+    this.#request();
   }
 
   #endDial(): void {
@@ -319,7 +321,7 @@ export class OutgoingStream {
     );
   }
 
-  #attach(socket: Duplex, { headers }: IncomingMessage, url: string): void {
+  #attach(socket: Duplex, { headers }: IncomingMessage): void {
     this.#callback = this.#dialRequest = undefined;
     if (this.#isClosed) {
       socket.destroy();
@@ -334,7 +336,7 @@ export class OutgoingStream {
     this.#confirmedMs = connectedMs;
     this.#isDown = false;
     this.#hasDialFailed = false;
-    traffic.isActive = true;
+    traffic.streams += 1;
     socket.on("data", (chunk: Buffer) => this.#onData(chunk));
     socket.on("error", () => socket.destroy());
     // Otherwise the socket would stay open until its pending writes complete, which they may never do.
@@ -342,8 +344,8 @@ export class OutgoingStream {
     socket.once("close", () => {
       this.#socket = undefined;
       this.#heartbeatSentMs = undefined;
-      traffic.isActive = false;
-      traffic.disconnects += 1;
+      traffic.streams -= 1;
+      if (traffic.streams === 0) traffic.disconnects += 1;
       this.#timer?.cancel();
       const isConfirmed = isRecent(clock, this.#confirmedMs);
       if (!isConfirmed) this.#options.onUnconfirmed?.();
@@ -356,8 +358,8 @@ export class OutgoingStream {
       this.#heartbeatSentMs = connectedMs;
       socket.write(LINK_PROBE);
     }
-    this.#options.onUp(url);
-    this.#scheduleHeartbeat(url);
+    this.#options.onUp();
+    this.#scheduleHeartbeat();
   }
 
   #onData(chunk: Buffer): void {
@@ -372,19 +374,20 @@ export class OutgoingStream {
     this.#confirmedMs = clock.monotonicMs();
     traffic.recordRoundTrip(this.#confirmedMs - this.#heartbeatSentMs);
     this.#heartbeatSentMs = this.#probingSinceMs = undefined;
+    this.#options.onConfirmed();
   }
 
   /**
    * Sends our cluster's origin id if it became known after the stream was opened. A peer from a different
    * cluster rejects the request, and the stream is then closed.
    */
-  #sendOrigin(url: string): void {
+  #sendOrigin(): void {
     const { dialer, identity, peerId: to } = this.#options;
     if (this.#isOriginSent || identity.originId?.() === undefined) return;
     this.#isOriginSent = true;
     const socket = this.#socket;
     const call = { dialer, identity, to, method: "GET", path: PATHS.version } as const;
-    callPeer(url, { ...call, timeoutMs: this.#options.dialTimeoutMs }).then(
+    callPeer(this.#url, { ...call, timeoutMs: this.#options.dialTimeoutMs }).then(
       ({ status }) => {
         if (status === STATUS_MISMATCH) socket?.destroy();
       },
@@ -394,20 +397,20 @@ export class OutgoingStream {
     );
   }
 
-  #scheduleHeartbeat(url: string): void {
+  #scheduleHeartbeat(): void {
     const { clock } = this.#options;
     this.#timer = clock.setTimer(LINK_HEARTBEAT_INTERVAL_MS, () => {
       if (this.#idle?.hasTimedOut() === true) this.#socket?.destroy();
       this.#heartbeatSentMs ??= clock.monotonicMs();
       if (this.#socket?.writable === true) this.#socket.write(LINK_HEARTBEAT);
-      this.#sendOrigin(url);
-      this.#scheduleHeartbeat(url);
+      this.#sendOrigin();
+      this.#scheduleHeartbeat();
     });
   }
 
   #onDialFailed(failure: LinkFailure, delayMs = REDIAL_DELAY_MS): void {
     this.#omitsUpgrade = false;
-    this.#redial(failure, delayMs);
+    this.#redial(failure, this.#options.isSpare() ? REJECTED_REDIAL_DELAY_MS : delayMs);
     if (this.#isClosed) return;
     this.#hasDialFailed = true;
     this.#options.onDialFailed();

@@ -42,8 +42,9 @@ function getPeer({ one }: PeerPair): PeerRequests {
 
 /** Renews as with a leader that serves no calls on its stream. */
 function renewMany({ one, relay }: PeerPair, count: number, connections: PeerConnections) {
-  const target = { dialer, identity: one.identity, to: 2n, urls: [relay.url], timeoutMs: 30_000 };
-  const peer = createPeerRequests({ ...target, connections, getCalls: () => undefined });
+  const target = { dialer, identity: one.identity, to: 2n, timeoutMs: 30_000 };
+  const getRoutes = () => [{ url: relay.url, connections }];
+  const peer = createPeerRequests({ ...target, getRoutes, getCalls: () => undefined });
   return Array.from({ length: count }, (_none, i) => peer.leaseRenew(BigInt(i)));
 }
 
@@ -96,7 +97,8 @@ test("a non-idempotent request uses a dedicated connection", async () => {
   const two = await pair();
   const target = { dialer, identity: two.one.identity, to: 2n, timeoutMs: 30_000 };
   const relay = await Relay.to(two.two.port);
-  const pool = { urls: [relay.url], connections: createPool(), getCalls: () => undefined };
+  const routes = [{ url: relay.url, connections: createPool() }];
+  const pool = { getRoutes: () => routes, getCalls: () => undefined };
   const peer = createPeerRequests({ ...target, ...pool });
   await peer.leaseRenew(1n);
   await peer.promoteMember(7n);
@@ -111,7 +113,6 @@ async function collectFailures(requests: readonly Promise<unknown>[]): Promise<s
 const removals: Record<string, (pair: PeerPair) => unknown> = {
   "a member stops": ({ one }) => one.transport.close(),
   "a peer is removed": ({ one }) => one.transport.removePeer(2n),
-  "a peer moves": ({ one, two }) => one.transport.updatePeer(2n, [two.url]),
 };
 
 for (const [name, disconnect] of Object.entries(removals)) {

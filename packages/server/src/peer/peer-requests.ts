@@ -22,24 +22,32 @@ import type { PeerIdentity } from "./identity.ts";
 import { callPeer, type PeerCall, type PeerReply } from "./peer-client.ts";
 import type { PeerConnections } from "./peer-connections.ts";
 import { bodyOrThrow, checkReached } from "./peer-error.ts";
-import { PATHS } from "./protocol.ts";
+import { HEADERS, PATHS, STATUS_MISMATCH } from "./protocol.ts";
 import type { StreamCalls } from "./stream-calls.ts";
+
+export interface RequestRoute {
+  readonly url: string;
+  /** Pooled connections, used only for idempotent requests. */
+  readonly connections: PeerConnections;
+}
 
 export interface PeerRequestsOptions {
   readonly dialer: Dialer;
   readonly identity: PeerIdentity;
   readonly to: bigint;
-  readonly urls: readonly string[];
+  /** Called again after each failure, because the peer may have been reached at another URL in the meantime. */
+  readonly getRoutes: () => readonly RequestRoute[];
   readonly timeoutMs: number;
-  /** Pooled connections, used only for idempotent requests. */
-  readonly connections: PeerConnections;
   /** Lease requests use the Raft stream whenever it serves calls. */
   readonly getCalls: () => StreamCalls | undefined;
 }
 
-type Send = (url: string, call: PeerCall) => Promise<PeerReply>;
+type Send = (route: RequestRoute, call: PeerCall) => Promise<PeerReply>;
 
-/** Tries the peer's URLs in order until one succeeds. Rejects with the last error. */
+const pooled: Send = ({ url, connections }, call) => connections.call(url, call);
+const unpooled: Send = ({ url }, call) => callPeer(url, call);
+
+/** Tries the peer's URLs in order until the peer responds. Otherwise rejects with the first error. */
 async function post(
   options: PeerRequestsOptions,
   path: string,
@@ -49,27 +57,32 @@ async function post(
   const { dialer, identity, to, timeoutMs } = options;
   const target = { dialer, method: "POST", path, timeoutMs, identity, to } as const;
   const call = { ...target, ...(body && { body }) };
-  let failure: unknown = new Error("peer has no URL");
-  for (const url of options.urls) {
+  const failures = new Map<string, unknown>();
+  const next = () => options.getRoutes().find(({ url }) => !failures.has(url));
+  for (let route = next(); route !== undefined; route = next()) {
+    let isFromPeer = false;
     try {
-      const reply = await send(url, call);
+      const reply = await send(route, call);
       checkReached(reply);
+      isFromPeer = HEADERS.clusterId in reply.headers && reply.status !== STATUS_MISMATCH;
+      // A mistyped URL can lead to a web server that accepts any request.
+      if (!isFromPeer && reply.status === 200) throw new Error(`${route.url} is not a member`);
       return bodyOrThrow(reply);
     } catch (error) {
-      failure = error;
+      if (isFromPeer) throw error;
+      failures.set(route.url, error);
     }
   }
-  throw failure;
+  throw failures.size === 0 ? new Error("peer has no URL") : failures.values().next().value;
 }
 
 export function createPeerRequests(options: PeerRequestsOptions): PeerRequests {
-  const pooled: Send = (url, call) => options.connections.call(url, call);
   const postJson = (path: string, request: object): Promise<Buffer> =>
     post(options, path, pooled, Buffer.from(JSON.stringify(request)));
   return {
     needsConnectionPerLease: () => options.getCalls() === undefined,
     promoteMember: async (id) => {
-      await post(options, PATHS.promote + id.toString(), callPeer).catch((error: unknown) => {
+      await post(options, PATHS.promote + id.toString(), unpooled).catch((error: unknown) => {
         if (error instanceof EtcdError) throw error;
         throw EtcdError.from(EtcdErrors.timeoutDueToConnectionLost, { cause: error });
       });

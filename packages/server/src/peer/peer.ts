@@ -1,6 +1,10 @@
-/** One remote member: its URLs, our Raft streams to it, and the connection pool for requests. */
+/**
+ * One remote member. All traffic takes one route, which is replaced only when another has accepted a stream, because a
+ * member keeps listening at its old URL from `member update` until its restart.
+ */
 import type { ServerResponse } from "node:http";
-import type { Clock, Log, Random } from "../env/env.ts";
+import type { PeerLink } from "@kvorum/proto";
+import type { Clock, Log, Random, Timer } from "../env/env.ts";
 import type { PeerRequests } from "../member/interfaces.ts";
 import { formatId } from "../membership/member.ts";
 import type { Message } from "../raft/messages.ts";
@@ -9,7 +13,9 @@ import type { PeerIdentity } from "./identity.ts";
 import { MessageLanes } from "./message-lanes.ts";
 import type { LinkFailure } from "./outgoing-stream.ts";
 import { PeerConnections } from "./peer-connections.ts";
-import { createPeerRequests } from "./peer-requests.ts";
+import { createPeerRequests, type RequestRoute } from "./peer-requests.ts";
+import { getAssignedUrls, type PeerUrls, usesTls, withoutDowngrades } from "./peer-urls.ts";
+import { LINK_HEARTBEAT_INTERVAL_MS } from "./protocol.ts";
 import { Traffic } from "./traffic.ts";
 
 export interface PeerOptions {
@@ -18,6 +24,10 @@ export interface PeerOptions {
   /** This member's peer URLs, in case the peer does not know this member yet. */
   readonly localUrls: readonly string[];
   readonly hasMoved: () => boolean;
+  /** The last argument of `onReached` before this member was restarted. */
+  readonly reachedUrl: string | undefined;
+  /** Called, possibly repeatedly, with an assigned URL at which the peer has accepted a stream. */
+  readonly onReached: (url: string) => void;
   readonly leaderPriority: number;
   readonly requestTimeoutMs: number;
   readonly dialTimeoutMs: number;
@@ -34,114 +44,104 @@ export interface PeerOptions {
   readonly onClusterMismatch: (clusterId: bigint) => void;
   /** Called when the peer accepts our stream. */
   readonly onUp: () => void;
+  /** Called when a route over TLS replaces one in plaintext. */
+  readonly onSecured: () => void;
 }
 
-/** Where a peer may be found. */
-export interface PeerUrls {
-  /** From the member list. */
-  readonly listed: readonly string[];
-  /** The URLs that the peer is moving to. */
-  readonly planned: readonly string[];
-  /** The URLs that the connected peer says it has moved to. */
-  readonly announced: readonly string[];
+/** The Raft streams and the connection pool for one URL. */
+interface Route extends RequestRoute {
+  readonly lanes: MessageLanes;
 }
+
+const NO_URL: LinkFailure = { error: "peer has no URL", errorKind: "network" };
 
 export class Peer {
   readonly id: bigint;
   readonly traffic: Traffic = new Traffic();
+  readonly requests: PeerRequests;
   readonly #options: PeerOptions;
-  readonly #lanes: MessageLanes;
   #known: PeerUrls;
-  #urls: readonly string[];
-  #connections: PeerConnections;
-  #requests: PeerRequests;
-  #uploads = 0;
+  /** The last URL at which the peer accepted a stream. */
+  #reachedUrl: string | undefined;
+  /** The route in use, followed by the candidates to replace it. All are dialed at once, because any may drop packets. */
+  #routes: readonly Route[] = [];
+  readonly #draining = new Map<Route, Timer>();
+  #isDown = false;
   #unreachableReported = false;
 
   constructor(id: bigint, urls: readonly string[], options: PeerOptions) {
     this.id = id;
-    this.#known = { listed: urls, planned: [], announced: [] };
-    this.#urls = urls;
     this.#options = options;
-    this.#connections = new PeerConnections(options.clock, options.dialer.pooledMax);
-    this.#requests = this.#createRequests();
-    const { dialer, identity, localUrls, leaderPriority, streamIdleTimeoutMs, clock, log } =
-      options;
-    const { onRemoved, onClusterMismatch, onUp } = options;
-    this.#lanes = new MessageLanes(urls, {
-      dialer,
-      identity,
-      localUrls,
-      hasMoved: options.hasMoved,
-      leaderPriority,
-      peerId: id,
-      traffic: this.traffic,
-      idleTimeoutMs: streamIdleTimeoutMs,
-      requestTimeoutMs: options.requestTimeoutMs,
-      dialTimeoutMs: options.dialTimeoutMs,
-      clock,
-      random: options.random,
-      onRemoved,
-      onClusterMismatch,
-      onDialFailed: options.onDialFailed,
-      onUp: () => {
-        log.info("connected to peer", { "remote-peer-id": formatId(id) });
-        onUp();
-      },
-      onDown: (reason) =>
-        log.warn("lost connection to peer", { "remote-peer-id": formatId(id), reason }),
+    this.#known = { listed: urls, planned: [], announced: [], advertised: [] };
+    this.#reachedUrl = options.reachedUrl;
+    this.requests = createPeerRequests({
+      dialer: options.dialer,
+      identity: options.identity,
+      to: id,
+      timeoutMs: options.requestTimeoutMs,
+      getRoutes: () => this.#routes,
+      getCalls: () => this.#lanes?.control.calls,
     });
+    this.#updateRoutes();
   }
 
-  get requests(): PeerRequests {
-    return this.#requests;
-  }
-
-  get roundTripMs(): number {
-    return this.#lanes.control.roundTripMs;
+  get roundTripMs(): number | undefined {
+    return this.#lanes?.control.roundTripMs;
   }
 
   /** Why messages do not reach the peer; undefined if they do. */
   get sendFailure(): LinkFailure | undefined {
-    return this.#lanes.failure;
+    const lanes = this.#lanes;
+    if (lanes?.control.isConnected === true) return lanes.failure;
+    // The operator has to repair the URL at which the peer should be, not its former one.
+    return this.#findFailure([...getAssignedUrls(this.#known), ...this.#known.announced]) ?? NO_URL;
+  }
+
+  /** Empty unless the peer is connected at a URL that the member list lacks. */
+  get urlMismatch(): Pick<PeerLink, "unlistedURL" | "listedURLError"> {
+    const { url } = this;
+    const { listed } = this.#known;
+    if (url === undefined || !this.isConnected || listed.includes(url)) return {};
+    const error = this.#findFailure(listed)?.error;
+    return { unlistedURL: url, ...(error !== undefined && { listedURLError: error }) };
+  }
+
+  get isConnected(): boolean {
+    return this.#lanes?.control.isConnected === true;
   }
 
   get hasDialFailed(): boolean {
-    return this.#lanes.control.hasDialFailed;
+    return this.#lanes?.control.hasDialFailed === true;
   }
 
-  get urls(): readonly string[] {
-    return this.#urls;
+  /** The URL in use, or undefined if the peer has none. */
+  get url(): string | undefined {
+    return this.#routes[0]?.url;
+  }
+
+  /** Returns where to call back a peer whose request for a stream has `advertised` these URLs. */
+  getCallbackUrls(advertised: readonly string[], hasMoved: boolean): string[] {
+    const claimed =
+      hasMoved || this.hasDialFailed ? withoutDowngrades(advertised, this.#known) : [];
+    return [...new Set([...this.#routes.map(({ url }) => url), ...claimed])];
   }
 
   acceptCallback(token: string, response: ServerResponse): boolean {
-    return this.#lanes.acceptCallback(token, response);
+    return this.#routes.some(({ lanes }) => lanes.acceptCallback(token, response));
   }
 
   reconnect(): void {
-    this.#lanes.control.reconnect();
+    for (const { lanes } of this.#routes) lanes.control.reconnect();
   }
 
   setUrls(changes: Partial<PeerUrls>): void {
     this.#known = { ...this.#known, ...changes };
-    const { listed, planned, announced } = this.#known;
-    const urls = announced.length > 0 ? announced : [...new Set([...listed, ...planned])];
-    if (urls.join() === this.#urls.join()) return;
-    this.#urls = urls;
-    this.#lanes.control.setUrls(urls);
-    this.#connections.close();
-    this.#connections = new PeerConnections(this.#options.clock, this.#options.dialer.pooledMax);
-    this.#requests = this.#createRequests();
-  }
-
-  /** Returns the URL for the next snapshot upload, in round-robin order, or undefined if the peer has no URL. */
-  nextUploadUrl(): string | undefined {
-    return this.#urls[this.#uploads++ % this.#urls.length];
+    this.#updateRoutes();
   }
 
   /** Returns the messages that were dropped. */
   send(messages: readonly Message[]): readonly Message[] {
-    const unsent = this.#lanes.send(messages);
+    const unsent = this.#lanes?.send(messages) ?? messages;
     const sent = unsent.length === 0;
     this.traffic.sent += messages.length - unsent.length;
     this.traffic.unsent += unsent.length;
@@ -152,14 +152,121 @@ export class Peer {
   }
 
   close(): void {
-    this.#lanes.close();
-    this.#connections.close();
+    for (const route of [...this.#routes, ...this.#draining.keys()]) this.#closeRoute(route);
+    this.#routes = [];
   }
 
-  #createRequests(): PeerRequests {
-    const { dialer, identity, requestTimeoutMs: timeoutMs } = this.#options;
-    const target = { dialer, identity, to: this.id, urls: this.#urls, timeoutMs };
-    const getCalls = () => this.#lanes.control.calls;
-    return createPeerRequests({ ...target, connections: this.#connections, getCalls });
+  get #lanes(): MessageLanes | undefined {
+    return this.#routes[0]?.lanes;
+  }
+
+  #findFailure(urls: readonly string[]): LinkFailure | undefined {
+    const failures = this.#routes.flatMap(({ url, lanes }) =>
+      urls.includes(url) ? (lanes.failure ?? []) : [],
+    );
+    // A rejection says more than an address that the peer has left.
+    return failures.find(({ errorKind }) => errorKind !== "network") ?? failures[0];
+  }
+
+  #chooseUrls(): string[] {
+    const known = this.#known;
+    const assigned = getAssignedUrls(known);
+    const current = this.#reachedUrl ?? assigned[0];
+    if (current === undefined) return [];
+    if (!this.#isDown) return assigned.includes(current) ? [current] : [current, ...assigned];
+    // A peer that reaches this member may know better than the member list, or than this copy of the list.
+    const claimed = [...known.announced, ...(this.hasDialFailed ? known.advertised : [])];
+    return [current, ...assigned, ...withoutDowngrades(claimed, known)];
+  }
+
+  #updateRoutes(): void {
+    const previous = this.#routes;
+    this.#routes = [...new Set(this.#chooseUrls())].map(
+      (url) => previous.find((route) => route.url === url) ?? this.#openRoute(url),
+    );
+    for (const route of previous) if (!this.#routes.includes(route)) this.#retire(route);
+    const url = this.#reachedUrl;
+    if (url !== undefined && getAssignedUrls(this.#known).includes(url)) {
+      this.#options.onReached(url);
+    }
+  }
+
+  #openRoute(url: string): Route {
+    const options = this.#options;
+    const isInUse = (): boolean => this.#lanes === lanes;
+    const ifInUse =
+      <Args extends unknown[]>(callback: (...args: Args) => void) =>
+      (...args: Args): void => {
+        if (isInUse()) callback(...args);
+      };
+    const lanes: MessageLanes = new MessageLanes(url, {
+      ...options,
+      peerId: this.id,
+      traffic: this.traffic,
+      idleTimeoutMs: options.streamIdleTimeoutMs,
+      isSpare: () => !isInUse() && this.isConnected,
+      onUp: () => this.#onUp(url),
+      onDown: ifInUse((reason) => this.#onDown(reason)),
+      onConfirmed: ifInUse(() => this.#onConfirmed()),
+      onDialFailed: ifInUse(() => {
+        this.#updateRoutes();
+        options.onDialFailed();
+      }),
+      onClusterMismatch: (clusterId) => {
+        const isExpected = getAssignedUrls(this.#known).includes(url);
+        if (isExpected && !this.isConnected) options.onClusterMismatch(clusterId);
+      },
+    });
+    return {
+      url,
+      lanes,
+      connections: new PeerConnections(options.clock, options.dialer.pooledMax),
+    };
+  }
+
+  #onUp(url: string): void {
+    const { log, onUp, onSecured } = this.#options;
+    const isSecured = usesTls(url) && !usesTls(this.url ?? url);
+    this.#reachedUrl = url;
+    this.#isDown = false;
+    this.#updateRoutes();
+    log.info("connected to peer", { "remote-peer-id": formatId(this.id), "remote-peer-url": url });
+    onUp();
+    if (isSecured) onSecured();
+  }
+
+  #onDown(reason: string): void {
+    this.#options.log.warn("lost connection to peer", {
+      "remote-peer-id": formatId(this.id),
+      reason,
+    });
+    this.#isDown = true;
+    this.#updateRoutes();
+  }
+
+  /**
+   * The peer runs at the URL in use, so any other that it has advertised comes from outdated flags, or from a copy of the
+   * peer, which must not take its place during a restart.
+   */
+  #onConfirmed(): void {
+    if (this.#known.advertised.length > 0) this.setUrls({ advertised: [] });
+  }
+
+  /** A working route gets the time to deliver what is in flight, because a lost proposal fails a client's write. */
+  #retire(route: Route): void {
+    if (route.lanes.failure !== undefined) return this.#closeRoute(route);
+    route.lanes.drain();
+    const drainMs = LINK_HEARTBEAT_INTERVAL_MS + this.traffic.recoveryMs;
+    this.#draining.set(
+      route,
+      this.#options.clock.setTimer(drainMs, () => this.#closeRoute(route)),
+    );
+  }
+
+  #closeRoute(route: Route): void {
+    this.#draining.get(route)?.cancel();
+    this.#draining.delete(route);
+    route.lanes.close();
+    route.connections.close();
   }
 }

@@ -50,7 +50,7 @@ export const HEADERS = {
   leaderPriority: "x-leader-priority",
   /** The sender's peer URLs, comma-separated. */
   peerUrls: "x-peerurls",
-  /** Present if the sender was moved to its `peerUrls`, which then take precedence over a stale member list. */
+  /** Present if the sender was moved to its `peerUrls`, which are then dialed beside those of a stale member list. */
   moved: "x-kvorum-moved",
   /** Present if the member that accepts a stream serves calls on it. Not sent by 0.4.0 and earlier. */
   calls: "x-kvorum-calls",

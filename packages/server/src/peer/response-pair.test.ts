@@ -91,7 +91,7 @@ test("behind a proxy, an unknown member is called back, and a removed one is tol
 });
 
 test("a failed callback is reported, and one without the dial's token gets no messages", async () => {
-  const [one, two] = [await startPeer({ id: 1n }), await startPeer({ id: 2n })];
+  const [one, two] = [await startPeer({ id: 1n, advertised: [] }), await startPeer({ id: 2n })];
   const wrong = await startPeer({ id: 3n });
   two.transport.addPeer(1n, [wrong.url]);
   one.transport.addPeer(2n, [(await startHttpProxy(two.port)).url]);

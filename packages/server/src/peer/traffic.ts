@@ -6,7 +6,8 @@ import { exponentialBounds, Histogram } from "../metrics/histogram.ts";
 const RECOVERY_ROUND_TRIPS = 5;
 
 export class Traffic {
-  isActive = false;
+  /** Open control streams. There are two for a moment when one replaces another. */
+  streams = 0;
   disconnects = 0;
   /** Bytes of Raft messages; snapshots are not counted. */
   sentBytes = 0;
@@ -52,7 +53,7 @@ export function trafficMetrics(localId: bigint, peers: readonly PeerTraffic[]): 
     gauge(
       "etcd_network_active_peers",
       "Whether the stream to a peer is active: 1 if it is, 0 otherwise.",
-      byLocalAndRemote(({ isActive }) => Number(isActive)),
+      byLocalAndRemote(({ streams }) => Number(streams > 0)),
     ),
     counter(
       "etcd_network_disconnected_peers_total",

@@ -233,17 +233,18 @@ test("metrics report each peer's traffic and round-trip time", async () => {
 test("snapshots are sent to any reachable URL, and only to the intended member", async () => {
   const [one, two] = await startPair();
   one.transport.updatePeer(2n, ["http://127.0.0.1:1", two.url]);
+  await sendWhenUp(one, heartbeat(1n, 2n));
   async function* chunks(): AsyncGenerator<Uint8Array> {
     yield Buffer.from("all ");
     yield await Promise.resolve(Buffer.from("of it"));
   }
   const send = (): Promise<void> =>
     one.transport.sendSnapshot(createMessage("MsgSnap", 2n), chunks());
-  await assert.rejects(send());
   await send();
   assert.equal(await two.host.snapshots.next(), "all of it");
   const three = await startPeer({ id: 3n });
-  one.transport.updatePeer(2n, [three.url]);
+  one.transport.removePeer(2n);
+  one.transport.addPeer(2n, [three.url]);
   await assert.rejects(send(), /412/);
 });
 

@@ -17,7 +17,8 @@ import { uploadToPeer } from "./peer-client.ts";
 import { bodyOrThrow } from "./peer-error.ts";
 import { Peer } from "./peer.ts";
 import { PATHS } from "./protocol.ts";
-import { callBack, type PeerStream } from "./response-pair.ts";
+import type { ReachedUrls } from "./reached-urls.ts";
+import { callBack, type PeerStream, ResponsePair } from "./response-pair.ts";
 import { SilentStreamDetector } from "./silent-stream-detector.ts";
 import { type PeerTraffic, trafficMetrics } from "./traffic.ts";
 
@@ -34,6 +35,8 @@ export interface PeerTransportOptions {
   readonly identity: PeerIdentity;
   /** This member's peer URLs, sent to peers that may not know it yet. */
   readonly localUrls: readonly string[];
+  /** Without it, a restart forgets the former URLs of peers. */
+  readonly reached?: ReachedUrls | undefined;
   /** Our `--leader-priority`, advertised to all peers. Defaults to 0. */
   readonly leaderPriority?: number;
   /** Timeout for requests to a peer, other than snapshot uploads. */
@@ -88,7 +91,7 @@ export class PeerTransport implements Transport {
     if (!this.#supportsLog(message.to)) {
       throw new Error("the peer's release is too old or not known yet");
     }
-    const url = this.#peers.get(message.to)?.nextUploadUrl();
+    const url = this.#peers.get(message.to)?.url;
     if (url === undefined) throw new Error("no such peer");
     const call = {
       dialer: this.#options.dialer,
@@ -104,8 +107,12 @@ export class PeerTransport implements Transport {
 
   addPeer(id: NodeId, peerURLs: readonly string[]): void {
     this.#unknownPeers.delete(id);
-    if (this.#peers.has(id)) return this.updatePeer(id, peerURLs);
-    const { dialer, env, identity, localUrls, receiver, onRemoved } = this.#options;
+    if (this.#peers.has(id)) this.updatePeer(id, peerURLs);
+    else this.#createPeer(id, peerURLs);
+  }
+
+  #createPeer(id: NodeId, peerURLs: readonly string[]): void {
+    const { dialer, env, identity, localUrls, reached, receiver, onRemoved } = this.#options;
     const {
       leaderPriority = 0,
       requestTimeoutMs,
@@ -116,6 +123,11 @@ export class PeerTransport implements Transport {
       dialer,
       identity,
       localUrls,
+      reachedUrl: reached?.get(id),
+      onReached: (url) => {
+        // No operator has assigned the URLs of an unknown peer.
+        if (!this.#unknownPeers.has(id)) reached?.set(id, url);
+      },
       hasMoved: () => this.#hasMoved,
       leaderPriority,
       requestTimeoutMs,
@@ -126,6 +138,8 @@ export class PeerTransport implements Transport {
       random: env.random,
       onRemoved: () => onRemoved(id),
       onUp: () => this.#mismatchedClusters.delete(id),
+      // A callback may have used the plaintext URL.
+      onSecured: () => this.#incoming.closeCallbacks(id),
       onClusterMismatch: (clusterId) => this.#reportClusterMismatch(id, clusterId),
       onUnreachable: () => receiver.reportUnreachable(id),
       onDialFailed: () => this.#reportIfDown(id),
@@ -148,9 +162,16 @@ export class PeerTransport implements Transport {
     }
   }
 
-  /** Call when a peer opens a stream, with the URLs that it has moved to, or none. They apply while it is connected. */
-  recordMove(id: NodeId, announced: readonly string[]): void {
-    this.#peers.get(id)?.setUrls({ announced });
+  /** Call when a peer opens a stream, with the URLs that it advertises. They apply while it is connected. */
+  recordUrls(id: NodeId, advertised: readonly string[], hasMoved: boolean): void {
+    this.#peers.get(id)?.setUrls({ advertised, announced: hasMoved ? advertised : [] });
+  }
+
+  /** Returns the URL at which the peer is connected, provided that an operator has assigned it, now or formerly. */
+  trustedUrl(id: NodeId): string | undefined {
+    const peer = this.#peers.get(id);
+    const url = this.#options.reached?.get(id);
+    return peer?.isConnected === true && peer.url === url ? url : undefined;
   }
 
   removePeer(id: NodeId): void {
@@ -185,11 +206,11 @@ export class PeerTransport implements Transport {
     this.#incoming.add(id, socket);
     const isUnknown = !this.#peers.has(id) && id !== this.#options.identity.memberId;
     if (!isUnknown || urls.length === 0 || this.#unknownPeers.size >= UNKNOWN_PEERS_MAX) return;
-    this.addPeer(id, urls);
     this.#unknownPeers.add(id);
+    this.#createPeer(id, urls);
   }
 
-  /** Requests the messages of a peer whose stream was not upgraded. `advertised` applies if it is unknown or has moved. */
+  /** Requests the messages of a peer whose stream was not upgraded. */
   callBack(
     id: NodeId,
     token: string,
@@ -200,7 +221,7 @@ export class PeerTransport implements Transport {
     }: { advertised: string[]; hasMoved: boolean; signal: AbortSignal },
   ): Promise<IncomingMessage> {
     const { dialer, identity, dialTimeoutMs: timeoutMs } = this.#options;
-    const urls = (hasMoved ? undefined : this.#peers.get(id)?.urls) ?? advertised;
+    const urls = this.#peers.get(id)?.getCallbackUrls(advertised, hasMoved) ?? advertised;
     return callBack(urls, token, { dialer, identity, to: id, timeoutMs, signal });
   }
 
@@ -223,11 +244,15 @@ export class PeerTransport implements Transport {
   }
 
   get links(): PeerLink[] {
-    return [...this.#peers.values()].map(({ id, sendFailure }) => ({
+    return [...this.#peers.values()].map(({ id, sendFailure, urlMismatch }) => ({
       id: formatId(id),
       canSend: sendFailure === undefined,
       canReceive: this.#incoming.isReceiving(id),
       ...sendFailure,
+      ...urlMismatch,
+      ...(urlMismatch.unlistedURL !== undefined && {
+        wasListed: this.trustedUrl(id) !== undefined,
+      }),
     }));
   }
 
@@ -249,7 +274,7 @@ export class PeerTransport implements Transport {
     if (traffic !== undefined) traffic.receivedBytes += socket.bytesRead;
     const isDisconnected = this.#incoming.activeSince(id) === undefined;
     if (isDisconnected && this.#unknownPeers.has(id)) this.#dropPeer(id);
-    else if (isDisconnected) this.recordMove(id, []);
+    else if (isDisconnected) this.recordUrls(id, [], false);
     this.#reportIfDown(id);
   }
 
@@ -294,6 +319,7 @@ export class PeerTransport implements Transport {
     this.#peers.delete(id);
     this.#unknownPeers.delete(id);
     this.#mismatchedClusters.delete(id);
+    this.#options.reached?.set(id, undefined);
     this.#builds.remove(id);
     this.#priorities.delete(id);
   }
@@ -303,7 +329,7 @@ export class PeerTransport implements Transport {
     this.#incoming.closeAll();
     for (const peer of this.#peers.values()) peer.close();
     this.#peers.clear();
-    return Promise.resolve();
+    return this.#options.reached?.flush() ?? Promise.resolve();
   }
 }
 
@@ -401,6 +427,12 @@ class IncomingStreams {
 
   close(id: NodeId): void {
     for (const socket of this.#streams.get(id)?.sockets ?? []) socket.destroy();
+  }
+
+  closeCallbacks(id: NodeId): void {
+    for (const socket of this.#streams.get(id)?.sockets ?? []) {
+      if (socket instanceof ResponsePair) socket.destroy();
+    }
   }
 
   closeAll(): void {

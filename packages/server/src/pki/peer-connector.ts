@@ -36,6 +36,8 @@ export interface ConnectorOptions {
   /** Undefined without peer mTLS. */
   readonly tls: TlsConfig | undefined;
   readonly localAddress: string | undefined;
+  /** The URL of the Raft stream to a member, if an operator has set it. After `member update` it is a former one. */
+  readonly connectedUrl?: (id: bigint) => string | undefined;
   readonly electionTimeoutMs: number;
 }
 
@@ -75,6 +77,8 @@ export function connectToPeer(
   const [listed, planned] = [peer.peerURLs, cluster.plannedUrls(peer.id)];
   const isConnected = cluster.connectedSince(peer.id) !== undefined;
   const urls = isConnected ? [...listed, ...planned] : [...planned, ...listed];
+  const connected = options.connectedUrl?.(peer.id);
+  if (connected !== undefined) urls.unshift(connected);
   const member = { ...peer, peerURLs: [...new Set(urls)] };
   const bind =
     <Name extends keyof PeerOperations>(name: Name) =>

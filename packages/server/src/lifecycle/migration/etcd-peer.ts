@@ -80,6 +80,8 @@ export class EtcdPeer {
   readonly #dialRequests: ClientRequest[] = [];
   #timer: Timer | undefined;
   #dials = 0;
+  /** Where etcd last accepted a stream. It keeps listening there from `member update` until its restart. */
+  #reachedUrl: string | undefined;
   #posts = 0;
   #loggedProblem: string | undefined;
   #error = "not connected yet";
@@ -97,6 +99,7 @@ export class EtcdPeer {
 
   get link(): PeerLink {
     const canSend = this.#outgoing.has("messages");
+    const isUnlisted = this.activeSince !== undefined && !this.urls.includes(this.#url);
     const failure = {
       error: this.problem ?? `etcd has not dialed this member (${this.#error})`,
       errorKind: this.problem === undefined ? "network" : "refused",
@@ -106,6 +109,7 @@ export class EtcdPeer {
       canSend,
       canReceive: this.activeSince !== undefined,
       ...(!canSend && failure),
+      ...(isUnlisted && { unlistedURL: this.#url, wasListed: true }),
     };
   }
 
@@ -228,7 +232,11 @@ export class EtcdPeer {
   }
 
   get #url(): string {
-    return this.urls[this.#dials % this.urls.length] ?? "";
+    const reached = this.#reachedUrl;
+    if (reached !== undefined && this.activeSince !== undefined) return reached;
+    const urls =
+      reached === undefined || this.urls.includes(reached) ? this.urls : [...this.urls, reached];
+    return urls[this.#dials % urls.length] ?? "";
   }
 
   #call(request: Parameters<SendRequest>[0]): PeerCall {
@@ -266,7 +274,10 @@ export class EtcdPeer {
   #schedule(delayMs: number): void {
     if (this.#closed.signal.aborted) return;
     this.#timer = this.#options.env.clock.setTimer(delayMs, () => {
-      if (this.#options.isKvorum()) return this.#schedule(IDLE_CHECK_MS);
+      if (this.#options.isKvorum()) {
+        this.#reachedUrl = undefined;
+        return this.#schedule(IDLE_CHECK_MS);
+      }
       if (this.problem === undefined) void this.#dial().then(() => this.#schedule(REDIAL_MS));
       else void this.#pollVersion().then(() => this.#schedule(IDLE_CHECK_MS));
     });
@@ -284,6 +295,7 @@ export class EtcdPeer {
   /** Resolves when the stream has ended. Never rejects. */
   async #dial(): Promise<void> {
     try {
+      const url = this.#url;
       const response = await this.#openStream("messages");
       const { headers, statusCode } = response;
       const isOwnCluster =
@@ -292,7 +304,7 @@ export class EtcdPeer {
       this.setVersion(version);
       if (version !== undefined && statusCode === STATUS_REMOVED) this.#options.onRemoved();
       if (this.problem !== undefined) return;
-      if (version !== undefined && statusCode === 200) return await this.#read(response);
+      if (version !== undefined && statusCode === 200) return await this.#read(response, url);
       this.#error = `the peer responded with status ${statusCode}`;
       // The URL may lead to another member.
       this.#dials += 1;
@@ -340,7 +352,10 @@ export class EtcdPeer {
    * etcd would send appends on the first stream too. But it keeps the second one of the process that this member has
    * replaced, and counts the member as down once a write to that fails.
    */
-  async #read(messages: IncomingMessage): Promise<void> {
+  async #read(messages: IncomingMessage, url: string): Promise<void> {
+    this.#reachedUrl = url;
+    // The next dial starts with a listed URL.
+    this.#dials = Math.max(0, this.urls.indexOf(url));
     this.activeSince = this.#options.env.clock.monotonicMs();
     this.#liveAfter = undefined;
     const read = async (kind: StreamKind, response: IncomingMessage): Promise<void> => {

@@ -12,6 +12,7 @@ import type { Message } from "../../raft/messages.ts";
 import { Dialer } from "../dialer.ts";
 import type { PeerIdentity } from "../identity.ts";
 import { DIAL_TIMEOUT_MS, HEADERS, PATHS, STREAM_PROTOCOL } from "../protocol.ts";
+import type { ReachedUrls } from "../reached-urls.ts";
 import { PeerServer } from "../server.ts";
 import { PeerTransport } from "../transport.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
@@ -163,6 +164,9 @@ export interface PeerFixtureOptions {
   readonly streamIdleTimeoutMs?: number;
   /** Certificate, key and CA for both directions. Connections are plaintext if omitted. */
   readonly tls?: SecureContextOptions;
+  readonly reached?: ReachedUrls;
+  /** Default: the URL at which it listens. */
+  readonly advertised?: readonly string[];
 }
 
 /** Starts a peer that is closed automatically when the test ends. */
@@ -181,7 +185,8 @@ export async function startPeer(options: PeerFixtureOptions): Promise<PeerFixtur
     dialer: new Dialer(() => tls ?? {}),
     env: { clock, log: silentLog, random: nodeRandom },
     identity,
-    localUrls: [url],
+    localUrls: options.advertised ?? [url],
+    reached: options.reached,
     // Some tests send hundreds of requests at once, which is slow on a busy machine.
     requestTimeoutMs: 30_000,
     dialTimeoutMs: DIAL_TIMEOUT_MS,
