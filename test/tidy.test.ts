@@ -224,6 +224,11 @@ const BANS: readonly Ban[] = [
     appliesTo: (file) => inServer(file) && /\/member\/log\/(?!.*\.test\.)/.test(relativePath(file)),
   },
   {
+    pattern: /\b(?:isMigrating|etcdMinor|checkFinalized|findEtcdSubstitute)\b|\/state\/etcd-/,
+    message: "a migration's rules reach the member only through member/cluster-rules.ts",
+    appliesTo: (file) => inServer(file) && file.includes("/src/member/"),
+  },
+  {
     pattern: /\bMath\.random\(|\bcrypto\.random|\brandomBytes\(|\brandomUUID\(/,
     message: "randomness comes from env's Random",
     appliesTo: (file) => inServer(file) && !isEnvOrMain(file),

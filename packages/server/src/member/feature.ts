@@ -14,6 +14,7 @@ import type { ServiceOptions } from "./services/service-options.ts";
 import type { LowDiskMonitor } from "./space/low-disk-monitor.ts";
 import type { MemoryGuard } from "./space/memory-guard.ts";
 import type { SpaceGuard } from "./space/space-guard.ts";
+import type { ClusterRules } from "./cluster-rules.ts";
 
 export interface Feature<Running extends RunningFeature = RunningFeature> extends OpenSteps {
   /** Called once the member is assembled, before it contacts its peers. */
@@ -53,6 +54,8 @@ export interface MemberParts extends ServiceOptions {
   readonly memory: MemoryGuard;
   /** Complete only once all features are attached. */
   readonly hooks: Readonly<MemberHooks>;
+  /** The part of `hooks` that adapts the member to its cluster. */
+  readonly rules: ClusterRules;
 }
 
 /** The parts of a running member that a feature receives. */

@@ -3,9 +3,11 @@ import { EtcdError, GrpcCode, type MemberFault } from "@kvorum/proto";
 import type { EntryApplierOptions } from "./log/entry-applier.ts";
 import type { PeerRequests } from "./interfaces.ts";
 import type { RaftRequest } from "../state/raft-request.ts";
+import { type ClusterRules, NATIVE_RULES } from "./cluster-rules.ts";
 
 export interface MemberHooks
-  extends Required<Pick<EntryApplierOptions, "onEtcdEntry" | "switchStore">>,
+  extends ClusterRules,
+    Pick<EntryApplierOptions, "switchStore">,
     Pick<PeerRequests, "diagnose" | "erase" | "historyChunk" | "historySegments" | "restoreSpace"> {
   /** The log after this index must not be released. */
   retainedAfter(): number;
@@ -23,18 +25,10 @@ export interface MemberHooks
   haltFault(): MemberFault | undefined;
   /** Runs a password check. */
   checkPassword(check: () => Promise<boolean>): Promise<boolean>;
-  /** True for a learner in an etcd cluster that serves reads and proposes nothing. */
-  isShadow(): boolean;
   /** Resolves to the directories that hold etcd's files from before the member was converted. */
   findEtcdFiles(): Promise<readonly string[]>;
-  /** Throws an `EtcdError` if the request, or the membership change, must not reach etcd. */
-  checkForEtcd(proposal: RaftRequest | ProposedChange): void;
-}
-
-export interface ProposedChange {
-  /** The new URLs, if the change has any. */
-  readonly peerURLs: readonly string[];
-  readonly isLearnerUpdate?: boolean;
+  /** Called before an entry with an etcd mark is applied. It may be skipped for a local proposal. */
+  onEtcdEntry(request: RaftRequest, bytes: number): void;
 }
 
 function unavailable(): Promise<never> {
@@ -42,6 +36,7 @@ function unavailable(): Promise<never> {
 }
 
 export const DEFAULT_HOOKS: Readonly<MemberHooks> = {
+  ...NATIVE_RULES,
   retainedAfter: () => Infinity,
   unarchivedAfter: () => Infinity,
   isArchived: () => true,
@@ -50,9 +45,7 @@ export const DEFAULT_HOOKS: Readonly<MemberHooks> = {
   checkRemoval: (_reporterId, handle) => handle(true),
   haltFault: () => undefined,
   checkPassword: (check) => check(),
-  isShadow: () => false,
   findEtcdFiles: () => Promise.resolve([]),
-  checkForEtcd: () => undefined,
   onEtcdEntry: () => undefined,
   switchStore: unavailable,
   diagnose: unavailable,

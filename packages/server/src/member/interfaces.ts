@@ -401,8 +401,11 @@ export interface PeerHandler extends PeerRequests, TransportReceiver {
   /** The oldest release that supports every request in the log. Older members would ignore some of them. */
   readonly neededRelease: string;
   readonly neededCapabilities: readonly string[];
-  /** Called when the peer `reporterId` reports that this member was removed from the cluster. */
-  removedFromCluster(reporterId: bigint, isEtcd?: boolean): void;
+  /**
+   * Called when the peer `reporterId` reports that this member was removed from the cluster. The report is final if the
+   * peer, like etcd, takes part in no rescue and cannot respond to the query that would confirm it.
+   */
+  removedFromCluster(reporterId: bigint, isFinal?: boolean): void;
   /** Called when a member of another cluster responds at the URL of member `id`, once per such member. */
   reportClusterMismatch(id: bigint, clusterId: bigint): void;
 }

@@ -154,7 +154,7 @@ export class MemberApi implements MemberInterface {
 
   async releases(feature?: string): Promise<readonly MemberRelease[]> {
     await this.#member.core.reads.wait();
-    if (feature !== undefined) this.#member.core.state.cluster.checkFinalized(feature);
+    if (feature !== undefined) this.#member.rules.checkExtension(feature);
     return this.#member.releases.list();
   }
 
@@ -197,7 +197,7 @@ export class MemberApi implements MemberInterface {
   }
 
   get isLearner(): boolean {
-    return this.#member.isLearner && !this.#member.isReadReplica && !this.#member.isShadow;
+    return this.#member.isLearner && !this.#member.isReadReplica && !this.#member.rules.isShadow();
   }
 
   checkHealth(): Promise<readonly MemberFault[]> {

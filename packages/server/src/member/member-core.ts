@@ -138,7 +138,7 @@ export class MemberCore {
       learnersMax: settings.flags["max-learners"],
       log,
       applyConfChange: (change) => this.node.applyConfChange(change),
-      onEtcdEntry: (request, bytes) => context.hooks.onEtcdEntry(request, bytes),
+      rules: context.hooks,
       onRemoved: context.onRemoved,
       switchStore: (...commit) => context.hooks.switchStore(...commit),
     });
@@ -168,8 +168,7 @@ export class MemberCore {
       requestBytesMax: settings.requestBytesMax,
       onQueued: () => this.driver.wake(),
       authorize: (request) => this.#authorize(request),
-      etcdMinor: () => opened.state.cluster.etcdMinor,
-      checkForEtcd: (request) => this.#context.hooks.checkForEtcd(request),
+      rules: this.#context.hooks,
       reads: this.reads,
       timeoutError: (startMs) => this.#timeoutError(startMs),
     });

@@ -11,7 +11,6 @@ import { AuthService } from "./services/auth-service.ts";
 import { KvService } from "./services/kv-service.ts";
 import { LeaseService } from "./services/lease-service.ts";
 import { MaintenanceService } from "./services/maintenance-service.ts";
-import type { ProposedChange } from "./hooks.ts";
 import { MembershipService } from "./services/membership-service.ts";
 import { ReconfigurationGuard } from "./services/reconfiguration-guard.ts";
 import { SimpleTokenProvider } from "./services/simple-token-provider.ts";
@@ -55,11 +54,7 @@ export function createAuth(parts: MemberParts): AuthService {
   const options = { ...parts, lookahead: parts.core.lookahead };
   const tokens =
     tokenSigner === undefined
-      ? new SimpleTokenProvider({
-          ...options,
-          random: env.random,
-          isShadow: () => parts.hooks.isShadow(),
-        })
+      ? new SimpleTokenProvider({ ...options, random: env.random })
       : new SignedTokenProvider(tokenSigner, env.clock);
   return new AuthService({ ...options, passwords, tokens, usesCertificates });
 }
@@ -76,12 +71,11 @@ export function createMembership(
   const cluster = () => opened.state.cluster;
   const guard = new ReconfigurationGuard({ localId, clock, transport, cluster, strict });
   const parts = { clock, ids, cluster, driver, proposals, reads, transport, guard, releases };
-  const checkForEtcd = (change: ProposedChange): void => components.hooks.checkForEtcd(change);
   const invitations = () => opened.state.invitations;
   return new MembershipService({
     ...parts,
     invitations,
-    checkForEtcd,
+    rules: components.rules,
     memory: components.memory,
     learnersMax: flags["max-learners"],
   });
@@ -222,6 +216,5 @@ export function createPublisher(parts: MemberParts): Publisher {
     name: settings.name,
     clientURLs: settings.clientURLs,
     isLeader: () => core.driver.isLeader,
-    isShadow: () => parts.hooks.isShadow(),
   });
 }

@@ -65,6 +65,7 @@ import { LowDiskMonitor } from "./space/low-disk-monitor.ts";
 import type { MemoryGuard } from "./space/memory-guard.ts";
 import { SpaceGuard } from "./space/space-guard.ts";
 import type { LeaderTransfer } from "./leader-transfer/leader-transfer.ts";
+import type { ClusterRules } from "./cluster-rules.ts";
 
 type Features = Readonly<Record<string, RunningFeature>>;
 type Unattached<F extends Features> = { readonly [Name in keyof F]: Feature<F[Name]> };
@@ -90,6 +91,7 @@ export class Member<F extends Features = Features> {
   readonly #deps: MemberDeps;
   readonly #opened: OpenedMember;
   readonly #hooks: MemberHooks = { ...DEFAULT_HOOKS };
+  readonly rules: ClusterRules = this.#hooks;
   readonly #space: SpaceGuard;
   readonly #leaseExpiry: LeaseExpiry;
   readonly #publisher: Publisher;
@@ -148,7 +150,7 @@ export class Member<F extends Features = Features> {
     this.core = this.#createCore(onFatal);
     this.disk = this.#createLowDiskMonitor();
     this.#space = this.#createSpaceGuard();
-    const { core, disk } = this;
+    const { core, disk, rules } = this;
     const { proposals, reads } = core;
     const space = this.#space;
     this.watches = createWatches({ ...base, state }, () => this.headerFields(), onFatal);
@@ -157,7 +159,7 @@ export class Member<F extends Features = Features> {
     );
     this.memory = memory;
     const hooks = this.#hooks;
-    const parts = { ...base, state, proposals, reads, core, space, disk, memory, hooks };
+    const parts = { ...base, state, proposals, reads, core, space, disk, memory, hooks, rules };
     this.health = new HealthMonitor(parts, this);
     this.kv = createKv(parts);
     this.#leaseExpiry = createLeaseExpiry(parts);
@@ -266,11 +268,6 @@ export class Member<F extends Features = Features> {
 
   get isReadReplica(): boolean {
     return this.#opened.state.cluster.member(this.identity.memberId)?.isReadReplica ?? false;
-  }
-
-  /** See `MemberHooks.isShadow`. */
-  get isShadow(): boolean {
-    return this.#hooks.isShadow();
   }
 
   /** True once the member knows that it was removed. It then stops. */
@@ -466,6 +463,7 @@ export class Member<F extends Features = Features> {
       quotaBytes: this.#settings.quotaBytes,
       minRevisions: this.#settings.flags["early-compaction-keep"],
       state: this.#opened.state,
+      rules: this.rules,
       replayedIndex: this.#opened.stableLog.lastIndex(),
       proposals: this.core.proposals,
       disk: this.disk,

@@ -28,6 +28,7 @@ import {
 import { encodeApplied } from "./applied.ts";
 import { CannotApplyError } from "./cannot-apply-error.ts";
 import { EntryApplier, type EntryApplierOptions } from "../member/log/entry-applier.ts";
+import { NATIVE_RULES } from "../member/cluster-rules.ts";
 
 /** A store with keys a, b and c, in which the latest version of b is corrupt. */
 async function corruptStore(versionsOfB: number): Promise<TestStore> {
@@ -57,7 +58,12 @@ function createApplier(t: TestStore, voters: bigint[]): { apply(message: PutRequ
     settle: (_pending: unknown, response: unknown, error: unknown) =>
       responses.push(error ?? response),
   };
-  const options = { state, proposals, log: silentLog } as unknown as EntryApplierOptions;
+  const options = {
+    state,
+    proposals,
+    rules: NATIVE_RULES,
+    log: silentLog,
+  } as unknown as EntryApplierOptions;
   const applier = new EntryApplier(options);
   return {
     apply(message) {

@@ -163,3 +163,8 @@ function readNested<T>(reader: BinaryReader, type: MessageType<T>): T {
   reader.leave();
   return message;
 }
+
+/** False for a login under etcd's rules, whose token is known only once the entry is applied. */
+export function hasTokenHash(login: RaftRequest): boolean {
+  return login.etcdMinor === undefined;
+}

@@ -18,16 +18,17 @@ import type { ApiExtension, MemberInterface } from "../../member/interfaces.ts";
 import type { OpenedMember } from "../../member/open-member.ts";
 import { formatId } from "../../membership/member.ts";
 import { KeptFiles } from "./kept-files.ts";
+import { createMigrationRules, type MixedRole } from "./migration-rules.ts";
 
 export interface MigrationDeps {
   /** Called for a member of a cluster that is migrating. Unset where etcd's protocol is not available. */
-  readonly openMigration?: (opened: OpenedMember) => Promise<Feature>;
+  readonly openMigration?: (opened: OpenedMember) => Promise<Feature & MixedRole>;
 }
 
 const KEPT_FILES_CHECK_MS = 5_000;
 
 export function migrationFeature({ openMigration }: MigrationDeps): Feature {
-  let migration: Feature | undefined;
+  let migration: (Feature & MixedRole) | undefined;
   return {
     async open(opened) {
       if (opened.joinsEtcd || opened.state.cluster.isMigrating) {
@@ -54,7 +55,7 @@ export function migrationFeature({ openMigration }: MigrationDeps): Feature {
           ...running?.details?.(),
           ...(kept.paths?.length ? { etcdFiles: kept.paths } : {}),
         }),
-        hooks: { ...running?.hooks, findEtcdFiles: () => kept.refresh() },
+        hooks: { ...createMigrationRules(host, migration), findEtcdFiles: () => kept.refresh() },
         api: (member) => migrationMethods(member, host, kept),
       };
     },

@@ -28,6 +28,9 @@ import { HashVerifier } from "./hash-verifier.ts";
 import { MixedTransport } from "./mixed-transport.ts";
 import { V2KeyTracker } from "./v2-key-tracker.ts";
 import { GATE_KEY, VersionGate } from "./version-gate.ts";
+import type { ProposedChange } from "../../member/cluster-rules.ts";
+import type { RaftRequest } from "../../state/raft-request.ts";
+import type { MixedRole } from "./migration-rules.ts";
 
 export interface MigrationOptions {
   readonly env: Env;
@@ -40,7 +43,7 @@ const SNAPSHOT_FILE = "etcd-snapshot.tmp";
 /** Every supported version accepts a peer that claims this one. */
 const FALLBACK_VERSION = "3.5.0";
 
-export class MixedMember {
+export class MixedMember implements MixedRole {
   readonly #options: MigrationOptions;
   readonly #opened: OpenedMember;
   readonly #gate: VersionGate;
@@ -61,7 +64,7 @@ export class MixedMember {
     this.#gate = new VersionGate({
       state: opened.state,
       memberId: opened.identity.memberId,
-      isShadow: () => this.#isShadow,
+      isShadow: () => this.isShadow,
       findPeer: (id) => this.#transport.findPeer(id),
     });
   }
@@ -99,7 +102,7 @@ export class MixedMember {
       dialer,
       native,
       state,
-      isShadow: () => this.#isShadow,
+      isShadow: () => this.isShadow,
       findProblem: (version) => this.#gate.findProblem(version),
       localUrls: settings.flags["initial-advertise-peer-urls"].map(({ text }) => text),
       requestTimeoutMs: requestTimeoutMs(settings),
@@ -155,21 +158,20 @@ export class MixedMember {
       },
       stop: () => void (this.#isStopping = true),
       details: () => (state.cluster.isMigrating ? { migration: this.#describe(verifier) } : {}),
-      hooks: {
-        isShadow: () => this.#isShadow,
-        checkForEtcd: (proposal) => {
-          if (!state.cluster.isMigrating) return;
-          if (this.#isShadow) {
-            throw failedPrecondition(
-              "this is a shadow member, which only reads: send the request to an etcd member",
-            );
-          }
-          if ("kind" in proposal) checkProposal(proposal, state);
-          else checkPeerUrls(proposal.peerURLs);
-          this.#gate.checkProposal(proposal);
-        },
-      },
     };
+  }
+
+  checkProposal(proposal: RaftRequest | ProposedChange): void {
+    const { state } = this.#opened;
+    if (!state.cluster.isMigrating) return;
+    if (this.isShadow) {
+      throw failedPrecondition(
+        "this is a shadow member, which only reads: send the request to an etcd member",
+      );
+    }
+    if ("kind" in proposal) checkProposal(proposal, state);
+    else checkPeerUrls(proposal.peerURLs);
+    this.#gate.checkProposal(proposal);
   }
 
   get #admittedPeers(): EtcdPeer[] {
@@ -199,7 +201,7 @@ export class MixedMember {
   }
 
   /** A promotion ends the role, because a voter may have to lead. */
-  get #isShadow(): boolean {
+  get isShadow(): boolean {
     const { state, identity } = this.#opened;
     const isVoter = state.cluster.member(identity.memberId)?.isLearner === false;
     return this.#options.settings.flags.shadow !== "" && state.cluster.isMigrating && !isVoter;
@@ -216,7 +218,7 @@ export class MixedMember {
       .map((peer) => ({ id: formatId(peer.id), version: peer.version! }));
     return {
       name: this.#options.settings.name,
-      isShadow: this.#isShadow,
+      isShadow: this.isShadow,
       verifiedRevision,
       ...(version !== undefined && { etcdVersion: version }),
       usage: this.#gate.usage,
@@ -280,7 +282,7 @@ export class MixedMember {
     this.#v2Keys.advance(this.#opened.state.applied.index);
     const { problem } = this.#v2Keys;
     if (problem === undefined || wasReported) return;
-    if (this.#isShadow) this.#stop(problem);
+    if (this.isShadow) this.#stop(problem);
     else this.#options.env.log.error(problem);
   }
 

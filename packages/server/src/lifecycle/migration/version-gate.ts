@@ -19,7 +19,7 @@ import {
 } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
 import { failedPrecondition } from "../../lib/status-errors.ts";
-import type { ProposedChange } from "../../member/hooks.ts";
+import type { ProposedChange } from "../../member/cluster-rules.ts";
 import { formatId, type Member } from "../../membership/member.ts";
 import { hasPut } from "../../state/quota.ts";
 import type { RaftRequest } from "../../state/raft-request.ts";

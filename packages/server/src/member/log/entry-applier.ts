@@ -10,11 +10,7 @@ import { LongWrite } from "../../mvcc/txn/long-write.ts";
 import { decodeConfChangeV1 } from "../../raft/codec.ts";
 import type { ConfChange, ConfState, Entry, SnapshotMetadata } from "../../raft/messages.ts";
 import type { PendingProposal, Proposals } from "./proposals.ts";
-import {
-  applyRequest,
-  findEtcdSubstitute,
-  getRequiredCapability,
-} from "../../state/entry-kinds.ts";
+import { applyRequest, getRequiredCapability } from "../../state/entry-kinds.ts";
 import type { Transport } from "../interfaces.ts";
 import {
   type ApplyResponse,
@@ -24,8 +20,8 @@ import {
 import { type LongApply, afterFinish } from "./apply-queue.ts";
 import { CannotApplyError } from "../../state/cannot-apply-error.ts";
 import { AcceptedCommit } from "../../state/restore-store.ts";
-import { hashPlainPassword, hasPlainPassword } from "../../state/etcd-passwords.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
+import type { ClusterRules } from "../cluster-rules.ts";
 
 export interface EntryApplierOptions {
   readonly memberId: bigint;
@@ -37,14 +33,13 @@ export interface EntryApplierOptions {
   /** Applies a membership change to Raft and returns the resulting configuration. */
   readonly applyConfChange: (change: ConfChange) => ConfState;
   readonly onRemoved: () => void;
-  /** Called before an entry with an etcd mark is applied. It may be skipped for a local proposal. */
-  readonly onEtcdEntry?: (request: RaftRequest, bytes: number) => void;
   /** Replaces the store with that of a live restore, which is at the position `applied`. */
   readonly switchStore: (
     accepted: AcceptedCommit,
     request: RaftRequest,
     applied: SnapshotMetadata,
   ) => Promise<void>;
+  readonly rules: ClusterRules;
 }
 
 export class EntryApplier {
@@ -73,7 +68,7 @@ export class EntryApplier {
   }
 
   #applyNormal({ index, data, term }: Entry): LongApply | undefined {
-    const { proposals } = this.#options;
+    const { proposals, rules } = this.#options;
     // Skip decoding if the entry was proposed locally and still has the same data buffer.
     const pending = proposals.findByData(data);
     if (pending?.request !== undefined) {
@@ -81,18 +76,16 @@ export class EntryApplier {
     }
     const { id, request } = decodeRaftRequest(data);
     if (request === undefined) throw CannotApplyError.unknownKind(index);
-    if (request.etcdMinor !== undefined) {
-      this.#options.onEtcdEntry?.(request, data.length);
-      if (hasPlainPassword(request)) return this.#applyPlainPassword(id, request, term);
-    }
+    const convert = rules.prepareApply(id, request, data.length);
+    if (convert !== undefined) return this.#applyConverted(id, convert, term);
     return this.#applyRequest(id, request, proposals.findById(id, data, request.caller), term);
   }
 
-  #applyPlainPassword(id: bigint, request: RaftRequest, term: number): LongApply {
-    let hashed = request;
+  #applyConverted(id: bigint, convert: () => Promise<RaftRequest>, term: number): LongApply {
+    let request: RaftRequest;
     return {
-      run: async () => void (hashed = await hashPlainPassword(id, request)),
-      finish: () => void this.#applyRequest(id, hashed, undefined, term),
+      run: async () => void (request = await convert()),
+      finish: () => void this.#applyRequest(id, request, undefined, term),
     };
   }
 
@@ -103,8 +96,8 @@ export class EntryApplier {
     pending: PendingProposal | undefined,
     term: number,
   ): LongApply | undefined {
-    const { state, proposals } = this.#options;
-    const substitute = findEtcdSubstitute(state, request);
+    const { state, proposals, rules } = this.#options;
+    const substitute = rules.findSubstitute(request);
     if (substitute !== undefined) {
       // The writes may take effect, but there is no response to the reads.
       if (pending !== undefined) {

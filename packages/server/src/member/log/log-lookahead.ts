@@ -9,7 +9,12 @@ import type { Clock } from "../../env/env.ts";
 import { Reply, type ReplyListener } from "../../lib/reply.ts";
 import type { RaftLog } from "../../raft/log/log.ts";
 import type { Entry } from "../../raft/messages.ts";
-import { decodeRaftRequest, peekRequestKind, type RaftRequest } from "../../state/raft-request.ts";
+import {
+  decodeRaftRequest,
+  peekRequestKind,
+  hasTokenHash,
+  type RaftRequest,
+} from "../../state/raft-request.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 
 export interface LogLookaheadOptions {
@@ -238,7 +243,8 @@ export class LogLookahead {
     return 1;
   }
 
-  #record(index: number, { kind, message, caller, etcdMinor }: RaftRequest): number {
+  #record(index: number, request: RaftRequest): number {
+    const { kind, message, caller } = request;
     if (kind === "leaseCheckpoint") {
       for (const { ID, remainingTTL } of message.checkpoints) {
         this.#touch(ID, index).checkpoint = { index, remainingTtlSeconds: remainingTTL };
@@ -252,7 +258,7 @@ export class LogLookahead {
     }
     if (kind === "leaseRevoke") this.#touch(message.ID, index).revocation = { index, caller };
     if (kind === "authenticate") {
-      if (etcdMinor === undefined) this.#logIn(index, caller, message.simpleToken);
+      if (hasTokenHash(request)) this.#logIn(index, caller, message.simpleToken);
       else this.#authIndex = index;
     }
     if (kind === "liveRestore" && message.commit !== undefined) this.#restoreIndex = index;

@@ -11,10 +11,12 @@ import { decodeRaftRequest } from "../../state/raft-request.ts";
 import { LostProposals } from "./lost-proposals.ts";
 import { Proposals } from "./proposals.ts";
 import { RequestIds } from "./request-ids.ts";
+import { NATIVE_RULES } from "../cluster-rules.ts";
 
 /** Three pending puts, at entries 11 to 13 of term 2. With `term`, they were proposed for that term only. */
 function setUp(term = 0) {
   const proposals = new Proposals({
+    rules: NATIVE_RULES,
     clock: new ManualClock(),
     scheduler: new Scheduler(new ManualClock()),
     ids: new RequestIds(7n, 1),

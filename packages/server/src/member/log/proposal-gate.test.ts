@@ -8,6 +8,7 @@ import { LinearizableReads } from "./linearizable-reads.ts";
 import { WINDOW_MAX } from "./proposal-window.ts";
 import { type PendingProposal, Proposals } from "./proposals.ts";
 import { RequestIds } from "./request-ids.ts";
+import { NATIVE_RULES } from "../cluster-rules.ts";
 
 const TIMEOUT_MS = 7_000;
 
@@ -22,6 +23,7 @@ function setUp() {
   const reads = new LinearizableReads({ ...shared, appliedIndex: () => 1 });
   const denied = new Set<string>();
   const proposals = new Proposals({
+    rules: NATIVE_RULES,
     ...shared,
     reads,
     scheduler: new Scheduler(clock),

@@ -15,6 +15,7 @@ import { encodeRaftRequest } from "../../state/raft-request.ts";
 import { LostProposals } from "./lost-proposals.ts";
 import { Proposals } from "./proposals.ts";
 import { RequestIds } from "./request-ids.ts";
+import { NATIVE_RULES } from "../cluster-rules.ts";
 
 const TIMEOUT_MS = 1_000;
 
@@ -31,6 +32,7 @@ function setUp(requestBytesMax = 1_000, timeout: EtcdStatus = EtcdErrors.timeout
   const scheduler = new Scheduler(time.createClock());
   let queued = 0;
   const proposals = new Proposals({
+    rules: NATIVE_RULES,
     clock: time.createClock(),
     scheduler,
     ids: new RequestIds(7n, 1),

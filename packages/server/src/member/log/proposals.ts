@@ -27,7 +27,7 @@ import {
 import type { LinearizableReads } from "./linearizable-reads.ts";
 import { isUrgent, ProposalGate, Ticket } from "./proposal-gate.ts";
 import type { RequestIds } from "./request-ids.ts";
-import { withoutEtcdMark } from "../../state/etcd-mark.ts";
+import type { ClusterRules } from "../cluster-rules.ts";
 
 export interface PendingProposal {
   readonly id: bigint;
@@ -59,13 +59,10 @@ export interface ProposalsOptions {
    * of keys that apply visits besides those in `SubmitOptions.cost`.
    */
   readonly authorize: (request: RaftRequest) => number;
-  /** Returns the version of etcd that must also be able to apply new entries. Default: none. */
-  readonly etcdMinor?: () => number | undefined;
-  /** Throws an `EtcdError` if such an entry must not be proposed. */
-  readonly checkForEtcd?: (request: RaftRequest) => void;
   readonly reads: Pick<LinearizableReads, "runLinearizable">;
   /** Creates the error for a request that was made at `startMs` (monotonic) and has timed out. */
   readonly timeoutError: (startMs: number) => EtcdError;
+  readonly rules: ClusterRules;
 }
 
 export interface SubmitOptions {
@@ -129,11 +126,10 @@ export class Proposals {
     caller: Caller,
     options: SubmitOptions = DEFAULT_SUBMIT_OPTIONS,
   ): Reply<RaftRequestKinds[K]["response"]> {
-    const { ids, clock, requestBytesMax, reads } = this.#options;
+    const { ids, clock, requestBytesMax, reads, rules } = this.#options;
     const id = ids.next();
-    let request = { kind, message, caller, timeMs: Math.floor(clock.wallMs()) } as RaftRequest;
-    const etcdMinor = this.#options.etcdMinor?.();
-    if (etcdMinor !== undefined) request = { ...request, etcdMinor };
+    const timeMs = Math.floor(clock.wallMs());
+    const request = rules.prepareRequest({ kind, message, caller, timeMs } as RaftRequest);
     const data = encodeRaftRequest(id, request);
     const rejection = data.length > requestBytesMax ? EtcdErrors.requestTooLarge : this.#stopReason;
     if (rejection !== undefined) return Reply.rejected(EtcdError.from(rejection));
@@ -160,7 +156,7 @@ export class Proposals {
   ): Reply<ApplyResponse | undefined> {
     const { authorize, clock, scheduler, onQueued, timeoutMs } = this.#options;
     const { kind, caller } = request;
-    if (request.etcdMinor !== undefined) this.#options.checkForEtcd?.(request);
+    this.#options.rules.checkRequest(request);
     const ticket = isUrgent(kind, caller)
       ? undefined
       : new Ticket(kind, caller, data.length, cost + authorize(request));
@@ -304,8 +300,7 @@ export class Proposals {
     }
     const pending = this.#outOfOrder.get(id) ?? this.#advanceTo(this.#findPosition(id));
     if (pending === undefined) return undefined;
-    const isSame = Buffer.compare(withoutEtcdMark(pending.data), withoutEtcdMark(data)) === 0;
-    return isSame ? pending : undefined;
+    return this.#options.rules.isSameEntry(pending.data, data) ? pending : undefined;
   }
 
   /** Finds the request that `register` added under this ID. */

@@ -16,6 +16,7 @@ import { RaftDriver } from "./raft-driver.ts";
 import { createRaftNode } from "./raft-node.ts";
 import { RequestIds } from "./request-ids.ts";
 import { StableLog } from "./stable-log.ts";
+import { NATIVE_RULES } from "../cluster-rules.ts";
 
 const LOCAL = 1n;
 const PEER = 2n;
@@ -42,6 +43,7 @@ class TestLeader {
     const ids = new RequestIds(LOCAL, 1);
     const onQueued = (): void => this.driver.wake();
     this.proposals = new Proposals({
+      rules: NATIVE_RULES,
       clock,
       scheduler: new Scheduler(clock),
       ids,

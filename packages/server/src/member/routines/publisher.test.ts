@@ -4,6 +4,7 @@ import { createNodeEnv } from "../../env/node-env.ts";
 import { Reply } from "../../lib/reply.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import { Publisher } from "./publisher.ts";
+import { rulesFor } from "../../lifecycle/migration/testing/rules-for.ts";
 
 /** Returns the requests that a leader proposes on one tick, given the cluster version. */
 function getProposals(version: string | undefined, isMigrating = false): unknown[] {
@@ -13,7 +14,7 @@ function getProposals(version: string | undefined, isMigrating = false): unknown
     memberId: 1n,
     name: "m",
     clientURLs: [],
-    state: { cluster: { version, isMigrating } } as StateMachine,
+    state: { cluster: { version } } as StateMachine,
     proposals: {
       submit: (_kind, message) => {
         proposed.push(message);
@@ -21,7 +22,7 @@ function getProposals(version: string | undefined, isMigrating = false): unknown
       },
     },
     isLeader: () => true,
-    isShadow: () => false,
+    rules: rulesFor({ cluster: { isMigrating } }),
     reads: { wait: () => new Reply() },
   });
   publisher.tick();

@@ -10,6 +10,7 @@ import { CLUSTER_VERSION, isOlderVersion } from "../../lib/version.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
+import type { ClusterRules } from "../cluster-rules.ts";
 
 export interface PublisherOptions {
   readonly memberId: bigint;
@@ -18,11 +19,10 @@ export interface PublisherOptions {
   readonly state: StateMachine;
   readonly proposals: Pick<Proposals, "submit">;
   readonly isLeader: () => boolean;
-  /** A shadow member publishes nothing until it is promoted, so that clients do not discover it. */
-  readonly isShadow: () => boolean;
   readonly reads: Pick<LinearizableReads, "wait">;
   readonly clock: Clock;
   readonly log: Log;
+  readonly rules: ClusterRules;
 }
 
 const RETRY_MS = 500;
@@ -50,7 +50,8 @@ export class Publisher {
     const { memberId: memberID, name, clientURLs, state, proposals, log, clock } = this.#options;
     if (this.#isStopped) return;
     const attempt = ++this.#attempt;
-    this.#isPostponed = this.#options.isShadow();
+    // A shadow member publishes nothing until it is promoted, so that clients do not discover it.
+    this.#isPostponed = this.#options.rules.isShadow();
     if (this.#isPostponed) return this.#catchUp(attempt);
     const memberAttributes = { name, clientUrls: [...clientURLs] };
     const { release, capabilities } = LOCAL_BUILD;
@@ -102,12 +103,11 @@ export class Publisher {
 
   /** Call on every tick. */
   tick(): void {
-    const { state, proposals, isLeader, log } = this.#options;
+    const { state, proposals, isLeader, rules, log } = this.#options;
     const { version } = state.cluster;
-    if (this.#isPostponed && !this.#options.isShadow()) this.start();
-    // etcd exits if the cluster version exceeds its own.
+    if (this.#isPostponed && !rules.isShadow()) this.start();
     const isDecided =
-      state.cluster.isMigrating || (version !== undefined && !isOlderVersion(version));
+      !rules.allows("raise-cluster-version") || (version !== undefined && !isOlderVersion(version));
     if (isDecided || this.#isSettingVersion || !isLeader()) return;
     this.#isSettingVersion = true;
     proposals

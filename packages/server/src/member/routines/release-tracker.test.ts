@@ -6,6 +6,7 @@ import { Reply } from "../../lib/reply.ts";
 import { KVORUM_VERSION } from "../../lib/version.ts";
 import type { Member } from "../../membership/member.ts";
 import { ReleaseTracker, type ReleaseTrackerOptions } from "./release-tracker.ts";
+import { rulesFor } from "../../lifecycle/migration/testing/rules-for.ts";
 
 function createMember(id: bigint, clientURLs: string[], release?: string): Member {
   const fields = { id, name: `m${id}`, peerURLs: [], clientURLs, isLearner: false };
@@ -23,7 +24,7 @@ function createTracker(
   const releases = new ReleaseTracker({
     memberId: 1n,
     state: {
-      cluster: { members: () => members, isMigrating },
+      cluster: { members: () => members },
     } as unknown as ReleaseTrackerOptions["state"],
     transport: { build: (id) => (reported.has(id) ? { release: reported.get(id) } : undefined) },
     proposals: {
@@ -32,6 +33,7 @@ function createTracker(
         return reply();
       },
     },
+    rules: rulesFor({ cluster: { isMigrating } }),
     hasLeader: () => true,
     log: silentLog,
   });

@@ -21,6 +21,7 @@ import { formatId } from "../../membership/member.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
 import type { MemberRelease, Transport } from "../interfaces.ts";
+import type { ClusterRules } from "../cluster-rules.ts";
 
 export interface ReleaseTrackerOptions {
   readonly memberId: bigint;
@@ -29,6 +30,7 @@ export interface ReleaseTrackerOptions {
   readonly proposals: Pick<Proposals, "submit">;
   readonly hasLeader: () => boolean;
   readonly log: Log;
+  readonly rules: ClusterRules;
 }
 
 /** An overloaded member rejects proposals immediately, so without a backoff every tick would retry. */
@@ -77,8 +79,7 @@ export class ReleaseTracker {
   tick(nowMs: number): void {
     const { state, transport, hasLeader } = this.#options;
     if (nowMs < this.#backoffUntilMs || !hasLeader()) return;
-    // etcd crashes on a request without attributes.
-    if (state.cluster.isMigrating) return;
+    if (!this.#options.rules.allows("publish-peer-releases")) return;
     for (const member of state.cluster.members()) {
       const { id, clientURLs } = member;
       const reported = transport.build(id);

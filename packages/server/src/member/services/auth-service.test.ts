@@ -12,6 +12,7 @@ import type { Credentials } from "../interfaces.ts";
 import { AuthService, type AuthServiceOptions } from "./auth-service.ts";
 import { KvService, type KvServiceOptions } from "./kv-service.ts";
 import { SimpleTokenProvider, type SimpleTokenProviderOptions } from "./simple-token-provider.ts";
+import { NATIVE_RULES } from "../cluster-rules.ts";
 
 /** A member with authentication enabled that counts its proposals and read rounds. */
 async function setUp() {
@@ -44,6 +45,7 @@ async function setUp() {
     };
   };
   const parts = {
+    rules: NATIVE_RULES,
     state,
     usesCertificates: true,
     proposals: { submit },

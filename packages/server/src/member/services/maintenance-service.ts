@@ -40,6 +40,7 @@ import { openBoundSnapshotFile } from "../snapshots/bound-snapshot-file.ts";
 import { etcdBuckets, hashBuckets } from "../../snapshot-file/etcd-buckets.ts";
 import type { LowDiskMonitor } from "../space/low-disk-monitor.ts";
 import type { SpaceGuard } from "../space/space-guard.ts";
+import type { ClusterRules } from "../cluster-rules.ts";
 
 export interface MaintenanceServiceOptions extends ServiceOptions {
   readonly measurements: Measurements;
@@ -55,6 +56,7 @@ export interface MaintenanceServiceOptions extends ServiceOptions {
     checkpoint: () => Promise<unknown>,
     options: SnapshotFileOptions,
   ) => Promise<SnapshotFile> | undefined;
+  readonly rules: ClusterRules;
 }
 
 const TRANSFER_POLL_MS = 10;
@@ -125,8 +127,10 @@ export class MaintenanceService {
   async hashKV(request: HashKVRequest, forComparison = false): Promise<HashKVResponse> {
     const { clock, measurements, state } = this.#options;
     const result = await timed(clock, measurements.hashKv, () =>
-      // etcd members compare the hash that clients get.
-      state.store.hashByRevision(request.revision, forComparison && !state.cluster.isMigrating),
+      state.store.hashByRevision(
+        request.revision,
+        forComparison && this.#options.rules.allows("compare-native-hashes"),
+      ),
     );
     return HashKVResponse.create({
       header: ResponseHeader.create({ revision: result.currentRevision }),

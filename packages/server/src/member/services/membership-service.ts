@@ -15,7 +15,6 @@ import { type ConfChangeType, NONE } from "../../raft/messages.ts";
 import type { Invitations } from "../../state/invitations.ts";
 import { createNameRecord } from "../../state/member-names.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
-import type { ProposedChange } from "../hooks.ts";
 import type { Proposals } from "../log/proposals.ts";
 import type { RaftDriver } from "../log/raft-driver.ts";
 import type { RequestIds } from "../log/request-ids.ts";
@@ -23,6 +22,7 @@ import type { AddedMember, ClusterInterface, Transport } from "../interfaces.ts"
 import type { ReleaseTracker } from "../routines/release-tracker.ts";
 import type { MemoryGuard } from "../space/memory-guard.ts";
 import type { ReconfigurationGuard } from "./reconfiguration-guard.ts";
+import type { ClusterRules } from "../cluster-rules.ts";
 
 /** A learner can be promoted once it has this fraction of the leader's log, as in etcd. */
 const READY_FRACTION = 0.9;
@@ -55,8 +55,7 @@ export interface MembershipServiceOptions {
   readonly guard: ReconfigurationGuard;
   readonly releases: Pick<ReleaseTracker, "list">;
   readonly learnersMax: number;
-  /** See `MemberHooks.checkForEtcd`. */
-  readonly checkForEtcd: (change: ProposedChange) => void;
+  readonly rules: ClusterRules;
 }
 
 export class MembershipService implements ClusterInterface {
@@ -90,7 +89,7 @@ export class MembershipService implements ClusterInterface {
     leaving: readonly bigint[] = [],
   ): void {
     const { cluster, guard, releases, learnersMax } = this.#options;
-    if (isReadReplica) cluster().checkFinalized("read replicas");
+    if (isReadReplica) this.#options.rules.checkExtension("read replicas");
     const stays = (member: { readonly id: bigint }): boolean => !leaving.includes(member.id);
     // A read replica never changes the quorum, so it can be added while a voter is down.
     if (isReadReplica) {
@@ -153,9 +152,10 @@ export class MembershipService implements ClusterInterface {
 
   /** Records the name of a member that has not started. Does nothing if the cluster cannot store the name. */
   async recordName(id: bigint, name: string): Promise<void> {
-    const { cluster, invitations, releases, proposals, clock } = this.#options;
+    const { rules, invitations, releases, proposals, clock } = this.#options;
     const isSupported =
-      !cluster().isMigrating && releases.list().every((build) => supports(build, "invitations"));
+      rules.allows("record-member-names") &&
+      releases.list().every((build) => supports(build, "invitations"));
     if (!isSupported || name === "" || name.length > NAME_LENGTH_MAX) return;
     const record = createNameRecord(invitations(), { id, name }, clock.wallMs());
     await proposals.submit("invitation", record, MEMBER);
@@ -171,7 +171,7 @@ export class MembershipService implements ClusterInterface {
   /** Only the leader knows a learner's progress, so other members forward the request to it. */
   async memberPromote(id: bigint): Promise<MemberMessage[]> {
     const { driver, cluster, transport, reads } = this.#options;
-    this.#options.checkForEtcd({ peerURLs: [] });
+    this.#options.rules.checkMemberChange({ peerURLs: [] });
     if (driver.isLeader) return this.promoteAsLeader(id);
     const leader = transport.peer(driver.leader);
     if (leader === undefined) throw EtcdError.from(EtcdErrors.noLeader);
@@ -227,7 +227,7 @@ export class MembershipService implements ClusterInterface {
 
   #validate(type: ConfChangeType, member: Member, isPromote: boolean): void {
     const { cluster, driver, learnersMax } = this.#options;
-    this.#options.checkForEtcd({
+    this.#options.rules.checkMemberChange({
       peerURLs: isPromote || type === "ConfChangeRemoveNode" ? [] : member.peerURLs,
       isLearnerUpdate:
         type === "ConfChangeUpdateNode" && cluster().member(member.id)?.isLearner === true,

@@ -156,9 +156,8 @@ export class PeerService implements PeerHandler {
     return state.cluster.isRemoved(id) || hooks.isExcluded(id);
   }
 
-  removedFromCluster(reporterId: bigint, isEtcd = false): void {
-    // etcd takes part in no rescue, and cannot respond to the query that would confirm its report.
-    if (isEtcd) return this.#handleRemovalReport(reporterId, true);
+  removedFromCluster(reporterId: bigint, isFinal = false): void {
+    if (isFinal) return this.#handleRemovalReport(reporterId, true);
     this.#options.hooks.checkRemoval(reporterId, (isConfirmed) =>
       this.#handleRemovalReport(reporterId, isConfirmed),
     );

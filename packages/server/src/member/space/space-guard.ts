@@ -8,6 +8,7 @@ import { HeldWrites } from "./held-writes.ts";
 import { LiveSize } from "./live-size.ts";
 import type { LowDiskMonitor } from "./low-disk-monitor.ts";
 import { SpaceAlarm } from "./space-alarm.ts";
+import type { ClusterRules } from "../cluster-rules.ts";
 
 const HOUR_MS = 3_600_000;
 const HOURS_MAX = 24;
@@ -37,6 +38,7 @@ export interface SpaceGuardOptions {
   /** Called when `isApplyThrottled` may have become false. */
   readonly onApplyResumed: () => void;
   readonly log: Log;
+  readonly rules: ClusterRules;
 }
 
 const MEASURE_INTERVAL_MS = 1_000;
@@ -91,11 +93,11 @@ export class SpaceGuard {
     });
   }
 
-  /** A client may name any ID, and an etcd member's alarm stays until it is disarmed. */
+  /** A client may name any ID. */
   #mayClearFor(id: bigint): boolean {
-    const { state, isLeader, isConnected } = this.#options;
+    const { state, rules, isLeader, isConnected } = this.#options;
     const { cluster } = state;
-    if (!isLeader() || cluster.isMigrating) return false;
+    if (!isLeader() || !rules.allows("clear-peer-alarms")) return false;
     return cluster.isRemoved(id) || (cluster.member(id) !== undefined && !isConnected(id));
   }
 
@@ -105,11 +107,11 @@ export class SpaceGuard {
     return state.settings.values.quotaBytes ?? quotaBytes;
   }
 
-  /** The revisions that an early compaction must keep, or 0 if it is off. A cluster with etcd members behaves like etcd. */
+  /** The revisions that an early compaction must keep, or 0 if it is off. */
   get minRevisions(): number {
-    const { state, minRevisions } = this.#options;
+    const { state, rules, minRevisions } = this.#options;
     const revisions = state.settings.values.earlyCompactionRevisions ?? minRevisions;
-    return revisions > 0 && !state.cluster.isMigrating ? revisions : 0;
+    return revisions > 0 && rules.allows("compact-early") ? revisions : 0;
   }
 
   /** True if any member has raised NOSPACE. */

@@ -5,6 +5,7 @@ import type { TestStore } from "../../mvcc/testing/test-store.ts";
 import { Scheduler } from "../../mvcc/scheduler.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import { SpaceGuard, type SpaceGuardOptions } from "../space/space-guard.ts";
+import { rulesFor } from "../../lifecycle/migration/testing/rules-for.ts";
 
 export interface GuardedStore {
   readonly guard: SpaceGuard;
@@ -36,6 +37,7 @@ export async function createGuardedStore(
     quotaBytes,
     state,
     proposals,
+    rules: rulesFor(state),
     disk: {},
     onApplyResumed() {},
     log: silentLog,

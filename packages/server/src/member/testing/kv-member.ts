@@ -17,6 +17,7 @@ import { StateMachine } from "../../state/state-machine.ts";
 import { Proposals, type ProposalsOptions } from "../log/proposals.ts";
 import { RequestIds } from "../log/request-ids.ts";
 import { KvService, type KvServiceOptions } from "../services/kv-service.ts";
+import { NATIVE_RULES } from "../cluster-rules.ts";
 
 export const TXN_OPS_MAX = 128;
 export const REQUEST_BYTES_MAX = 1_572_864;
@@ -38,6 +39,7 @@ export class KvMember {
 
   private constructor(state: StateMachine, clock: ManualClock) {
     const proposals = new Proposals({
+      rules: NATIVE_RULES,
       clock,
       scheduler: state.scheduler,
       ids: new RequestIds(1n, 0),
@@ -48,7 +50,7 @@ export class KvMember {
       reads: READS as unknown as ProposalsOptions["reads"],
       timeoutError: () => EtcdError.from(EtcdErrors.timeout),
     });
-    const parts = { state, proposals, log: silentLog, reads: READS };
+    const parts = { state, proposals, log: silentLog, reads: READS, rules: NATIVE_RULES };
     const applier = new EntryApplier(parts as unknown as EntryApplierOptions);
     const limits = { txnOpsMax: TXN_OPS_MAX, requestBytesMax: REQUEST_BYTES_MAX };
     const space = { check: () => undefined };

@@ -15,6 +15,7 @@ import type { LongApply } from "../../member/log/apply-queue.ts";
 import { EntryApplier, type EntryApplierOptions } from "../../member/log/entry-applier.ts";
 import { StateMachine } from "../state-machine.ts";
 import { encodeRaftRequest, type RaftRequest } from "../raft-request.ts";
+import { rulesFor } from "../../lifecycle/migration/testing/rules-for.ts";
 
 export interface ReplicaOptions {
   /** The wall clock, in ms since the Unix epoch. */
@@ -123,7 +124,7 @@ export class Replica {
     });
     this.state.startHistory();
     const proposals = { findByData: () => undefined, findById: () => undefined };
-    const options = { state: this.state, proposals, log: silentLog };
+    const options = { state: this.state, proposals, rules: rulesFor(this.state), log: silentLog };
     this.#applier = new EntryApplier(options as unknown as EntryApplierOptions);
   }
 }

@@ -16,6 +16,7 @@ import {
 } from "../../../member/services/simple-token-provider.ts";
 import { MemoryEngines } from "../../../storage/testing/memory-engine.ts";
 import { openBackend } from "../../../storage/open-backend.ts";
+import { NATIVE_RULES } from "../../../member/cluster-rules.ts";
 
 export interface MemberWithUsers {
   readonly member: MemberInterface;
@@ -49,6 +50,7 @@ export async function openMemberWithUsers(): Promise<MemberWithUsers> {
     applyRequest(state, { kind, message, caller } as RaftRequest, true);
   };
   const parts = {
+    rules: NATIVE_RULES,
     state,
     usesCertificates: true,
     proposals: { submit },
