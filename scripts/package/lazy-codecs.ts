@@ -3,9 +3,10 @@
  * plugin moves the functions of the other messages into one chunk for each .proto file.
  */
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import type { Plugin } from "esbuild";
 import { requireChunk } from "./link-chunks.ts";
+import { requireMatch } from "./require-matches.ts";
 
 const COMMON_MESSAGES =
   /^(KeyValue|(Put|Range|DeleteRange|LeaseGrant|MemberList|Status|Authenticate)(Request|Response))$/;
@@ -41,7 +42,9 @@ export const lazyCodecs: Plugin = {
   setup(build) {
     build.onLoad({ filter: /proto[\\/]src[\\/]gen[\\/]/ }, ({ path, suffix }) => {
       const source = readFileSync(path, "utf8");
-      if (source.search(MESSAGE) < 0) return undefined;
+      if (!source.includes(": MessageType<")) return undefined;
+      requireMatch(source, MESSAGE, path);
+      if (basename(path) === "rpc.ts") requireMatch(source, SERVER_OPTIONS, path);
       const convert = suffix === SUFFIX ? toCodecs : withLazyMessages;
       return { contents: convert(source, path), loader: "ts" };
     });

@@ -38,6 +38,9 @@ export async function linkChunks(
       throw new Error(`import() of ${entryPoint} loses its exports; re-export them from a module`);
     }
     const text = texts.get(toSpecifier(path))!.replace(REQUIRED_CHUNK, "require($1)");
+    if (text.includes("__requireChunk")) {
+      throw new Error(`${path} has a call that ${REQUIRED_CHUNK} misses; update the build`);
+    }
     chunks.set(toSpecifier(path), { ...output, text });
   }
   const common = findStaticImports(chunks, commonSources);

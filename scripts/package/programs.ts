@@ -19,6 +19,7 @@ import { lazyImports } from "./lazy-imports.ts";
 import { writeLineTable } from "./line-tables.ts";
 import { linkChunks } from "./link-chunks.ts";
 import { narrowIndexes } from "./narrow-indexes.ts";
+import { requireMatches } from "./require-matches.ts";
 
 /**
  * These libraries are most of the daemon's code, but few members need them. Loading them lazily, from the file that
@@ -103,7 +104,7 @@ async function buildDaemon(root: string, target: string): Promise<string[]> {
     ...WITH_SOURCE_MAP,
     entryPoints: { kvorum: "packages/server/src/main.ts" },
     outdir: target,
-    plugins: [lazyLibraries],
+    plugins: [requireMatches(lazyLibraries)],
   });
   const file = join(target, "kvorum.cjs");
   const code = daemon.outputFiles.find(({ path }) => path.endsWith(".js"))!;
@@ -163,7 +164,7 @@ export async function buildCli(root: string, target: string): Promise<string[]> 
       lazyCodecs,
       lazyImports,
       narrowIndexes,
-    ],
+    ].map(requireMatches),
   });
   const { script, pack } = await linkChunks(split, COMMON_CLI_SOURCES, options);
   writeFileSync(join(target, pack.file), pack.contents);
@@ -192,10 +193,12 @@ function writeProgram(file: string, text: string): void {
 const lazyLibraries: Plugin = {
   name: "lazy-libraries",
   setup(build) {
-    build.onResolve({ filter: /^[@a-z]/ }, ({ path }) => {
-      const group = Object.entries(LAZY_LIBRARIES).find(([, names]) => names.includes(path));
-      return group && { path, namespace: "lazy-libraries", pluginData: group[0] };
-    });
+    for (const [pluginData, names] of Object.entries(LAZY_LIBRARIES)) {
+      for (const path of names) {
+        const filter = new RegExp(`^${path}$`);
+        build.onResolve({ filter }, () => ({ path, namespace: "lazy-libraries", pluginData }));
+      }
+    }
     build.onResolve({ filter: /^/, namespace: "lazy-libraries" }, ({ path }) => external(path));
     build.onLoad({ filter: /^/, namespace: "lazy-libraries" }, ({ path, pluginData }) => ({
       contents: `module.exports = require("./${pluginData as string}")["${path}"]();`,
@@ -210,13 +213,19 @@ const lazyLibraries: Plugin = {
 const externalModules: Plugin = {
   name: "external-modules",
   setup(build) {
-    const filter =
-      /^@kvorum\/server\/offline$|\/(ink-renderer|grammar-completions|schema-table)\.tsx?$/;
-    build.onResolve({ filter }, ({ path, kind }) =>
-      kind === "dynamic-import"
-        ? { path: basename(path, extname(path)), namespace: "external-modules" }
-        : { errors: [{ text: `${path} is bundled separately; load it with import()` }] },
-    );
+    const filters = [
+      /^@kvorum\/server\/offline$/,
+      /\/ink-renderer\.tsx$/,
+      /\/grammar-completions\.ts$/,
+      /\/schema-table\.ts$/,
+    ];
+    for (const filter of filters) {
+      build.onResolve({ filter }, ({ path, kind }) =>
+        kind === "dynamic-import"
+          ? { path: basename(path, extname(path)), namespace: "external-modules" }
+          : { errors: [{ text: `${path} is bundled separately; load it with import()` }] },
+      );
+    }
     build.onLoad({ filter: /^/, namespace: "external-modules" }, ({ path }) => ({
       contents: `export const then = (resolve, reject) => importBeside("./${path}.js").then(resolve, reject);`,
     }));
