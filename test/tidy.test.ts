@@ -217,7 +217,37 @@ const inServer = (file: string): boolean =>
   relativePath(file).startsWith("packages/server/src/") && !isTesting(file);
 const isEnvOrMain = (file: string): boolean => /src\/(env\/|main\.ts)/.test(relativePath(file));
 
+/** Returns a filter for kvorumctl's code, except the files whose path in its `src` matches `exempt`. */
+const inCtlExcept =
+  (exempt: RegExp) =>
+  (file: string): boolean =>
+    file.startsWith(srcDirOf("ctl")) &&
+    !isTesting(file) &&
+    !exempt.test(relative(srcDirOf("ctl"), file));
+
 const BANS: readonly Ban[] = [
+  {
+    pattern: /(?<!\{ setImmediate \} from )"node:timers\/promises"|\bsetTimeout\(resolve\b/,
+    message: "wait with io/pause.ts, so that the shell can cancel the command",
+    appliesTo: inCtlExcept(/^io\/(?:pause|run-until-aborted)\.ts$/),
+  },
+  {
+    pattern: /POLL\w*_MS\]? = |\b(?:pause|tryPause)\(\d/,
+    message: "take the polling interval from io/pause.ts",
+    appliesTo: inCtlExcept(/^io\/pause\.ts$/),
+  },
+  {
+    pattern: /(?<![.#\w])(?:fs\.)?rename(?:Sync)?\(/,
+    message: "replace a file with AtomicFile, which syncs it",
+    appliesTo: inCtlExcept(/^io\/atomic-file\.ts$/),
+  },
+  {
+    pattern: /(?<![.#\w])(?:fs\.)?(?:writeFile(?:Sync)?|createWriteStream)\((?!STDOUT)/,
+    message: "write a file with AtomicFile, unless the command itself removes it",
+    appliesTo: inCtlExcept(
+      /^(?:io\/(?:atomic-file|editor)|commands\/migrate\/systemd\/service)\.ts$/,
+    ),
+  },
   {
     pattern: /\bfrom "\.\.\/(?:services|routines|snapshots|bootstrap)\//,
     message: "the log layer must not depend on its callers",

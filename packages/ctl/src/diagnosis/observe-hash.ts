@@ -1,12 +1,11 @@
 /** Reads a member's hash. The member reads every value for it, and sends nothing until it has finished. */
-import { setTimeout as sleep } from "node:timers/promises";
 import { kvorumctl } from "../advice/suggested-command.ts";
 import { humanizeBytes } from "../go/humanize.ts";
 import { hashSeconds } from "./data-advice.ts";
 import { type HistoryHash, type MemberState, type Observation, valueOf } from "./observations.ts";
 import { NO_RESPONSE, type Prober } from "./prober.ts";
+import { pause, SLOW_POLL_MS } from "../io/pause.ts";
 
-const POLL_MS = 1_000;
 /** A busy host can miss one status request. */
 const FAILED_POLLS_MAX = 3;
 
@@ -38,7 +37,7 @@ export async function observeHash(
       failures < FAILED_POLLS_MAX;
       failures = (await responds()) ? 0 : failures + 1
     ) {
-      await sleep(POLL_MS, undefined, { signal });
+      await pause(SLOW_POLL_MS, signal);
     }
   };
   let timeoutMs = 0;

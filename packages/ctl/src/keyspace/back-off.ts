@@ -2,12 +2,12 @@
  * Repeats requests that a member rejects with "too many requests", because of a rate limit or a full proposal queue.
  * Such a request has had no effect, so repeating it is safe even if it is not idempotent.
  */
-import { setTimeout as sleep } from "node:timers/promises";
 import { Backoff, EtcdError, EtcdErrors } from "@kvorum/proto";
 import { kvorumctl } from "../advice/suggested-command.ts";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { Session } from "../session/session.ts";
+import { pause } from "../io/pause.ts";
 
 type Store = Pick<Session, "client" | "call">;
 
@@ -25,7 +25,9 @@ export interface BackoffOptions {
 }
 
 const waitUnlessAborted = (ms: number, signal: AbortSignal | undefined): Promise<void> =>
-  sleep(ms, undefined, { signal }).catch(() => undefined);
+  pause(ms, signal).catch((error: unknown) => {
+    if (signal?.aborted !== true) throw error;
+  });
 
 /** Gives up with a CtlError, which an enclosing `backOff` does not repeat. */
 export async function backOff<T>(send: () => Promise<T>, options: BackoffOptions = {}): Promise<T> {

@@ -3,7 +3,6 @@
  * beginning after a crash at any point.
  */
 import { existsSync } from "node:fs";
-import { setTimeout as sleep } from "node:timers/promises";
 import { filterByAccess } from "./anonymous-access.ts";
 import type { CommitFiles, CommitRecord } from "./commit-files.ts";
 import { tryLock, type Unlock } from "./host-lock.ts";
@@ -11,8 +10,8 @@ import { fail, type Host, inspect, logOf, openHost, REVERT_TOGETHER, StepError }
 import { type Service, systemctl } from "./service.ts";
 import { waitForStoppedPeers } from "./stopped-peers.ts";
 import { formatDropIn, isNotifyService, withKvorumFlags } from "./unit-file.ts";
+import { FAST_POLL_MS, pause } from "../../../io/pause.ts";
 
-export const POLL_MS = 250;
 /** Without `Type=notify`, a service counts as running at once, so it must keep running for this many polls. */
 const STABLE_POLLS = 8;
 /** `--adopt-all-at-once` waits as long for the other members. */
@@ -32,7 +31,7 @@ async function restart(
   judge: (isRunning: boolean) => Promise<boolean | undefined>,
 ): Promise<boolean> {
   await service.restart();
-  for (let running = 0; ; await sleep(POLL_MS)) {
+  for (let running = 0; ; await pause(FAST_POLL_MS)) {
     const state = await service.getState();
     if (state === "stopped") return false;
     // etcd's own start timeout may pass while the other members are still converting.
@@ -179,7 +178,8 @@ async function apply(commit: Commit): Promise<void> {
 /** Has no deadline, because the host must return to etcd however late Kvorum gives up. */
 export async function finishCommit(unit: string, files: CommitFiles): Promise<void> {
   let unlock: Unlock | undefined;
-  while ((unlock = await tryLock(files.path("commit-lock"))) === undefined) await sleep(POLL_MS);
+  while ((unlock = await tryLock(files.path("commit-lock"))) === undefined)
+    await pause(FAST_POLL_MS);
   const record = await files.read("record");
   if (record === undefined) return unlock();
   try {

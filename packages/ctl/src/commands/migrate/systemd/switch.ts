@@ -2,7 +2,6 @@
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { setTimeout as sleep } from "node:timers/promises";
 import { MILLISECOND } from "@kvorum/proto/go";
 import { kvorumctl } from "../../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../../command.ts";
@@ -10,11 +9,12 @@ import type { Listing } from "../../../report.ts";
 import { badArguments } from "../../shared/arguments.ts";
 import { checkFormat, resultListing } from "../../shared/result-listing.ts";
 import { CommitFiles, type CommitRecord, type Direction } from "./commit-files.ts";
-import { finishCommit, POLL_MS } from "./commit.ts";
+import { finishCommit } from "./commit.ts";
 import { tryLock, type Unlock } from "./host-lock.ts";
 import { fail, type Host, logOf, openHost, refuse, StepError } from "./host.ts";
 import { checkIdentity, prepare, type Prepared, type Request } from "./prepare.ts";
 import { Service } from "./service.ts";
+import { FAST_POLL_MS, pause } from "../../../io/pause.ts";
 
 const STEPS = ["probe", "prepare", "commit", "abort", "finish"];
 
@@ -72,7 +72,7 @@ async function lockHost(run: Run): Promise<Locks | undefined> {
     if (running) checkIdentity(unit, running.identity, request.expected);
     if (running && step === "prepare" && request.isAllAtOnce) return undefined;
     if (isFirst) context.io.err(`Waiting: ${text}\n`);
-    await sleep(POLL_MS);
+    await pause(FAST_POLL_MS);
   }
 }
 
@@ -82,7 +82,7 @@ async function awaitCommit(run: Run): Promise<void> {
   // The unit's job goes on if systemctl is killed.
   const child = spawn("systemctl", ["start", files.unit], { stdio: "ignore" });
   const exit = once(child, "exit");
-  while ((await Promise.race([exit, sleep(POLL_MS)])) === undefined) {
+  while ((await Promise.race([exit, pause(FAST_POLL_MS)])) === undefined) {
     if (performance.now() < deadlineMs) continue;
     child.kill();
     throw fail(
