@@ -9,6 +9,7 @@ import {
   rangeBetween,
   prefixRange,
 } from "../../input/key-range.ts";
+import { checkRangeWords } from "../../input/range-mistake.ts";
 import { badArguments } from "../shared/arguments.ts";
 
 function parseRoleName(args: readonly string[], command: string): string {
@@ -72,6 +73,8 @@ export const roleGrantPermission: Command = async ({ args, flags, session }) => 
   const permType = types[typeName.toUpperCase()];
   if (permType === undefined) throw badArguments(`invalid permission type: ${typeName}`);
   const perm = Permission.create({ permType, ...parsePermissionRange(keys, flags) });
+  const [key = "", end = ""] = keys;
+  if (!flags.bool("range")) checkRangeWords(key, end);
   const { client, call } = await session();
   const response = await call((options) =>
     client.call(Auth.roleGrantPermission, { name, perm }, options),

@@ -176,7 +176,15 @@ export const role: CommandSpec = {
       use: "grant-permission [options] <role name> <permission type> <key> [endkey]",
       completes: ["role", "key", "key"],
       short: "Give a role read, write or readwrite access to a key or range",
-      flags: rangeFlags("grant"),
+      flags: [
+        ...rangeFlags("grant"),
+        {
+          name: "range",
+          kind: "bool",
+          usage: "accept an endkey that looks like a mistyped flag, an operator or a comment",
+          extension: true,
+        },
+      ],
       load: async () => (await import("./role.ts")).roleGrantPermission,
     },
     {

@@ -53,7 +53,10 @@ export async function buildDeleteRequest(
   if (prefix && from) throw badArguments(PREFIX_FROM_KEY_CONFLICT);
   if (end !== undefined) {
     if (prefix || from) throw badArguments(TOO_MANY_ARGUMENTS);
-    if (!flags.bool("range")) await onUnconfirmedRange(io, key, end);
+    if (!flags.bool("range")) {
+      (await import("../../input/range-mistake.ts")).checkRangeWords(key, end);
+      await onUnconfirmedRange(io, key, end);
+    }
   }
   return DeleteRangeRequest.create({
     ...parseKeyRange(args, flags),

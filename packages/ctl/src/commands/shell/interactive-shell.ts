@@ -12,6 +12,7 @@ import { cancelPausesOn } from "../../io/pause.ts";
 import { isTrappingSignals, takeTrappedSignal } from "../../io/signals.ts";
 import { pluralize } from "../../printers/format-key.ts";
 import { openSession } from "../../session/session.ts";
+import { checkOperators } from "./check-operators.ts";
 import { CommandStdin } from "./command-stdin.ts";
 import { History } from "./history.ts";
 import { Prompt } from "./prompt.ts";
@@ -106,6 +107,7 @@ export async function runInteractive(context: CommandContext, state: ShellState)
       const words = state.parse(line);
       if (isExit(words)) break;
       if (words.length === 0) continue;
+      checkOperators(path[0], line, words);
       history.add(line, words);
       status = await interrupter.run((signal) => {
         signal.addEventListener("abort", () => {

@@ -7,6 +7,15 @@ const BLANKS = /[ \t]*/y;
 /** As an argument, an operator could become the end of a range: `del a | cat` would delete from `a` to `|`. */
 const OPERATOR = /^(?:[|<&]|\d?>)|(?<!\\);$/;
 
+export const NO_OPERATORS =
+  "the shell has no pipes, redirections or command lists; quote |, <, >, & and ; to use them as text";
+
+interface Word {
+  readonly text: string;
+  /** The characters that are neither quoted nor escaped. */
+  readonly unquoted: string;
+}
+
 function matchAt(pattern: RegExp, line: string, offset: number): string {
   pattern.lastIndex = offset;
   return pattern.exec(line)?.[0] ?? "";
@@ -19,16 +28,17 @@ function unquote(part: string): string {
 }
 
 /** Throws CtlError, which never quotes the line. */
-export function parseLine(line: string): string[] {
+export function scanLine(line: string): Word[] {
   if (line.includes("\r")) {
     throw badArguments("the line contains a carriage return; end lines with LF or CRLF");
   }
-  const words: string[] = [];
+  const words: Word[] = [];
   for (let offset = matchAt(BLANKS, line, 0).length; offset < line.length; ) {
     const start = offset;
-    let word = "";
+    const word = { text: "", unquoted: "" };
     for (let part; (part = matchAt(PART, line, offset)) !== ""; offset += part.length) {
-      word += unquote(part);
+      word.text += unquote(part);
+      if (!/^['"\\]/.test(part)) word.unquoted += part;
     }
     const raw = line.slice(start, offset);
     // A value such as #fff is no comment.
@@ -38,13 +48,13 @@ export function parseLine(line: string): string[] {
         "the line ends inside quotes or after a backslash; write each command on one line",
       );
     }
-    if (OPERATOR.test(raw)) {
-      throw badArguments(
-        "the shell has no pipes, redirections or command lists; quote |, <, >, & and ; to use them as text",
-      );
-    }
+    if (OPERATOR.test(raw)) throw badArguments(NO_OPERATORS);
     words.push(word);
     offset += matchAt(BLANKS, line, offset).length;
   }
   return words;
+}
+
+export function parseLine(line: string): string[] {
+  return scanLine(line).map(({ text }) => text);
 }

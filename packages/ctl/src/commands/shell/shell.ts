@@ -1,13 +1,17 @@
-import type { Command } from "../../command.ts";
+import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import type { Io } from "../../io/io.ts";
 import { takeTrappedSignal } from "../../io/signals.ts";
+import { checkOperators } from "./check-operators.ts";
 import { CommandStdin } from "./command-stdin.ts";
 import { Script } from "./line-source.ts";
 import { isExit, ShellState } from "./shell-state.ts";
 
-async function runScript(io: Io, state: ShellState, file: string | undefined): Promise<void> {
+async function runScript(
+  { io, path }: CommandContext,
+  state: ShellState,
+  file: string | undefined,
+): Promise<void> {
   const source = new Script(io, file);
   const stdin = new CommandStdin(io, file === undefined);
   for (let line = await source.next(); line !== undefined; line = await source.next()) {
@@ -16,6 +20,7 @@ async function runScript(io: Io, state: ShellState, file: string | undefined): P
     try {
       const words = state.parse(line);
       if (isExit(words)) return;
+      checkOperators(path[0], line, words);
       if (words.length > 0) status = await state.run(words, { source, openStdin: stdin.open });
     } catch (error) {
       if (!(error instanceof CtlError)) throw error;
@@ -37,7 +42,7 @@ export const shell: Command = async (context) => {
   const file = args[0] === "-" ? undefined : args[0];
   const state = new ShellState(context);
   try {
-    if (file !== undefined || !io.stdinIsTerminal) await runScript(io, state, file);
+    if (file !== undefined || !io.stdinIsTerminal) await runScript(context, state, file);
     else await (await import("./interactive-shell.ts")).runInteractive(context, state);
   } finally {
     state.cache.close();

@@ -10,8 +10,8 @@ On a terminal, it has a prompt, completion and history. Ctrl-C ends the running 
 "exit" ends the shell.
 
 From a file or a pipe, it reads one command per line, and stops at the first that fails, with that
-command's exit status. Quotes and backslashes work as in sh, but nothing is expanded. The three blocks of
-a txn follow it, each ended by an empty line.`,
+command's exit status. Quotes and backslashes work as in sh, but only a ~ that starts a file name is
+expanded. The three blocks of a txn follow it, each ended by an empty line.`,
   example: `  kvorumctl shell
   printf 'put /app/a 1\\nget /app/a\\n' | kvorumctl shell`,
   group: "Utility commands",
