@@ -17,6 +17,7 @@ import {
   fullCommandName,
 } from "./grammar/command-spec.ts";
 import { applyVariables } from "./grammar/environment.ts";
+import { expandPaths } from "./grammar/expand-paths.ts";
 import { countExtraArguments } from "./grammar/extra-arguments.ts";
 import { suggest } from "./grammar/suggest.ts";
 import { findCommand, unknownCommand } from "./grammar/find-command.ts";
@@ -278,10 +279,11 @@ async function dispatch(root: CommandSpec, run: Run, words: readonly string[]): 
   if (isSet(HELP_FLAG) || command.load === undefined) return showHelp(io, path);
   const argumentError = command.argumentRule?.(scanned.args, fullCommandName(path));
   if (argumentError !== undefined) throw await createUsageError(argumentError, path);
-  const flags = resolveFlags(run, path, scanned);
+  const given = { args: scanned.args, flags: resolveFlags(run, path, scanned) };
+  const { flags, args: expanded } = expandPaths(path, given, io.env);
   policy.escapesInPipes ||= flags.changed("output");
   Object.assign(getScope(), { flags, env: io.env, context: undefined });
-  return new Invocation(run, path, flags).command(scanned);
+  return new Invocation(run, path, flags).command({ ...scanned, args: expanded });
 }
 
 function describeError(error: unknown): { message: string; code: number; usage: string } {

@@ -1,5 +1,6 @@
 /** Decoding, parsing and quoting of users' text, shared by kvorum and kvorumctl. Not a public interface. */
 export * from "./decode.ts";
+export * from "./expand-home.ts";
 export * from "./json-parser.ts";
 export * from "./shell-quote.ts";
 export * from "./yaml-messages.ts";

@@ -14,6 +14,7 @@ import {
   ShadowedVariableError,
 } from "./environment.ts";
 import { ExitCode } from "./exit-codes.ts";
+import { expandPath, expandPaths, type PathInput } from "./expand-paths.ts";
 import { FlagSet, FlagSyntaxError, HelpRequested } from "./flags/flag-set.ts";
 import { FLAGS } from "./flags/flags.ts";
 import { formatSyntaxError } from "./flags/subcommand.ts";
@@ -28,10 +29,9 @@ import { validateConfig } from "./validate.ts";
 import { tlsWarnings } from "./validate-tls.ts";
 import type { Yaml } from "./yaml-file.ts";
 
-export interface ConfigInput extends JoinFiles {
+export interface ConfigInput extends JoinFiles, PathInput {
   /** The arguments, without the binary name. */
   readonly argv: readonly string[];
-  readonly env: Environment;
   readonly versions: VersionInfo;
   /** The default name with `--auto-join`. */
   readonly hostName?: string;
@@ -157,14 +157,16 @@ function resolve(commandLine: FlagSet, input: ConfigInput): ConfigResult {
   try {
     const hasConfigFile = path !== "";
     if (hasConfigFile) {
-      notices.push(...loadFile(flags, path, input));
+      notices.push(...loadFile(flags, expandPath("config-file", path, input), input));
       applyBesideFile(flags, commandLine, input.env);
       if (flags.get("dry-run", "bool")) notices.push(...ignoredBesideFile(commandLine, input.env));
     }
-    const source = findJoinSource(commandLine, input.env, flags);
+    const given = findJoinSource(commandLine, input.env, flags);
+    const source = given && { ...given, file: expandPath("join-file", given.file, input) };
     const onCommandLine = hasConfigFile ? new Set<string>() : commandLine.setNames;
     if (!hasConfigFile) notices.push(...applyEnvironment(flags, FLAGS, input.env));
     applyLegacySettings(flags, onCommandLine);
+    expandPaths(flags, input);
     applyAutoJoinName(flags, input.hostName ?? "");
     const joinInput = { ...input, source, hasConfigFile };
     const { notices: joinNotices, ...joining } = input.resolveJoin(flags, joinInput);

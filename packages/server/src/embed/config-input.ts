@@ -30,6 +30,7 @@ export async function loadConfigInput(
     },
     hostName: hostname(),
     resolveJoin,
+    exists: existsSync,
     readFile: (path) => {
       if (!files.has(path)) files.set(path, readFileSync(path === STDIN ? 0 : path));
       return files.get(path)!;

@@ -1,10 +1,11 @@
 /** `kvorum dev`: a local development cluster. Without `--data-dir`, its data is deleted on exit. */
-import { mkdirSync } from "node:fs";
+import { existsSync, mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { getStorageEngine } from "../config/data-dir.ts";
 import { supported } from "../config/flags/definition.ts";
 import type { FlagSet } from "../config/flags/flag-set.ts";
 import { FLAGS } from "../config/flags/flags.ts";
+import { expandPaths } from "../config/expand-paths.ts";
 import { parseSubcommand, type Subcommand } from "../config/flags/subcommand.ts";
 import { isPortFree } from "../env/free-ports.ts";
 import { ValueError } from "../lib/value-error.ts";
@@ -41,6 +42,7 @@ const NAME_COLORS = ["\u001b[36m", "\u001b[35m", "\u001b[32m", "\u001b[34m"];
 /** `argv` starts with "dev". Rejects with `UsageRequested`, or with the error that prevented a member from starting. */
 export async function startDev(argv: readonly string[]): Promise<{ stop(): Promise<void> }> {
   const flags = parseSubcommand(COMMAND, argv);
+  expandPaths(flags, { env: process.env, exists: existsSync });
   const members = await startCluster(await memberOptions(flags));
   process.stdout.write(banner(members, flags.get("data-dir", "string")));
   return {

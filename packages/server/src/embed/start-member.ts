@@ -1,4 +1,5 @@
 /** Runs members in-process, for tests and for programs that embed the store. */
+import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -9,6 +10,7 @@ import { createNodeEnv } from "../env/node-env.ts";
 import { createDeferred } from "../lib/deferred.ts";
 import { joinHostPort } from "../lib/member-url.ts";
 import { ValueError } from "../lib/value-error.ts";
+import { expandPath } from "../config/expand-paths.ts";
 import { loadConfigInput } from "./config-input.ts";
 import { findFreePorts, findLoopbackAddress } from "../env/free-ports.ts";
 
@@ -77,7 +79,12 @@ export async function startCluster(
       host,
       clientPort: options.clientPort ?? ports[index * 2]!,
       peerPort: options.peerPort ?? ports[index * 2 + 1]!,
-      dataDir: resolve(options.dataDir ?? (await mkdtemp(join(tmpdir(), "kvorum-")))),
+      dataDir: resolve(
+        expandPath("data-dir", options.dataDir ?? (await mkdtemp(join(tmpdir(), "kvorum-"))), {
+          env: process.env,
+          exists: existsSync,
+        }),
+      ),
       isTemporary: options.dataDir === undefined,
       options,
     });
