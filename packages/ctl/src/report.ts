@@ -110,7 +110,12 @@ export type Report =
       /** The content that was requested. Default: "pairs". */
       readonly holds?: "pairs" | "keys" | "count";
     }
-  | { readonly kind: "put"; readonly response: PutResponse }
+  | {
+      readonly kind: "put";
+      readonly response: PutResponse;
+      /** The lease that `--ttl` has granted. */
+      readonly lease?: bigint;
+    }
   | { readonly kind: "del"; readonly response: DeleteRangeResponse }
   | { readonly kind: "txn"; readonly response: TxnResponse }
   | { readonly kind: "watch"; readonly response: WatchResponse }

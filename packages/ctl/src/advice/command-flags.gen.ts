@@ -64,7 +64,7 @@ export interface CommandFlags {
   "endpoint health": "cluster";
   "endpoint status": "cluster";
   "export": "prefix" | "at" | "format" | "output";
-  "get": "consistency" | "order" | "sort-by" | "limit" | "prefix" | "from-key" | "rev" | "at" | "snapshot" | "keys-only" | "count-only" | "print-value-only" | "min-create-rev" | "max-create-rev" | "min-mod-rev" | "max-mod-rev" | "stream" | "decode" | "show-secrets" | "show-managed-fields";
+  "get": "consistency" | "order" | "sort-by" | "limit" | "prefix" | "from-key" | "rev" | "glob" | "at" | "snapshot" | "keys-only" | "count-only" | "print-value-only" | "min-create-rev" | "max-create-rev" | "min-mod-rev" | "max-mod-rev" | "stream" | "decode" | "show-secrets" | "show-managed-fields";
   "group join": "ttl" | "sequential";
   "group members": "watch";
   "hashkv": "rev";
@@ -113,13 +113,13 @@ export interface CommandFlags {
   "protect set": "max-deletes";
   "protect unset": never;
   "protect": "max-deletes";
-  "put": "lease" | "prev-kv" | "ignore-value" | "ignore-lease";
+  "put": "lease" | "prev-kv" | "ignore-value" | "ignore-lease" | "ttl";
   "queue add": "priority";
   "queue take": "no-wait" | "ttl" | "grace";
   "role add": never;
   "role delete": never;
   "role get": never;
-  "role grant-permission": "prefix" | "from-key";
+  "role grant-permission": "prefix" | "from-key" | "range";
   "role list": never;
   "role revoke-permission": "prefix" | "from-key";
   "rwlock read": "ttl" | "grace";
@@ -143,5 +143,5 @@ export interface CommandFlags {
   "user passwd": "interactive";
   "user revoke-role": never;
   "version": never;
-  "watch": "interactive" | "prefix" | "rev" | "prev-kv" | "progress-notify" | "diff" | "time" | "resume-file" | "live" | "decode" | "show-secrets" | "show-managed-fields";
+  "watch": "interactive" | "prefix" | "rev" | "prev-kv" | "progress-notify" | "glob" | "diff" | "time" | "resume-file" | "live" | "decode" | "show-secrets" | "show-managed-fields";
 }

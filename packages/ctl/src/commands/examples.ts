@@ -18,9 +18,15 @@ export const EXAMPLES: Readonly<Record<string, string>> = {
   # List the keys under /app/ without their values
   kvorumctl get --prefix /app/ --keys-only
 
+  # Read the keys that match a pattern; only ** matches across slashes
+  kvorumctl get --glob '/app/*/host'
+
   # Read the keys as of ten minutes ago
   kvorumctl get --prefix /app/ --at '10 min ago'`,
   put: `  kvorumctl put /app/name shop
+
+  # Store a key that expires in 30 seconds
+  kvorumctl put /app/maintenance on --ttl 30s
 
   # Store the contents of a file
   kvorumctl put /app/config < config.yaml
@@ -37,6 +43,9 @@ export const EXAMPLES: Readonly<Record<string, string>> = {
   compaction: `  # Discard versions superseded before revision 1000
   kvorumctl compaction 1000`,
   watch: `  kvorumctl watch --prefix /app/
+
+  # Watch the keys that match a pattern
+  kvorumctl watch --glob '/**/config'
 
   # Show timestamps and diffs
   kvorumctl watch --prefix /app/ --time --diff

@@ -75,6 +75,12 @@ export class Spool {
     for (const block of this.#blocks.toReversed()) yield splitRecords(block).reverse();
   }
 
+  /** Releases the unfinished block if the memory limit has no room for it. */
+  async flush(): Promise<void> {
+    await this.#sealBlock();
+    this.#block = Buffer.alloc(0);
+  }
+
   async close(): Promise<void> {
     await this.#file?.close();
     this.#file = undefined;

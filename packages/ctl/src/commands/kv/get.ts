@@ -17,6 +17,8 @@ import {
   rangeBetween,
   prefixRange,
 } from "../../input/key-range.ts";
+import type { Printer } from "../../printers/printer.ts";
+import type { ReportOf } from "../../report.ts";
 import { chooseDecoder } from "../../session/choose-decoder.ts";
 import { choosePrinter } from "../../session/choose-printer.ts";
 import {
@@ -25,6 +27,7 @@ import {
   TOO_MANY_ARGUMENTS,
   PREFIX_FROM_KEY_CONFLICT,
 } from "../shared/arguments.ts";
+import type { GlobSelection } from "./glob/glob-selection.ts";
 
 const SORT_ORDERS: Readonly<Record<string, number>> = {
   "": RangeRequest_SortOrder.NONE,
@@ -134,22 +137,18 @@ async function mergeChunks(chunks: AsyncIterable<RangeResponse>): Promise<RangeR
   return { ...last, kvs };
 }
 
-async function readCluster(context: CommandContext, request: RangeRequest): Promise<RangeResponse> {
+async function readCluster(context: CommandContext, query: RangeRequest): Promise<RangeResponse> {
   const { flags, session } = context;
   const store = await session();
   const { client, call } = store;
-  const read = (query: RangeRequest): Promise<RangeResponse> =>
-    call((options) =>
-      flags.bool("stream")
-        ? mergeChunks(client.kv.rangeStream(query, options))
-        : client.kv.range(query, options),
-    ).catch(async (error: unknown) => {
-      if (query.rangeEnd.length === 0 || flags.changed("command-timeout")) throw error;
-      return (await import("./read-in-pages.ts")).readInPages(store, query, error);
-    });
-  return flags.changed("at")
-    ? (await import("./read-at.ts")).readAt(context, request, read)
-    : read(request);
+  return call((options) =>
+    flags.bool("stream")
+      ? mergeChunks(client.kv.rangeStream(query, options))
+      : client.kv.range(query, options),
+  ).catch(async (error: unknown) => {
+    if (query.rangeEnd.length === 0 || flags.changed("command-timeout")) throw error;
+    return (await import("./read-in-pages.ts")).readInPages(store, query, error);
+  });
 }
 
 function checkFlags(flags: FlagValues): void {
@@ -169,34 +168,90 @@ function checkFlags(flags: FlagValues): void {
 const isKubernetesProtobuf = ({ value }: KeyValue): boolean =>
   toBuffer(value).toString("latin1", 0, 4) === "k8s\0";
 
-export const get: Command = async (context) => {
-  const { args, flags, io, path, print, session } = context;
-  const request = buildRangeRequest(args, flags);
-  checkFlags(flags);
-  const file = flags.string("snapshot");
-  const printer = file === "" ? (await session()).printer : await choosePrinter(path, flags);
+async function chooseOutput({ flags, path, session }: CommandContext) {
+  const printer = flags.changed("snapshot")
+    ? await choosePrinter(path, flags)
+    : (await session()).printer;
   const { format } = printer;
   const decoder = await chooseDecoder(flags, { format, isDefault: false, hasEtcdctlJson: true });
-  const response =
-    file === ""
-      ? await readCluster(context, request)
-      : await (await import("./read-snapshot.ts")).readSnapshot(io, file, request);
-  const isStructured = printer.isStructured === true;
-  if (flags.bool("count-only") && format !== "fields" && !isStructured) {
+  return { printer, decoder };
+}
+
+function checkFormat(flags: FlagValues, { format, isStructured }: Printer): void {
+  if (flags.bool("count-only") && format !== "fields" && isStructured !== true) {
     throw badArguments("--count-only is only for `--write-out=fields`");
   }
-  const valueOnly = flags.bool("print-value-only");
-  if (valueOnly && format !== "simple") {
+  if (flags.bool("print-value-only") && format !== "simple") {
     throw badArguments("print-value-only is only for `--write-out=simple`");
   }
-  const report = { kind: "get", response, valueOnly, holds: requestedParts(request) } as const;
+}
+
+async function readReport(
+  context: CommandContext,
+  request: RangeRequest,
+  selection?: GlobSelection,
+): Promise<ReportOf<"get">> {
+  const { flags, io, session } = context;
+  const read = async (query: RangeRequest): Promise<RangeResponse> =>
+    selection ? selection.read(await session(), query.revision) : readCluster(context, query);
+  let response: RangeResponse;
+  if (flags.changed("snapshot")) {
+    const { readSnapshot } = await import("./read-snapshot.ts");
+    response = await readSnapshot(io, flags.string("snapshot"), request, selection?.select);
+  } else if (flags.changed("at")) {
+    const { readAt } = await import("./read-at.ts");
+    response = await readAt(context, request, read, selection?.select);
+  } else response = await read(request);
+  return {
+    kind: "get",
+    response,
+    valueOnly: flags.bool("print-value-only"),
+    holds: requestedParts(request),
+  };
+}
+
+async function getMatching(context: CommandContext): Promise<undefined> {
+  const { args, flags } = context;
+  const { KeyGlob } = await import("../../input/key-glob.ts");
+  const { GlobSelection } = await import("./glob/glob-selection.ts");
+  const { printSelection } = await import("./glob/print-selection.ts");
+  const glob = new KeyGlob(flags.string("glob"));
+  const given = buildRangeRequest(args.length > 0 ? args : [""], flags);
+  const request = { ...given, ...glob.narrow(args.length > 0 ? given : undefined) };
+  checkFlags(flags);
+  const output = await chooseOutput(context);
+  checkFormat(flags, output.printer);
+  const format = flags.string("output") || output.printer.format;
+  const printsCount = ["json", "yaml", "fields", "protobuf"].includes(format);
+  const selection = new GlobSelection(glob, request, printsCount);
+  try {
+    await printSelection(context, selection, await readReport(context, request, selection), output);
+  } finally {
+    await selection.close();
+  }
+  return undefined;
+}
+
+export const get: Command = async (context) => {
+  const { args, flags, io, print } = context;
+  if (flags.changed("glob")) return getMatching(context);
+  const request = buildRangeRequest(args, flags);
+  checkFlags(flags);
+  const { printer, decoder } = await chooseOutput(context);
+  const report = await readReport(context, request);
+  checkFormat(flags, printer);
   if (decoder !== undefined) {
-    await (await import("./print-decoded.ts")).printDecoded(context, report, decoder, format);
+    await (await import("./print-decoded.ts")).printDecoded(
+      context,
+      report,
+      decoder,
+      printer.format,
+    );
     return undefined;
   }
   await print(report);
   const isInteractive = io.stdoutIsTerminal && io.stderrIsTTY && !flags.changed("decode");
-  if (isInteractive && response.kvs.some(isKubernetesProtobuf)) {
+  if (isInteractive && report.response.kvs.some(isKubernetesProtobuf)) {
     io.err("Add --decode to show Kubernetes objects as kubectl does.\n");
   }
   return undefined;

@@ -39,12 +39,24 @@ export async function buildPutRequest(
   });
 }
 
-export const put: Command = async ({ args, flags, io, session }) => {
+function checkTtl(flags: FlagValues): void {
+  if (flags.number("ttl") <= 0) {
+    throw badArguments("--ttl must be at least 1s; omit it for a key that does not expire");
+  }
+  if (flags.changed("lease") || flags.bool("ignore-lease")) {
+    throw badArguments("--ttl grants a new lease; omit --lease and --ignore-lease");
+  }
+}
+
+export const put: Command = async (context) => {
+  const { args, flags, io, session } = context;
+  if (flags.changed("ttl")) checkTtl(flags);
   const readValue = async (): Promise<Uint8Array> => {
     const { readAll } = await import("../../io/stdin-lines.ts");
     return readAll(io.stdin);
   };
   const request = await buildPutRequest(args, flags, readValue);
+  if (flags.changed("ttl")) return (await import("./put-with-ttl.ts")).putWithTtl(context, request);
   const { client, call } = await session();
   return { kind: "put", response: await call((options) => client.kv.put(request, options)) };
 };

@@ -10,7 +10,7 @@ import type { CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { openHistory } from "../../history/open-history.ts";
-import { selectKeys } from "./select-keys.ts";
+import { type Select, selectInMemory } from "./select-keys.ts";
 import { IncompleteRanges } from "../../history/incomplete-ranges.ts";
 import { parseTimeFlag } from "../shared/time-flag.ts";
 
@@ -19,6 +19,7 @@ export async function readAt(
   { flags, io, session }: CommandContext,
   request: RangeRequest,
   read: (request: RangeRequest) => Promise<RangeResponse>,
+  select: Select = selectInMemory(request),
 ): Promise<RangeResponse> {
   const store = await session();
   const history = await openHistory(store, request);
@@ -28,13 +29,13 @@ export async function readAt(
   } catch (error) {
     if (!(error instanceof EtcdError) || !error.is(EtcdErrors.compacted)) throw error;
   }
-  const kvs: KeyValue[] = [];
   const incomplete = new IncompleteRanges(revision);
-  for await (const page of incomplete.track(history.pages(request, { revision }))) {
-    for (const kv of page.kvs) kvs.push(kv);
+  async function* pages(): AsyncGenerator<readonly KeyValue[]> {
+    for await (const { kvs } of incomplete.track(history.pages(request, { revision }))) yield kvs;
   }
+  const response = await select(pages());
   if (incomplete.warning !== undefined) {
-    if (kvs.length === 0) throw new CtlError(ExitCode.error, incomplete.warning);
+    if (response.count === 0) throw new CtlError(ExitCode.error, incomplete.warning);
     if (request.rangeEnd.length > 0) {
       io.err(`Warning: ${incomplete.warning}, so keys may be missing\n`);
     }
@@ -43,5 +44,5 @@ export async function readAt(
   const { header } = await store.call((options) =>
     store.client.kv.range({ key, keysOnly: true }, options),
   );
-  return { ...selectKeys(kvs, request), header };
+  return { ...response, header };
 }

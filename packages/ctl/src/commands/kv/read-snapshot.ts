@@ -1,22 +1,18 @@
 /** `get --snapshot`: reads keys from a snapshot file instead of a cluster. */
 import { stat } from "node:fs/promises";
-import {
-  type KeyValue,
-  type RangeRequest,
-  type RangeResponse,
-  ResponseHeader,
-} from "@kvorum/proto";
+import { type RangeRequest, type RangeResponse, ResponseHeader } from "@kvorum/proto";
 import { withSnapshotFile } from "../../input/snapshot-input.ts";
 import type { Io } from "../../io/io.ts";
 import { withWorkDirectory } from "../../io/work-directory.ts";
 import { withOffline } from "../../offline.ts";
 import { hasDigest } from "../shared/snapshot-digest.ts";
-import { selectKeys } from "./select-keys.ts";
+import { type Select, selectInMemory } from "./select-keys.ts";
 
 async function readFile(
   file: string,
   workDirectory: string,
   request: RangeRequest,
+  select: Select,
 ): Promise<RangeResponse> {
   // A copy of etcd's database file has no digest.
   const skipHashCheck = !hasDigest((await stat(file)).size);
@@ -24,17 +20,20 @@ async function readFile(
     offline.loadSnapshot(file, { workDirectory, skipHashCheck }),
   );
   try {
-    const kvs: KeyValue[] = [];
-    for await (const page of state.range(request.key, request.rangeEnd)) kvs.push(...page);
     const header = ResponseHeader.create({ revision: state.point.revision });
-    return { ...selectKeys(kvs, request), header };
+    return { ...(await select(state.range(request.key, request.rangeEnd))), header };
   } finally {
     await state.close();
   }
 }
 
-export function readSnapshot(io: Io, path: string, request: RangeRequest): Promise<RangeResponse> {
+export function readSnapshot(
+  io: Io,
+  path: string,
+  request: RangeRequest,
+  select: Select = selectInMemory(request),
+): Promise<RangeResponse> {
   return withSnapshotFile({ io, path, operation: "open", spoolFallbacks: ["."] }, (file) =>
-    withWorkDirectory(["."], (workDirectory) => readFile(file, workDirectory, request)),
+    withWorkDirectory(["."], (workDirectory) => readFile(file, workDirectory, request, select)),
   );
 }

@@ -26,6 +26,13 @@ put '--' before it so that it is not parsed as a flag:
     { name: "prev-kv", kind: "bool", usage: "also print the key and value that were overwritten" },
     { name: "ignore-value", kind: "bool", usage: "keep the key's existing value" },
     { name: "ignore-lease", kind: "bool", usage: "keep the key's existing lease" },
+    {
+      name: "ttl",
+      extension: true,
+      kind: "int",
+      unit: "seconds",
+      usage: "attach the key to a new lease that expires after this time, such as 30s or 5m",
+    },
   ],
   load: async () => (await import("./put.ts")).put,
 };
@@ -54,6 +61,12 @@ export const get: CommandSpec = {
     { name: "prefix", kind: "bool", usage: "read all keys that start with <key>" },
     { name: "from-key", kind: "bool", usage: "read all keys from <key> onward, in byte order" },
     { name: "rev", kind: "int", usage: "read at this revision (0: latest)" },
+    {
+      name: "glob",
+      extension: true,
+      kind: "string",
+      usage: "read the keys that match this pattern (*, **, ?, [a-z]); the key is then optional",
+    },
     {
       name: "at",
       extension: true,
@@ -100,7 +113,7 @@ export const del: CommandSpec = {
     {
       name: "range",
       kind: "bool",
-      usage: "delete [key, range_end) without the warning and the 2-second delay",
+      usage: "delete [key, range_end) without the check for typing errors and the 2-second delay",
     },
     {
       name: "in-batches",

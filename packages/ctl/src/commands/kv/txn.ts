@@ -9,19 +9,28 @@ import { markLineBreaks } from "../../io/escape.ts";
 import type { Io } from "../../io/io.ts";
 import { StdinLines } from "../../io/stdin-lines.ts";
 import { argify } from "../../input/argify.ts";
+import { checkUnquotedRange } from "../../input/range-mistake.ts";
 import { parseCompare, invalidInput } from "./txn-parser.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { buildDeleteRequest } from "./del.ts";
 import { buildRangeRequest } from "./get.ts";
 import { buildPutRequest } from "./put.ts";
 
-/** Returns the commands allowed in a transaction, without Kvorum's own flags. `--at` stays for its specific error. */
+const UNSUPPORTED_FLAGS: ReadonlyMap<string, string> = new Map([
+  ["at", "get in a transaction takes --rev, not --at"],
+  ["glob", "get in a transaction takes --prefix, not --glob"],
+  ["ttl", "put in a transaction takes --lease, not --ttl; grant the lease first"],
+]);
+
+/** Returns the commands allowed in a transaction, without Kvorum's own flags. Some stay for their specific errors. */
 function txnCommandSpec({ commands = [], isDropIn = false }: CommandSpec): CommandSpec {
   const operations = ["put", "get", "del"]
     .flatMap((name) => commands.filter((spec) => spec.name === name))
     .map(({ flags = [], ...spec }) => ({
       ...spec,
-      flags: flags.filter(({ name, extension }) => name === "at" || extension !== true),
+      flags: flags.filter(
+        ({ name, extension }) => UNSUPPORTED_FLAGS.has(name) || extension !== true,
+      ),
     }));
   return { name: "", use: "", short: "", isDropIn, commands: operations };
 }
@@ -52,6 +61,8 @@ async function parseOperation(line: string, operations: CommandSpec, io: Io): Pr
     throw invalidInput(`invalid txn request: ${line}`);
   }
   const flags = toFlagValues(localFlags(found.path), scanned);
+  for (const [name, message] of UNSUPPORTED_FLAGS)
+    if (flags.changed(name)) throw invalidInput(message);
   const { args } = scanned;
   const command = leafCommand(found.path);
   // `del` rejects extra arguments.
@@ -70,9 +81,9 @@ async function parseOperation(line: string, operations: CommandSpec, io: Io): Pr
       return RequestOp.create({ requestPut: await buildPutRequest(args, flags, emptyInput) });
     }
     case "get":
-      if (flags.changed("at")) throw invalidInput("get in a transaction takes --rev, not --at");
       return RequestOp.create({ requestRange: buildRangeRequest(args, flags) });
     default:
+      if (!flags.bool("range")) checkUnquotedRange(args, line.split(/[ \t]+/));
       return RequestOp.create({ requestDeleteRange: await buildDeleteRequest(args, flags, io) });
   }
 }

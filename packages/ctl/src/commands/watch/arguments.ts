@@ -4,6 +4,7 @@
 import type { WatchOptions } from "@kvorum/client";
 import { quote } from "@kvorum/proto/go";
 import type { FlagValues } from "../../grammar/flag-values.ts";
+import type { KeyGlob } from "../../input/key-glob.ts";
 import { type KeyRange, singleKeyRange, rangeBetween, prefixRange } from "../../input/key-range.ts";
 import { badArguments } from "../shared/arguments.ts";
 
@@ -29,6 +30,7 @@ export function parseWatchTarget(
   args: readonly string[],
   dashIndex: number | undefined,
   envKeys: readonly string[],
+  glob?: KeyGlob,
 ): WatchTarget {
   const keyArgs = dashIndex === undefined ? args : args.slice(0, dashIndex);
   const command = dashIndex === undefined ? [] : args.slice(dashIndex);
@@ -39,7 +41,8 @@ export function parseWatchTarget(
     throw badArguments("bad number of arguments (found conflicting environment key)");
   }
   const keys = envKeys.length > 0 ? envKeys : keyArgs;
-  if (keys.length === 0 && dashIndex === undefined) throw badArguments("bad number of arguments");
+  if (keys.length === 0 && dashIndex === undefined && glob === undefined)
+    throw badArguments("bad number of arguments");
   return { keys, command };
 }
 
@@ -50,12 +53,20 @@ function parseKeyRange([key, end, ...extra]: readonly string[], prefix: boolean)
   return rangeBetween(key, end);
 }
 
+export async function parseGlob(flags: FlagValues): Promise<KeyGlob | undefined> {
+  if (!flags.changed("glob")) return undefined;
+  return new (await import("../../input/key-glob.ts")).KeyGlob(flags.string("glob"));
+}
+
 export function buildWatchOptions(
   keys: readonly string[],
   flags: FlagValues,
+  glob?: KeyGlob,
 ): WatchOptions & KeyRange {
+  const range =
+    glob && keys.length === 0 ? prefixRange("") : parseKeyRange(keys, flags.bool("prefix"));
   return {
-    ...parseKeyRange(keys, flags.bool("prefix")),
+    ...(glob?.narrow(range) ?? range),
     startRevision: flags.number("rev"),
     prevKv: flags.bool("prev-kv"),
     progressNotify: flags.bool("progress-notify"),

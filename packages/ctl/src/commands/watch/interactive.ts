@@ -7,7 +7,9 @@ import { scanArguments, toFlagValues } from "../../grammar/scan-arguments.ts";
 import { StdinLines } from "../../io/stdin-lines.ts";
 import { argify } from "../../input/argify.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { buildWatchOptions, type WatchTarget, parseWatchTarget } from "./arguments.ts";
+import { buildWatchOptions, type WatchTarget, parseGlob, parseWatchTarget } from "./arguments.ts";
+import { filterEvents } from "./filter-events.ts";
+import type { KeyGlob } from "../../input/key-glob.ts";
 import { follow } from "./follow.ts";
 import { leafCommand } from "../../grammar/command-spec.ts";
 
@@ -57,25 +59,27 @@ class InteractiveWatch {
       return;
     }
     const flagSpecs = (leafCommand(this.#context.path).flags ?? []).filter(
-      ({ extension }) => extension !== true,
+      ({ name, extension }) => name === "glob" || extension !== true,
     );
     const scanned = scanArguments(flagSpecs, words);
     if (scanned.error !== undefined) throw badArguments(scanned.error);
-    const target = parseWatchTarget(scanned.args, scanned.dashIndex, this.#envKeys);
+    const flags = toFlagValues(flagSpecs, scanned);
+    const glob = await parseGlob(flags);
+    const target = parseWatchTarget(scanned.args, scanned.dashIndex, this.#envKeys, glob);
     const { client } = await this.#context.session();
     let watcher: Watcher;
     try {
-      watcher = client.watch(buildWatchOptions(target.keys, toFlagValues(flagSpecs, scanned)));
+      watcher = client.watch(buildWatchOptions(target.keys, flags, glob));
     } catch (error) {
       this.#printError(`Invalid command ${line} (${(error as Error).message})`);
       return;
     }
-    this.#follow(watcher, target);
+    this.#follow(watcher, target, glob);
   }
 
-  #follow(watcher: Watcher, target: WatchTarget): void {
+  #follow(watcher: Watcher, target: WatchTarget, glob: KeyGlob | undefined): void {
     this.#watchers.add(watcher);
-    follow(this.#context, watcher, target)
+    follow(this.#context, glob ? filterEvents(watcher, glob) : watcher, target)
       .finally(() => this.#watchers.delete(watcher))
       .catch(this.#fail);
   }

@@ -17,25 +17,27 @@ function ioError(text: string, cause: unknown): CtlError {
   return new CtlError(ExitCode.io, text, { cause });
 }
 
-/** Identifies a watch. A saved position is invalid for another key range or another cluster. */
+/** Identifies a watch. A saved position is invalid for another key range, another pattern or another cluster. */
 export interface WatchIdentity {
   readonly range: KeyRange;
+  readonly glob?: string | undefined;
   readonly clusterId: bigint;
 }
 
 export class PositionFile {
   readonly #path: string;
-  readonly #identity: { readonly cluster: string; readonly key: string; readonly rangeEnd: string };
+  readonly #identity: Readonly<Record<"cluster" | "key" | "rangeEnd" | "glob", string | undefined>>;
   #unsaved: number | undefined;
   #delay: NodeJS.Timeout | undefined;
   #cancelExitSave: (() => void) | undefined;
 
-  constructor(path: string, { range, clusterId }: WatchIdentity) {
+  constructor(path: string, { range, glob, clusterId }: WatchIdentity) {
     this.#path = path;
     this.#identity = {
       cluster: clusterId.toString(16),
       key: base64(range.key),
       rangeEnd: base64(range.rangeEnd),
+      glob,
     };
   }
 
@@ -50,10 +52,12 @@ export class PositionFile {
     }
     const stored = parse(text);
     if (stored === undefined) throw this.#invalidFileError("is not a watch --resume-file");
-    const { cluster, key, rangeEnd } = this.#identity;
+    const { cluster, key, rangeEnd, glob } = this.#identity;
     if (stored["cluster"] !== cluster) throw this.#invalidFileError("belongs to another cluster");
     const isSameRange = stored["key"] === key && stored["rangeEnd"] === rangeEnd;
     if (!isSameRange) throw this.#invalidFileError("belongs to a watch on other keys");
+    if (stored["glob"] !== glob)
+      throw this.#invalidFileError("belongs to a watch with another --glob");
     return Number(stored["revision"]);
   }
 

@@ -5,6 +5,8 @@
 import { WatchCompactedError, type WatchOptions } from "@kvorum/client";
 import { Event, Event_EventType, KeyValue, ResponseHeader, WatchResponse } from "@kvorum/proto";
 import type { KeyRange } from "../../input/key-range.ts";
+import type { KeyGlob } from "../../input/key-glob.ts";
+import { Spool } from "../../input/spool.ts";
 import { readPages, type Store } from "../../keyspace/pages.ts";
 import type { Change } from "../../history/history.ts";
 import { openHistory } from "../../history/open-history.ts";
@@ -13,6 +15,8 @@ import { PositionFile } from "./position-file.ts";
 export interface ResumedWatchOptions {
   readonly store: Store;
   readonly watch: WatchOptions & KeyRange;
+  /** The caller must still filter the responses. */
+  readonly glob?: KeyGlob | undefined;
   readonly path: string;
   /** Warns the user about events that are no longer available. */
   readonly warn: (text: string) => void;
@@ -92,20 +96,33 @@ class ResumedWatch {
     const { store, watch, warn } = this.#options;
     const history = await openHistory(store, watch);
     if (history.survivesCompaction && (await history.oldest(watch)).revision <= position) {
-      const changes: Change[] = [];
-      for await (const change of history.changes(watch, { from: position + 1 })) {
-        changes.push(change);
-      }
-      const [newest] = changes;
-      const revision = Math.max(newest?.revision ?? 0, compactRevision);
-      const header = ResponseHeader.create({ revision });
-      yield WatchResponse.create({ header, events: changes.toReversed().map(toEvent) });
-      return revision;
+      return yield* this.#replay(history.changes(watch, { from: position + 1 }), compactRevision);
     }
     warn(
       `Changes after revision ${position} are compacted: listing all current keys instead; deletions since then are not reported.`,
     );
     return yield* this.#list(compactRevision);
+  }
+
+  /** The history yields the newest change first, so a spool reverses the changes. */
+  async *#replay(changes: AsyncIterable<Change>, compactRevision: number): CatchUp {
+    const spool = new Spool();
+    try {
+      let revision = compactRevision;
+      for await (const change of changes) {
+        revision = Math.max(revision, change.revision);
+        if (this.#options.glob?.matches(change.key) === false) continue;
+        await spool.add(Event.encode(toEvent(change)));
+      }
+      const header = ResponseHeader.create({ revision });
+      for await (const records of spool.readBackward()) {
+        const events = records.map((record) => Event.decode(record));
+        if (events.length > 0) yield WatchResponse.create({ header, events });
+      }
+      return revision;
+    } finally {
+      await spool.close();
+    }
   }
 
   /** Yields all current keys as synthetic put events. */
@@ -130,6 +147,10 @@ export async function resumeWatch(options: ResumedWatchOptions): Promise<Respons
   const { header } = await store.call((callOptions) =>
     store.client.kv.range({ key, keysOnly: true }, callOptions),
   );
-  const file = new PositionFile(path, { range: watch, clusterId: header?.clusterId ?? 0n });
+  const file = new PositionFile(path, {
+    range: watch,
+    glob: options.glob?.pattern,
+    clusterId: header?.clusterId ?? 0n,
+  });
   return new ResumedWatch(options, file, await file.read()).run();
 }

@@ -18,6 +18,12 @@ export const watch: CommandSpec = {
     { name: "rev", kind: "int", usage: "replay events from this revision onward" },
     { name: "prev-kv", kind: "bool", usage: "include the previous key and value in each event" },
     { name: "progress-notify", kind: "bool", usage: "request periodic progress notifications" },
+    {
+      name: "glob",
+      extension: true,
+      kind: "string",
+      usage: "watch the keys that match this pattern (*, **, ?, [a-z]); the key is then optional",
+    },
     { name: "diff", extension: true, kind: "bool", usage: "show line-by-line diffs of the values" },
     { name: "time", extension: true, kind: "bool", usage: "print one timestamped line per event" },
     {

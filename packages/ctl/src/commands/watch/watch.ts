@@ -4,8 +4,14 @@ import { ExitCode } from "../../exit-codes.ts";
 import { chooseDecoder } from "../../session/choose-decoder.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { DECODE_FLAGS } from "../shared/flags.ts";
+import { filterEvents } from "./filter-events.ts";
 import { follow } from "./follow.ts";
-import { keysFromEnvironment, buildWatchOptions, parseWatchTarget } from "./arguments.ts";
+import {
+  keysFromEnvironment,
+  buildWatchOptions,
+  parseGlob,
+  parseWatchTarget,
+} from "./arguments.ts";
 
 export const watch: Command = async (context) => {
   const { args, dashIndex, flags, io, session } = context;
@@ -15,7 +21,9 @@ export const watch: Command = async (context) => {
     );
   }
   const envKeys = keysFromEnvironment(io.env);
+  const glob = await parseGlob(flags);
   if (flags.bool("interactive")) {
+    if (glob) throw badArguments("with --interactive, give --glob in each watch line");
     const decodeFlag = DECODE_FLAGS.find(({ name }) => flags.bool(name));
     if (decodeFlag !== undefined) {
       throw badArguments(`--${decodeFlag.name} cannot be combined with --interactive`);
@@ -25,10 +33,10 @@ export const watch: Command = async (context) => {
   }
   if (flags.bool("live")) {
     const { watchLive } = await import("./live.ts");
-    return watchLive(context);
+    return watchLive(context, glob);
   }
-  const { keys, command } = parseWatchTarget(args, dashIndex, envKeys);
-  const options = buildWatchOptions(keys, flags);
+  const { keys, command } = parseWatchTarget(args, dashIndex, envKeys, glob);
+  const options = buildWatchOptions(keys, flags, glob);
   const store = await session();
   const usesChangeFormat = flags.bool("diff") || flags.bool("time");
   const decoder = await chooseDecoder(flags, {
@@ -45,7 +53,7 @@ export const watch: Command = async (context) => {
   const responses =
     path === ""
       ? store.client.watch(watch)
-      : await (await import("./resume.ts")).resumeWatch({ store, watch, path, warn });
-  await follow(context, responses, { command, printer });
+      : await (await import("./resume.ts")).resumeWatch({ store, watch, glob, path, warn });
+  await follow(context, glob ? filterEvents(responses, glob) : responses, { command, printer });
   throw new CtlError(ExitCode.interrupted, "watch is canceled by the server");
 };

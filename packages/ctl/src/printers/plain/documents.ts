@@ -45,7 +45,7 @@ type Converters = {
 const CONVERTERS: Converters = {
   listing,
   get: getDocument,
-  put: ({ response }) => putDocument(response),
+  put: ({ response, lease }) => putDocument(response, lease),
   del: ({ response }) => delDocument(response),
   txn: ({ response }) => txnDocument(response),
   watch: ({ response }) => watchDocuments(response),

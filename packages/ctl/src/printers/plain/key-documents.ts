@@ -62,8 +62,8 @@ export function getDocument(
   return { fields: Object.defineProperty(fields, "rows", { value: rows }), listField: "rows" };
 }
 
-export function putDocument(response: PutResponse): Document {
-  return { fields: { revision: response.header?.revision, ...previous(response.prevKv) } };
+export function putDocument(response: PutResponse, lease?: bigint): Document {
+  return { fields: { revision: response.header?.revision, lease, ...previous(response.prevKv) } };
 }
 
 function deleteFields({ deleted, prevKvs }: DeleteRangeResponse): Fields {
