@@ -107,6 +107,45 @@ async function maybeCompactOrPurge(model: Model): Promise<void> {
   model.purges.push({ revision, covers: (key) => (isExact ? key === name : key.startsWith(name)) });
 }
 
+/** The later commands then copy, overwrite and restore keys that have leases. */
+async function putWithTtl(model: Model): Promise<void> {
+  const countLeases = async () => (await client.lease.leases()).leases.length;
+  const [key, before] = [model.key(), await countLeases()];
+  const [argument, value] = model.pick([
+    ["expiring", "expiring"],
+    ["--ignore-value", model.keys.get(key)],
+    ["x".repeat(200_000), undefined],
+  ] as const);
+  const { code, stderr } = await ctl(["put", key, argument, "--ttl=1h"]);
+  assert.deepEqual(
+    [code, await countLeases()],
+    value === undefined ? [1, before] : [0, before + 1],
+    stderr,
+  );
+  if (value !== undefined) model.keys = new Map(model.keys).set(key, value);
+  model.states.push(await read());
+  assert.deepEqual(model.states.at(-1)!.keys, model.keys);
+}
+
+const GLOBS = [
+  ["/*/x*", /^\/[^/]*\/x[^/]*$/],
+  ["/a/**/?", /^\/a\/(?:.*\/)?[^/]$/],
+  ["**/n[1-3]?7", /\/n[1-3].7$/],
+  ["/a**[!0-9]", /^\/a.*[^\d/]$/],
+] as const;
+
+async function getByGlob(model: Model): Promise<void> {
+  const [pattern, expression] = model.pick(GLOBS);
+  const purgedAt = model.purges.at(-1)?.revision ?? 0;
+  const { revision, keys } = model.pick(model.states.filter((state) => state.revision >= purgedAt));
+  const [limit, order] = [model.pick([1, 5, 5000]), model.pick(["ASCEND", "DESCEND"])];
+  const matches = [...keys.keys()].filter((key) => expression.test(key)).toSorted();
+  if (order === "DESCEND") matches.reverse();
+  const args = [`--glob=${pattern}`, `--at=${revision}`, `--limit=${limit}`, `--order=${order}`];
+  const lines = matches.slice(0, limit).map((key) => `${key}\n${keys.get(key)}\n`);
+  assert.equal(await out("get", ...args), lines.join(""), args.join(" "));
+}
+
 for (const seed of SEEDS) {
   test(`each dry run matches its real run, and both stay in scope (seed ${seed})`, async () => {
     await out("del", "--prefix", "");
@@ -118,7 +157,9 @@ for (const seed of SEEDS) {
         error.message = `command ${i}, ${next.args.join(" ")}: ${error.message}`;
         throw error;
       });
+      if (model.oneIn(3)) await putWithTtl(model);
       await maybeCompactOrPurge(model);
+      await getByGlob(model);
     }
   });
 }

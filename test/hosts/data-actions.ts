@@ -193,11 +193,53 @@ function changeSetting(round: Round): Action {
   });
 }
 
+/** A failed put may have been applied, but must never delete the key that it was to replace. */
+async function putWithTtl(round: Round): Promise<Action> {
+  const { cluster, random } = round;
+  const key = `/app/expiring/${random.below(1e9)}`;
+  await cluster.retry(cluster.endpoints, ({ kv }) => kv.put({ key, value: "old" }));
+  let output: string | undefined;
+  return {
+    attempt: async () => void (output = await tryCommand(round, ["put", key, "new", "--ttl=1d"])),
+    finish: async () => {
+      const found = await cluster.retry(cluster.endpoints, ({ kv }) => kv.get(key));
+      assert.ok(found !== undefined, `${key} was deleted`);
+      assert.equal(toText(found.value), found.lease === 0n ? "old" : "new");
+      if (output !== undefined) assert.notEqual(found.lease, 0n, "the put was not applied");
+    },
+  };
+}
+
+async function getByGlob(round: Round): Promise<Action> {
+  const { cluster, random } = round;
+  await editConfig(round);
+  const digit = random.below(10);
+  const matches = (await readConfig(cluster)).filter((line) => line.includes(`${digit}=`));
+  const args = [
+    "get",
+    `--glob=/**/config/*${digit}`,
+    "--prefix",
+    DATA_PREFIX,
+    "-o",
+    "template={{.key}}={{.value}}",
+  ];
+  let output: string | undefined;
+  return {
+    attempt: async () => void (output = await tryCommand(round, args)),
+    finish: async () => {
+      output ??= await cluster.operator.retry(...args);
+      assert.deepEqual(output.split("\n").filter(Boolean), matches);
+    },
+  };
+}
+
 export const DATA_ACTIONS: Readonly<Record<string, Prepare>> = {
   "live-restore": liveRestore,
   "prefix-restore": prefixRestore,
   undo,
   purge,
+  "put-ttl": putWithTtl,
+  "get-glob": getByGlob,
   setting: changeSetting,
   "early-compaction": overwriteQuota,
 };
