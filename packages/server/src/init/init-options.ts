@@ -1,4 +1,5 @@
 /** The flags of `kvorum init`, and their defaults on this host. */
+import { existsSync } from "node:fs";
 import { isIP } from "node:net";
 import { platform, userInfo } from "node:os";
 import { dirname, join, resolve } from "node:path";
@@ -8,6 +9,7 @@ import type { Environment } from "../config/environment.ts";
 import { supported } from "../config/flags/definition.ts";
 import type { FlagSet } from "../config/flags/flag-set.ts";
 import { FLAGS } from "../config/flags/flags.ts";
+import { expandPaths } from "../config/expand-paths.ts";
 import { parseSubcommand, type Subcommand } from "../config/flags/subcommand.ts";
 import { SERVICE_DATA_DIR } from "../config/sample-file.ts";
 import { withAbsolutePaths } from "../env/absolute-paths.ts";
@@ -136,7 +138,9 @@ export function parseInitOptions(
   const engine = variables["ETCD_STORAGE_ENGINE"];
   if (engine && !flags.isSet("storage-engine")) flags.set("storage-engine", engine);
   const auditLog = flags.getRaw("audit-log") ?? variables["ETCD_AUDIT_LOG"];
-  if (auditLog) flags.set("audit-log", withAbsolutePaths("audit-log", auditLog));
+  if (auditLog) flags.set("audit-log", auditLog);
+  expandPaths(flags, { env: variables, exists: existsSync });
+  if (auditLog) flags.set("audit-log", withAbsolutePaths("audit-log", flags.getRaw("audit-log")!));
   const isRoot = uid === 0 && platform() !== "win32";
   const configFile = resolve(
     flags.getRaw("config-file") ?? (isRoot ? SERVICE_CONFIG_FILE : USER_CONFIG_FILE),

@@ -44,6 +44,14 @@ describe("a directory store in memory", () => {
     assert.deepEqual(await readObject(open(), "a/b/c"), DATA);
   });
 
+  test("a directory named ~ is used, but not created", async () => {
+    const { fs, clock } = inMemory();
+    const store = new DirectoryStore({ fs, clock, random: nodeRandom }, "/~/archive");
+    await assert.rejects(store.put("a", DATA), /give the full path/);
+    await fs.mkdir("/~", 0o700);
+    await store.put("a", DATA);
+  });
+
   test("a failed write is explained and leaves no file", async () => {
     for (const [operation, code, kind, message] of [
       ["write", "ENOSPC", "unavailable", /^cannot write \/x\/archive\/a: no space left/],

@@ -1,6 +1,6 @@
 /** An object store in a directory. An object is written under a temporary name, and appears by an atomic rename. */
 import type { Env } from "../../env/env.ts";
-import { readFully, writeFully } from "../../env/file-io.ts";
+import { readFully, tryStat, writeFully } from "../../env/file-io.ts";
 import type { File, FileStat, FileSystem, OpenOptions } from "../../env/file-system.ts";
 import { ensurePrivateDirectory } from "../../env/private-directory.ts";
 import { crc32c } from "../../lib/crc32c.ts";
@@ -203,8 +203,19 @@ export class DirectoryStore implements ObjectStore {
   async #ensureDirectory(directory: string): Promise<void> {
     if (this.#durableDirectories.has(directory)) return;
     if (directory !== "") await this.#ensureDirectory(parentOf(directory));
+    else await this.#checkTilde();
     await this.#call(() => ensurePrivateDirectory(this.#fs, this.#pathOf(directory)));
     this.#durableDirectories.add(directory);
+  }
+
+  /** Members share the URL but no home directory, so `file:///~/x` is not expanded. An existing archive there still works. */
+  async #checkTilde(): Promise<void> {
+    if (!/^\/~(?:\/|$)/.test(this.#path) || (await this.#call(() => tryStat(this.#fs, "/~"))))
+      return;
+    throw new ObjectStoreError(
+      "misconfigured",
+      `cannot create ${this.url}: ~ is not expanded in a URL; give the full path`,
+    );
   }
 
   async #removeEmptyDirectories(directory: string): Promise<void> {
