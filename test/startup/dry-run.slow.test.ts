@@ -24,7 +24,17 @@ test("a dry run changes nothing before, beside or after a member's run", async (
   assert.deepEqual(fingerprint(cluster.dir), []);
 
   await member.start();
-  await expectDryRun(member, {}, 0, /in use.*\nPlan: restart/);
+  const { checks, ...summary } = (await expectDryRun(member, {}, 0, /in use.*\nPlan: restart/))!;
+  const { header } = await cluster.clientOf(member).cluster.memberList({});
+  const [memberId, clusterId] = [header.member_id, header.cluster_id].map((id) =>
+    BigInt(id).toString(16),
+  );
+  const identity = { memberId, clusterId };
+  assert.deepEqual(summary, { dataDir: member.dataDir, contents: "kvorum", identity });
+  assert.deepEqual(
+    checks?.flatMap(({ heldUrl }) => heldUrl ?? []).sort(),
+    [member.clientUrl, member.peerUrl].sort(),
+  );
   await expectDryRun(member, { "audit-log": "/missing/audit" }, 1, /FAILED +logs/);
   await expectDryRun(member, { "data-dir": `${member.dataDir}2` }, 1, /address already in use/);
   const joiner = await cluster.newMember("joiner");

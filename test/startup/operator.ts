@@ -3,16 +3,20 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { type DryRunSummary, parseDryRunSummary } from "@kvorum/proto";
 import type { Member } from "../harness/member.ts";
 import { launcher } from "../harness/server-kind.ts";
-import { runCommand, type RunResult } from "../harness/run-command.ts";
+import { minimalEnv, runCommand, type RunResult } from "../harness/run-command.ts";
 
 type Flags = Readonly<Record<string, string>>;
 
 function runKvorum(member: Member, flags: Flags): Promise<RunResult> {
   const [program = "", ...args] = launcher("kvorum");
   const words = Object.entries({ ...member.flags, ...flags }).map(([k, v]) => `--${k}=${v}`);
-  return runCommand(program, [...args, ...words], { timeoutMs: 60_000 });
+  return runCommand(program, [...args, ...words], {
+    timeoutMs: 60_000,
+    env: minimalEnv({ KVORUM_DRY_RUN_JSON: "1" }),
+  });
 }
 
 /** Lists the paths under a directory, with a digest of each file. */
@@ -32,10 +36,11 @@ export async function expectDryRun(
   flags: Flags,
   code: number,
   pattern: RegExp,
-): Promise<void> {
+): Promise<DryRunSummary | undefined> {
   const result = await runKvorum(member, { ...flags, "dry-run": "true" });
   assert.equal(result.code, code, result.stdout + result.stderr);
   assert.match(result.stdout, pattern);
+  return parseDryRunSummary(result.stdout.trimEnd().split("\n").at(-1)!);
 }
 
 /** Asserts that a dry run predicts the refusal, and that neither changes the directory. Resolves to the message. */

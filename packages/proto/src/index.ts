@@ -15,6 +15,7 @@ export * from "./gen/index.ts";
 export * from "./grpc-status.ts";
 export * from "./looks-like-flag.ts";
 export * from "./methods.ts";
+export * from "./dry-run-summary.ts";
 export * from "./migration-details.ts";
 export * from "./queue.ts";
 export * from "./quorum.ts";

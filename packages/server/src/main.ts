@@ -110,10 +110,10 @@ async function runDry(
   process.stdout.write(text, () => process.exit(isOk ? ExitCode.success : ExitCode.failure));
 }
 
-async function runRevert(config: Config): Promise<void> {
+async function runRevert(config: Config, input: ConfigInput): Promise<void> {
   const env = createNodeEnv({ logLevel: "error", logFormat: "console" });
   const { runReversion } = await import("./startup/run-reversion.ts");
-  await runReversion(config, env, (line) => process.stdout.write(`${line}\n`)).catch(
+  await runReversion(config, env, (line) => process.stdout.write(`${line}\n`), input.env).catch(
     reportSubcommandError,
   );
 }
@@ -133,7 +133,7 @@ async function run(args: readonly string[]): Promise<void> {
     logNotices(createNodeEnv({ logLevel: "info" }), result.notices);
     return;
   }
-  if (result.config.flags["revert-to-etcd"]) return runRevert(result.config);
+  if (result.config.flags["revert-to-etcd"]) return runRevert(result.config, input);
   if (result.config.flags["dry-run"]) return runDry(result.config, input, result.notices);
   const env = createLoggingEnv(result.config);
   if (env === undefined) {

@@ -1,3 +1,4 @@
+import type { DryRunFacts } from "@kvorum/proto";
 import type { Config } from "../config/config.ts";
 import type { ConfigInput } from "../config/parse-config.ts";
 import type { TlsConfigs } from "../daemon/tls-configs.ts";
@@ -29,6 +30,7 @@ export interface StartupContext extends StartupOptions {
 export interface Finding {
   readonly level: "ok" | "warning" | "obstacle";
   readonly text: string;
+  readonly facts?: DryRunFacts;
 }
 
 export const ok = (text: string): Finding => ({ level: "ok", text });

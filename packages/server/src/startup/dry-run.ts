@@ -1,5 +1,6 @@
 /** `kvorum --dry-run`: reports what a start would do. */
 import { resolve } from "node:path";
+import { DRY_RUN_JSON_VARIABLE, type DryRunSummary, formatDryRunSummary } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
 import type { ConfigNotice } from "../config/notice.ts";
 import { toError } from "../lib/error-code.ts";
@@ -7,11 +8,13 @@ import { redact } from "../lib/redact.ts";
 import type { Identity } from "../member/member-options.ts";
 import { formatId } from "../membership/member.ts";
 import type { AutoJoinStep } from "../lifecycle/auto-join/choose-step.ts";
+import { readReversion } from "../storage/store-pointer.ts";
 import type { StartupOptions } from "./context.ts";
 import type { DirectoryState } from "./observe-directory.ts";
 import type { StartPlan } from "./plan.ts";
 import { findRefusal, prepareStart } from "./prepare.ts";
 import type { CheckResult } from "./verify.ts";
+import { getIdentity } from "./verify-peers.ts";
 
 const CONTENTS: Readonly<Record<DirectoryState["kind"], string>> = {
   empty: "no data",
@@ -43,7 +46,33 @@ export async function dryRun(
     "",
     `${verdict} Nothing was changed.`,
   ];
-  return { text: joinLines(lines), isOk };
+  if (options.input.env[DRY_RUN_JSON_VARIABLE] !== "1") return { text: joinLines(lines), isOk };
+  const summary = await summarize(options, plan, directory, results);
+  return { text: `${joinLines(lines)}${formatDryRunSummary(summary)}\n`, isOk };
+}
+
+async function summarize(
+  { config, env }: StartupOptions,
+  plan: StartPlan,
+  directory: DirectoryState,
+  results: readonly CheckResult[],
+): Promise<DryRunSummary> {
+  const dataDir = resolve(config.dataDir);
+  const identity = getIdentity(plan);
+  const reversion = await readReversion(env.fs, `${dataDir}/member`).catch(() => undefined);
+  return {
+    dataDir,
+    contents: reversion === undefined ? directory.kind : "converting",
+    identity: identity && {
+      memberId: formatId(identity.memberId),
+      clusterId: formatId(identity.clusterId),
+    },
+    checks: results.map(({ subject, level, facts }) => ({
+      subject,
+      result: level === "ok" || level === "warning" ? level : "failed",
+      ...facts,
+    })),
+  };
 }
 
 /** The last notice is the error. */

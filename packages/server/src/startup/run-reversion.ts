@@ -1,6 +1,8 @@
 /** Runs `kvorum --revert-to-etcd` on this host's file system. */
 import { resolve } from "node:path";
+import { DRY_RUN_JSON_VARIABLE, formatDryRunSummary } from "@kvorum/proto";
 import type { Config } from "../config/config.ts";
+import type { ConfigInput } from "../config/parse-config.ts";
 import { getWalDirectory } from "../daemon/member-settings.ts";
 import type { Env } from "../env/env.ts";
 import { tryStat } from "../env/file-io.ts";
@@ -13,6 +15,7 @@ export async function runReversion(
   config: Config,
   given: Env,
   print: (line: string) => void,
+  variables: ConfigInput["env"] = {},
 ): Promise<void> {
   // etcd must own its new files, also if root runs this.
   const env = given.fs.uid === 0 ? { ...given, fs: new RootFileSystem() } : given;
@@ -29,10 +32,14 @@ export async function runReversion(
     );
   }
   const engines = createEngines(env, config.storageEngine);
-  const run = () => revertToEtcd({ env, engines, dataDir, walDir, isDryRun, print });
+  let etcdVersion: string | undefined;
+  const onEtcdVersion = (minor: string): void => void (etcdVersion = minor);
+  const run = () => revertToEtcd({ env, engines, dataDir, walDir, isDryRun, print, onEtcdVersion });
   // The store's lock ends before the last steps, so a second one covers them.
   if (!(await unlessLocked(memberDir, run))) {
     throw new StartError(`another process is converting ${dataDir}: wait until it has finished`);
   }
   if (isDryRun) print("Nothing was changed.");
+  if (isDryRun && variables[DRY_RUN_JSON_VARIABLE] === "1")
+    print(formatDryRunSummary({ etcdVersion }));
 }

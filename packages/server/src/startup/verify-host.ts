@@ -63,11 +63,12 @@ export async function verifyDisk(context: StartupContext, plan: StartPlan): Prom
       findings.every(({ level }) => level === "ok")
     ) {
       const total = formatBytes(2 * needed);
-      findings.push(
-        warning(
+      findings.push({
+        ...warning(
           `converting and going back to etcd take ${total} in ${shown}: free some space${remedy}`,
         ),
-      );
+        facts: { lacksSpaceToRevert: true },
+      });
     }
   }
   const owner = (await tryStat(fs, `${dataDir}/member`))?.uid ?? fs.uid;
@@ -163,7 +164,8 @@ export async function verifyListeners(
           socketPath === "" ? user?.listeners?.some((held) => overlaps(held, address)) : undefined;
         if (!isInUse || user === undefined || isHeld === false) throw error;
         const text = `${url} is held by the running member`;
-        findings.push(isHeld ? ok(text) : warning(`${text}, or by another process`));
+        const finding = isHeld ? ok(text) : warning(`${text}, or by another process`);
+        findings.push({ ...finding, facts: { heldUrl: url } });
       }
     }
   } finally {

@@ -8,7 +8,7 @@ import type { Identity } from "../member/member-options.ts";
 import { formatId, type Member } from "../membership/member.ts";
 import { type Finding, obstacle, ok, warning } from "./context.ts";
 import type { Observation } from "./observe.ts";
-import { describeFailure, labelPeer } from "./peer-state.ts";
+import { describeFailure, labelPeer, type PeerState } from "./peer-state.ts";
 import type { StartPlan } from "./plan.ts";
 import { overlaps } from "./overlaps.ts";
 
@@ -32,7 +32,7 @@ export function verifyPeers(
   mayLag = false,
 ): Finding[] {
   const identity = getIdentity(plan);
-  return peers.flatMap((peer): Finding[] => {
+  const verifyPeer = (peer: PeerState): Finding[] => {
     const label = labelPeer(peer);
     // Flags often list members that are long gone. Such a peer matters only if it counts this member as its own.
     const isClaiming =
@@ -50,7 +50,10 @@ export function verifyPeers(
     }
     if (peer.kind === "responding") return [compare(plan, members, peer.cluster, label, mayLag)];
     return [(plan.kind === "force-new-cluster" ? warning : obstacle)(describeFailure(peer))];
-  });
+  };
+  return peers.flatMap((peer) =>
+    verifyPeer(peer).map((finding) => ({ ...finding, facts: { peerUrls: peer.peerURLs } })),
+  );
 }
 
 function compare(

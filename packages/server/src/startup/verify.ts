@@ -37,10 +37,8 @@ import {
 } from "./verify-host.ts";
 import { getIdentity, verifyPeers, verifySettings } from "./verify-peers.ts";
 
-export type CheckResult = { readonly subject: string } & (
-  | Finding
-  | { readonly level: "refusal"; readonly error: Error }
-);
+export type CheckResult = { readonly subject: string } & Pick<Finding, "facts"> &
+  (Finding | { readonly level: "refusal"; readonly error: Error });
 
 /** A check throws to refuse any start. */
 type Check = readonly [subject: string, run: () => Finding[] | Promise<Finding[]>];
@@ -54,10 +52,11 @@ export async function verify(
   const results: CheckResult[] = [];
   for (const [subject, run] of listChecks(context, observation, plan)) {
     try {
-      for (const { level, text } of await run()) {
+      for (const { level, text, ...rest } of await run()) {
         const isRefusal = level === "obstacle" && isIrreversible(plan);
-        if (isRefusal) results.push({ subject, level: "refusal", error: new StartError(text) });
-        else results.push({ subject, level, text });
+        if (isRefusal)
+          results.push({ subject, level: "refusal", error: new StartError(text), ...rest });
+        else results.push({ subject, level, text, ...rest });
       }
     } catch (error) {
       results.push({ subject, level: "refusal", error: toError(error) });

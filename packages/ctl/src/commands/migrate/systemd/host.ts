@@ -1,6 +1,8 @@
 /** Reads the state of this host's member: the commands of its service, and the contents of its directory. */
+import { DRY_RUN_JSON_VARIABLE, type DryRunSummary } from "@kvorum/proto";
 import { CtlError } from "../../../ctl-error.ts";
 import { ExitCode } from "../../../exit-codes.ts";
+import { readDryRun } from "./read-dry-run.ts";
 import { type Outcome, Service } from "./service.ts";
 import { findLast, isFromDropIn, namesKvorum, withKvorumFlags } from "./unit-file.ts";
 
@@ -19,11 +21,7 @@ export interface Identity {
 }
 
 /** The report of `kvorum --dry-run`. */
-export interface Inspection extends Outcome {
-  readonly contents: "etcd" | "kvorum" | "converting" | "other";
-  readonly dataDir: string | undefined;
-  readonly identity: Identity | undefined;
-}
+export type Inspection = Outcome & DryRunSummary;
 
 /** Carries the output of the step that has failed. */
 export class StepError extends CtlError {
@@ -59,22 +57,13 @@ export async function openHost(unit: string): Promise<Host> {
   return { service, etcdCommand, kvorumCommand: isSwitched ? effective.value : undefined };
 }
 
-const CONTENTS: Readonly<Record<string, Inspection["contents"]>> = {
-  "etcd's data": "etcd",
-  "Kvorum's data": "kvorum",
-  "an unfinished conversion": "converting",
-};
-
-export async function inspect(service: Service, command: string): Promise<Inspection> {
-  const outcome = await service.runOnce(withKvorumFlags(command, "--dry-run"));
-  const text = outcome.lines.join("\n");
-  const [, dataDir, described = ""] = /^Directory: (.*) \(([^,)]+)/m.exec(text) ?? [];
-  const [, memberId, clusterId] = /^Plan: .* as member (\w+) of cluster (\w+)$/m.exec(text) ?? [];
-  const isReverting = /^Plan: none: .*--revert-to-etcd/m.test(text);
-  return {
-    ...outcome,
-    contents: CONTENTS[described] ?? (isReverting ? "converting" : "other"),
-    dataDir,
-    identity: memberId && clusterId ? { memberId, clusterId } : undefined,
-  };
+export async function inspect(
+  service: Service,
+  command: string,
+  flags = "--dry-run",
+): Promise<Inspection> {
+  const { isOk, lines } = await service.runOnce(withKvorumFlags(command, flags), [
+    `${DRY_RUN_JSON_VARIABLE}=1`,
+  ]);
+  return { isOk, ...readDryRun(lines) };
 }

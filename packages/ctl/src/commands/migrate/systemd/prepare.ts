@@ -1,5 +1,10 @@
 /** The first phase of `migrate switch` and `migrate revert`: checks this host, and changes no service. */
-import { type EtcdUsage, findEtcdConversionProblem, findEtcdVersionProblem } from "@kvorum/proto";
+import {
+  type DryRunCheck,
+  type EtcdUsage,
+  findEtcdConversionProblem,
+  findEtcdVersionProblem,
+} from "@kvorum/proto";
 import { filterByAccess } from "./anonymous-access.ts";
 import type { CommitRecord, Direction } from "./commit-files.ts";
 import {
@@ -14,7 +19,7 @@ import {
 } from "./host.ts";
 import { checkOwner, checkRunningProcess } from "./running-process.ts";
 import type { Outcome } from "./service.ts";
-import { replaceEtcd, withEtcdFlags, withKvorumFlags } from "./unit-file.ts";
+import { replaceEtcd, withEtcdFlags } from "./unit-file.ts";
 
 export interface Request {
   readonly direction: Direction;
@@ -87,8 +92,7 @@ function checkSameFlags({ etcdCommand, kvorumCommand = "" }: Host): void {
 }
 
 /** The package may have been upgraded or removed since the switch. */
-async function checkEtcdVersion(host: Host, plan: readonly string[]): Promise<string> {
-  const needed = /^Plan:.*etcd (3\.\d+)/m.exec(plan.join("\n"))?.[1];
+async function checkEtcdVersion(host: Host, needed: string | undefined): Promise<string> {
   const { version: installed, unknownFlag } = await probeEtcd(host);
   if (unknownFlag !== undefined) {
     throw refuse(
@@ -102,15 +106,17 @@ async function checkEtcdVersion(host: Host, plan: readonly string[]): Promise<st
   );
 }
 
-const listPeerLines = ({ lines }: Outcome): string[] =>
-  lines.filter((line) => /^\w+ +peers /.test(line));
+const listPeerChecks = ({ checks = [] }: Inspection): DryRunCheck[] =>
+  checks.filter(({ subject }) => subject === "peers");
 
 /** If no roll has prepared the hosts, each peer can fail one dry run by stopping in the middle of it. */
 async function inspectBesideStoppingPeers({ service }: Host, command: string): Promise<Inspection> {
   for (let repeated = 0; ; repeated++) {
     const found = await inspect(service, command);
-    const isPeerFailure = found.lines.some((line) => /^FAILED +(?:peers|cluster) /.test(line));
-    if (!isPeerFailure || repeated >= listPeerLines(found).length) return found;
+    const isPeerFailure = found.checks?.some(
+      ({ subject, result }) => result === "failed" && ["peers", "cluster"].includes(subject),
+    );
+    if (!isPeerFailure || repeated >= listPeerChecks(found).length) return found;
   }
 }
 
@@ -122,21 +128,19 @@ async function checkRevert(
   command: string,
   found: Inspection,
 ): Promise<Checked> {
-  const outcome = await host.service.runOnce(
-    withKvorumFlags(command, "--dry-run --revert-to-etcd"),
-  );
+  const outcome = await inspect(host.service, command, "--dry-run --revert-to-etcd");
   requirePassed(outcome);
-  const version = await checkEtcdVersion(host, outcome.lines);
+  const version = await checkEtcdVersion(host, outcome.etcdVersion);
   const usage = request.usage ?? { hasAuth: command.includes(ALL_AT_ONCE), hasAlarm: false };
   const leavesPeers =
-    !request.isAllAtOnce && found.contents === "kvorum" && listPeerLines(found).length > 0;
+    !request.isAllAtOnce && found.contents === "kvorum" && listPeerChecks(found).length > 0;
   if (!leavesPeers || !findEtcdVersionProblem(version, "voter", usage)) return outcome;
   const problem = `Kvorum members would ignore etcd ${version}, so ${REVERT_TOGETHER}`;
   // The dry run has the same command line on both routes.
   if (request.isDryRun) return { lines: [`Note: ${problem}`, ...outcome.lines] };
   // Only a roll states its route. A script may be running this command on all hosts at once.
-  const awaitedPeers = listPeerLines(found).map(
-    (line) => /https?:\/\/[^\s,)]+:\d+/.exec(line)?.[0],
+  const awaitedPeers = listPeerChecks(found).map(({ peerUrls }) =>
+    peerUrls?.find((url) => url.startsWith("http")),
   );
   if (request.expected.memberId === "" && awaitedPeers.every((url) => url !== undefined)) {
     return { lines: outcome.lines, awaitedPeers };
@@ -158,9 +162,12 @@ async function checkSwitch(
 }
 
 /** Resolves to the URLs at which etcd requires a certificate. */
-async function examineEtcd(host: Host, { dataDir = "", lines }: Inspection): Promise<string[]> {
+async function examineEtcd(
+  host: Host,
+  { dataDir = "", checks = [] }: Inspection,
+): Promise<string[]> {
   await checkOwner(await host.service.getPid(), dataDir);
-  const urls = lines.flatMap((line) => /^\w+ +listeners +(\S+) is held/.exec(line)?.[1] ?? []);
+  const urls = checks.flatMap(({ heldUrl }) => heldUrl ?? []);
   return filterByAccess(urls, "rejected");
 }
 
@@ -239,6 +246,6 @@ export async function prepare(
     },
     lines: [...lines, ...notes.filter((note) => note !== false)],
     lacksSpaceToRevert:
-      isOnEtcd && lines.some((line) => /^warning +disk .* going back /.test(line)),
+      isOnEtcd && isSwitch && (found.checks ?? []).some((check) => check.lacksSpaceToRevert),
   };
 }

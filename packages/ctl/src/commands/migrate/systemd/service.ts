@@ -136,11 +136,17 @@ export class Service {
   }
 
   /** Runs `command` as the service would, while the service itself may be running. */
-  async runOnce(command: string): Promise<Outcome> {
+  async runOnce(command: string, variables: readonly string[] = []): Promise<Outcome> {
     const name = this.#oneShotPrefix + randomUUID();
     const [unitFile, outputFile] = [`${RUNTIME_UNITS}/${name}.service`, `/run/${name}.log`];
     const { User: user = "" } = await show(this.id, "User");
-    const text = formatOneShot(this.settings, { unitId: this.id, user, command, outputFile });
+    const text = formatOneShot(this.settings, {
+      unitId: this.id,
+      user,
+      command,
+      outputFile,
+      variables,
+    });
     try {
       // The service's variables may hold secrets.
       await withOsError("write", unitFile, () => writeFile(unitFile, text, { mode: 0o600 }));

@@ -111,6 +111,7 @@ export interface OneShot {
   readonly user: string;
   readonly command: string;
   readonly outputFile: string;
+  readonly variables?: readonly string[];
 }
 
 /** Returns a unit that runs `command` once, with the service's user, variables, limits and sandbox. */
@@ -122,6 +123,7 @@ export function formatOneShot(settings: readonly Setting[], run: OneShot): strin
     "CollectMode=inactive-or-failed",
     "[Service]",
     ...inherited.map(({ key, value }) => `${key}=${expandNames(value, run.unitId)}`),
+    ...(run.variables ?? []).map((assignment) => `Environment=${assignment}`),
     ...(run.user === "" ? [] : [`User=${run.user}`]),
     ...(isNotifyService(settings) ? ["NotifyAccess=main"] : []),
     ...adaptSandbox(settings),

@@ -38,6 +38,8 @@ import { beginReversion, finishReversion, type ReversionTarget } from "./revert.
 export interface RevertOptions extends RescueDeps, DataLocation {
   readonly isDryRun: boolean;
   readonly print: (line: string) => void;
+  /** Receives the release of etcd that the plan names, such as "3.6". */
+  readonly onEtcdVersion?: (minor: string) => void;
   /** For tests. */
   readonly segmentBytes?: number;
 }
@@ -50,14 +52,22 @@ const ETCD_SEGMENT_BYTES = 64_000_000;
 const SPARE_BYTES = 128 * MIB;
 const READ_ATTEMPTS = 5;
 
-const nameEtcd = (version = ""): string => `etcd ${/^3\.[4-9]/.exec(version)?.[0] ?? ""}`.trim();
+function printPlan(
+  { print, onEtcdVersion }: Context,
+  version: string | undefined,
+  describe: (etcd: string) => string,
+): void {
+  const minor = /^3\.[4-9]/.exec(version ?? "")?.[0];
+  if (minor !== undefined) onEtcdVersion?.(minor);
+  print(`Plan: ${describe(minor === undefined ? "etcd" : `etcd ${minor}`)}`);
+}
 
 const inUse = ({ dataDir }: Context): StartError =>
   new StartError(`data directory ${dataDir} is in use by another process: stop the member first`);
 
 /** Resolves once etcd can start on the directory, or, in a dry run, if it could afterward. */
 export async function revertToEtcd(options: RevertOptions): Promise<void> {
-  const { env, dataDir, isDryRun, print } = options;
+  const { env, dataDir, isDryRun } = options;
   const { fs } = env;
   const memberDir = `${dataDir}/member`;
   const context = { segmentBytes: ETCD_SEGMENT_BYTES, ...options, fs, memberDir };
@@ -67,7 +77,11 @@ export async function revertToEtcd(options: RevertOptions): Promise<void> {
     if (walDir !== options.walDir) {
       throw new StartError(`the interrupted conversion used ${walDir}: correct --wal-dir`);
     }
-    print(`Plan: finish the interrupted conversion back to ${nameEtcd(unfinished.version)}`);
+    printPlan(
+      context,
+      unfinished.version,
+      (etcd) => `finish the interrupted conversion back to ${etcd}`,
+    );
     return isDryRun ? undefined : finish(context);
   }
   if ((await tryStat(fs, `${memberDir}/${POINTER}`)) === undefined) {
@@ -75,8 +89,12 @@ export async function revertToEtcd(options: RevertOptions): Promise<void> {
     const kept = `${memberDir}/${KEPT}/snap/db`;
     const database = (await tryStat(fs, kept)) ? kept : `${memberDir}/snap/db`;
     if (isDryRun) {
-      const etcd = nameEtcd((await readHeader(fs, database))?.version);
-      return print(`Plan: finish the interrupted conversion, and convert it back to ${etcd}`);
+      const version = (await readHeader(fs, database))?.version;
+      return printPlan(
+        context,
+        version,
+        (etcd) => `finish the interrupted conversion, and convert it back to ${etcd}`,
+      );
     }
     if (!(await unlessLocked(database, () => finishConversion(options)))) throw inUse(context);
   }
@@ -104,19 +122,23 @@ async function readHeader(fs: FileSystem, path: string): Promise<DatabaseHeader 
 }
 
 async function keepEtcdData(context: Context): Promise<void> {
-  const { fs, dataDir, memberDir, walDir, isDryRun, print } = context;
+  const { fs, dataDir, memberDir, walDir, isDryRun } = context;
   const database = `${memberDir}/snap/db`;
   if ((await tryStat(fs, database)) === undefined) {
     throw new StartError(`${dataDir} holds no member's data: correct --data-dir`);
   }
   await requireWal(context);
-  const etcd = nameEtcd((await readHeader(fs, database))?.version);
+  const version = (await readHeader(fs, database))?.version;
   // A conversion that was interrupted early has left copies of the data.
   const copies = [`${memberDir}/${STAGED}`, `${walDir}/${STAGED}`];
   if (!isDryRun && (await tryStat(fs, copies[0]!)) !== undefined) {
     await unlessLocked(database, () => Promise.all(copies.map((path) => fs.remove(path))));
   }
-  print(`Plan: none, because ${dataDir} already holds the data of ${etcd}`);
+  printPlan(
+    context,
+    version,
+    (etcd) => `none, because ${dataDir} already holds the data of ${etcd}`,
+  );
 }
 
 async function requireWal({ fs, walDir }: Context): Promise<void> {
@@ -161,15 +183,15 @@ async function revertStopped(context: Context, opened: OpenedDirectory): Promise
     const { bytes } = await planImage(await etcdBuckets(view));
     const logBytes = raft.entries.reduce((sum, { data }) => sum + data.length, 0);
     await checkSpace(context, bytes + logBytes);
-    context.print(describePlan(raft.identity.memberId, version));
+    printPlan(context, version, (etcd) => describePlan(raft.identity.memberId, etcd));
     if (!context.isDryRun) await beginReversion(context, view, raft, version);
   } finally {
     await view.close();
   }
 }
 
-const describePlan = (id: bigint, version: string): string =>
-  `Plan: convert member ${formatId(id)} back to ${nameEtcd(version)}, and delete Kvorum's history and etcd's outdated files`;
+const describePlan = (id: bigint, etcd: string): string =>
+  `convert member ${formatId(id)} back to ${etcd}, and delete Kvorum's history and etcd's outdated files`;
 
 /** A running member's store cannot be opened, so the last request in its log shows whether it is migrating. */
 async function checkRunning(context: Context, store: string): Promise<void> {
@@ -185,7 +207,7 @@ async function checkRunning(context: Context, store: string): Promise<void> {
   if (last !== undefined && (mark === undefined || isFinalization(last))) throw notMigrating();
   const size = new DirectorySize(fs, store, /\.blob$/);
   await checkSpace(context, await size.measure(await fs.readdir(store)));
-  print(describePlan(metadata.nodeId, `3.${mark?.etcdMinor}`));
+  printPlan(context, `3.${mark?.etcdMinor}`, (etcd) => describePlan(metadata.nodeId, etcd));
   print("The member is running, so its store is checked only once it has stopped.");
 }
 
