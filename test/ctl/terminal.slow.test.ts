@@ -54,7 +54,7 @@ test("output is colored only on color terminals, and never with NO_COLOR", async
 });
 
 test("a variable that conflicts with its flag gets a plain error on a terminal and etcdctl's log line in a pipe", async () => {
-  const env = minimalEnv({ ETCDCTL_ENDPOINTS: cluster.endpoints });
+  const env = minimalEnv({ ETCDCTL_ENDPOINTS: "127.0.0.1:1" });
   const run = async (shell: string): Promise<string> => {
     const args = ["-c", `${shell} exec "$0" "$@"`, node, program, endpointsFlag, "get", "a"];
     const { code, stdout, stderr } = await runCommand("sh", args, { env, pty: shell !== "" });

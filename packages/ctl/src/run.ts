@@ -302,6 +302,8 @@ function describeError(error: unknown): { message: string; code: number; usage: 
 
 /** Runs one command line; resolves to its exit code and never rejects. */
 export async function run(rawIo: Io, programName = "kvorumctl", line?: ShellLine): Promise<number> {
+  // A shell runs its commands inside its own invocation.
+  const outerScope = { flags: undefined, env: undefined, context: undefined, ...getScope() };
   const policy: EscapePolicy = { escapesInPipes: false };
   const io = escapingIo(rawIo, policy);
   const runLine = (next: ShellLine): Promise<number> =>
@@ -318,5 +320,7 @@ export async function run(rawIo: Io, programName = "kvorumctl", line?: ShellLine
     io.err(`${bad("Error:")} ${withMemberAdvice(message, error)}${hint ? `; ${hint}` : ""}\n`);
     if (usage !== "") io.err(markLineBreaks(usage));
     return code;
+  } finally {
+    Object.assign(getScope(), outerScope);
   }
 }

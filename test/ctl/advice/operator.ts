@@ -8,23 +8,26 @@ import type { Member } from "../../harness/member.ts";
 import { runCommand, type RunResult } from "../../harness/run-command.ts";
 import { launcher } from "../../harness/server-kind.ts";
 import { waitFor } from "../../harness/wait-for.ts";
+import { Bystander } from "./bystander.ts";
 
 export const WAIT = { timeoutMs: 90_000, intervalMs: 500 };
 
 /** Undoes the wrapping of prose. */
 export const unwrap = (output: string): string => output.replace(/\s+/g, " ");
 
-/** Returns the words of the first printed command that begins with `start`, as a shell splits them. */
-export async function findCommand(output: string, start: string): Promise<string[]> {
+/** Returns the first printed command that begins with `start`. */
+function findLine(output: string, start: string): string {
   const line = output
     .replaceAll("\\\n", "")
     .split("\n")
     .find((text) => text.includes(start));
   assert.ok(line !== undefined, `no "${start}" in:\n${output}`);
-  const { stdout } = await runCommand("sh", [
-    "-c",
-    `printf '%s\\n' ${line.slice(line.indexOf(start))}`,
-  ]);
+  return line.slice(line.indexOf(start));
+}
+
+/** Returns the words of such a command, as a shell splits them. */
+export async function findCommand(output: string, start: string): Promise<string[]> {
+  const { stdout } = await runCommand("sh", ["-c", `printf '%s\\n' ${findLine(output, start)}`]);
   return stdout.trimEnd().split("\n");
 }
 
@@ -40,10 +43,12 @@ export function waitForFinding(ctl: Ctl, finding: RegExp, command = "status"): P
 
 export class Operator {
   readonly cluster: Cluster;
+  readonly bystander: Bystander;
   readonly autoJoin: boolean;
   readonly #values: string[] = [];
 
-  private constructor(cluster: Cluster, autoJoin: boolean) {
+  private constructor(cluster: Cluster, bystander: Bystander, autoJoin: boolean) {
+    this.bystander = bystander;
     this.cluster = cluster;
     this.autoJoin = autoJoin;
   }
@@ -53,7 +58,7 @@ export class Operator {
     const cluster = await Cluster.create({ size: 3, kind: "kvorum", flags });
     for (const member of cluster.members) member.spawn();
     await Promise.all(cluster.members.map((member) => member.ready(WAIT.timeoutMs)));
-    const operator = new Operator(cluster, autoJoin);
+    const operator = new Operator(cluster, await Bystander.start(), autoJoin);
     await operator.#write();
     return operator;
   }
@@ -63,15 +68,10 @@ export class Operator {
     return kvorumctl(this.cluster.member(0).endpoint);
   }
 
-  /** Runs a printed kvorumctl command, with the usual endpoint unless it has its own. */
+  /** Runs a printed kvorumctl command as it stands, while another cluster is the current context. */
   async paste(output: string, start: string, ...extra: string[]): Promise<RunResult> {
-    const [, ...args] = await findCommand(output, `kvorumctl ${start}`);
-    const own = args.find((word) => word.startsWith("--endpoints="));
-    const ctl = own === undefined ? this.ctl : kvorumctl(own.slice("--endpoints=".length));
-    return ctl.run([...args.filter((word) => word !== own), ...extra], {
-      ...WAIT,
-      cwd: this.cluster.dir,
-    });
+    const line = [findLine(output, `kvorumctl ${start}`), ...extra].join(" ");
+    return this.bystander.run(line, { ...WAIT, cwd: this.cluster.dir });
   }
 
   /** Like `paste`, for a command that must succeed. Resolves to all its output. */

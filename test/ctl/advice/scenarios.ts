@@ -91,7 +91,7 @@ const FAILURES: Scenarios = {
     await operator.start(survivor!);
     for (const member of lost) {
       if (operator.autoJoin) await operator.start(member);
-      else await operator.startAsPrinted(await operator.follow(next, "--endpoints"), member);
+      else await operator.startAsPrinted(await operator.follow(next, "member invite"), member);
       await operator.ctl.out("member", "wait", member.name);
     }
   },
@@ -127,7 +127,10 @@ const CHANGES: Scenarios = {
   async "a removal leaves two voters"(operator) {
     const { cluster, ctl, autoJoin } = operator;
     const removed = cluster.member(2);
-    const output = await operator.follow("kvorumctl member remove m2", "member remove");
+    const output = await operator.follow(
+      `kvorumctl member remove m2 --endpoints=${ctl.endpoints}`,
+      "member remove",
+    );
     assert.equal(output.includes("to retire it, stop it"), autoJoin);
     await (autoJoin ? removed.stop() : removed.exited());
     const advice = await waitForFinding(ctl, /2 voters survive no loss/, "doctor");
@@ -222,11 +225,13 @@ export function testAdvice(autoJoin: boolean): void {
     test(`following the advice for ${group} ends healthy, with all data`, async (t) => {
       const operator = await Operator.start(autoJoin);
       t.after(() => operator.cluster.dispose());
+      t.after(() => operator.bystander.cluster.dispose());
       for (const [name, run] of Object.entries(scenarios)) {
         let hasPassed = false;
         await t.test(name, async () => {
           await run(operator);
           await operator.checkHealthy();
+          await operator.bystander.assertUntouched();
           hasPassed = true;
         });
         assert.ok(

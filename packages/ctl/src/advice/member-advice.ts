@@ -8,7 +8,10 @@ const PROGRAM = /(?<=^|[\s"`(])kvorumctl(?= (?!of |release)[a-z])/g;
 
 export function addConnectionFlags(message: string): string {
   const connection = getConnectionFlags(false);
-  const words = [...formatVariables(connection), "kvorumctl", ...formatFlags(connection.flags)];
+  const [variables, flags] = [formatVariables(connection), formatFlags(connection.flags)];
+  // The text may quote a suggested command, which has them already.
+  if ([...variables, ...flags].every((word) => message.includes(word))) return message;
+  const words = [...variables, "kvorumctl", ...flags];
   return message.replaceAll(PROGRAM, () => words.join(" "));
 }
 

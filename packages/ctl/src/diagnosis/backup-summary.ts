@@ -1,5 +1,6 @@
 /** Formats the state of continuous backup for `status` and `backup status`. */
 import { BackupProgress, BackupState, type BackupStatus } from "@kvorum/proto";
+import { addConnectionFlags } from "../advice/member-advice.ts";
 import { formatAge } from "../printers/format-age.ts";
 import { formatDivergence, hasDivergedRecently } from "./checks/backups.ts";
 import { sanitize } from "./format-findings.ts";
@@ -70,7 +71,7 @@ export function backupJson(status: BackupStatus): Readonly<Record<string, unknow
     spoolBytes: status.spoolBytes,
     spoolOverflowed: progress.spoolOverflowed,
     damage: progress.damage || null,
-    error: progress.error || null,
+    error: addConnectionFlags(progress.error) || null,
     errorSince: isoTime(progress.errorSince),
   };
 }

@@ -1,3 +1,4 @@
+import { addConnectionFlags } from "../advice/member-advice.ts";
 import type { ClusterState } from "./observations.ts";
 import type { Check, Finding, Gap, Note } from "./finding.ts";
 import { addresses, withMoveAdvice } from "./checks/addresses.ts";
@@ -134,7 +135,9 @@ export function diagnose(state: ClusterState, checks: readonly Check[]): Diagnos
     examine(state).map((result) => ({ ...result, check })),
   );
   const problems = withoutMemorySymptoms(
-    results.filter((result) => "problem" in result),
+    results
+      .filter((result) => "problem" in result)
+      .map((finding) => ({ ...finding, problem: addConnectionFlags(finding.problem) })),
     state,
   );
   const findings = withoutUnsafeAdvice(

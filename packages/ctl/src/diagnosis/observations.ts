@@ -37,6 +37,8 @@ export interface Missing {
     | "otherMember"
     | "otherCluster"
     | "unsupported";
+  /** Set if the host refused the connection, so it is up and the process is not. */
+  readonly isRefused?: true;
 }
 
 /** The leader in a status that was derived from a follower's metrics, which do not identify it. */

@@ -88,7 +88,11 @@ function toMissing(error: unknown, endpoint: string | undefined): Missing {
       : undefined;
   // The failure may be that of another endpoint, which was to issue the token.
   if (failure !== undefined) {
-    return { missing: failure.text, advice: connectionAdvice(failure.reason) };
+    return {
+      missing: failure.text,
+      advice: connectionAdvice(failure.reason),
+      ...(failure.reason === "connectionRefused" && { isRefused: true }),
+    };
   }
   if (!(error instanceof EtcdError)) return { missing: summarizeError(error) };
   if (error.is(EtcdErrors.contextDeadlineExceeded)) return { missing: NO_RESPONSE };

@@ -26,6 +26,8 @@ test("only a flag and etcdctl's variable for it conflict", () => {
   const conflict = (args: string[], env: NodeJS.ProcessEnv) =>
     findConflict(PATH, read(args, env), env);
   assert.equal(conflict(["--write-out=json"], { ETCDCTL_WRITE_OUT: "json" }), "ETCDCTL_WRITE_OUT");
+  assert.equal(conflict(["--endpoints=a,b"], { ETCDCTL_ENDPOINTS: "a,b" }), undefined);
+  assert.equal(conflict(["--endpoints=a"], { ETCDCTL_ENDPOINTS: "a,b" }), "ETCDCTL_ENDPOINTS");
   assert.equal(conflict([], { ETCDCTL_HEX: "1", KVORUMCTL_HEX: "1" }), undefined);
   assert.equal(conflict(["--hex", "-y"], { KVORUMCTL_HEX: "1", ETCDCTL_YES: "1" }), undefined);
 });

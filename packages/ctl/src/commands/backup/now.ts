@@ -1,6 +1,8 @@
 /** `backup now`: requests a full snapshot and waits until it is archived. */
 import { type BackupProgress, BackupState, type BackupStatus, isTransient } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
+import { kvorumctl } from "../../advice/suggested-command.ts";
+import { addConnectionFlags } from "../../advice/member-advice.ts";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { isoTime } from "../../diagnosis/backup-summary.ts";
@@ -17,7 +19,7 @@ import { checkFormat, formatPoint, resultListing } from "../shared/result-listin
 const FAILURE_MS_MAX = 30_000;
 
 function findProblem({ state, archiver, progress }: BackupStatus): string | undefined {
-  if (state === BackupState.WAITING) return progress?.error;
+  if (state === BackupState.WAITING) return progress && addConnectionFlags(progress.error);
   if (archiver === "") {
     return "the cluster has no archiver; start a member that has a backup location";
   }
@@ -59,8 +61,7 @@ export const backupNow: Command = async (context) => {
   await checkFormat(context, session.printer);
   await session.checkWritable();
   if (!(await readBackupStatus(session, "continuous backup")).enabled) {
-    const text =
-      'continuous backup is not enabled; run "config set backup-to URL", start the members with --backup-to, or use "snapshot save"';
+    const text = `continuous backup is not enabled; run "${kvorumctl("config set", ["backup-to", "URL"])}", start the members with --backup-to, or use "snapshot save"`;
     throw new CtlError(ExitCode.error, text);
   }
   const { index } = await session.call((options) => session.client.backup.snapshot(options));

@@ -8,6 +8,7 @@ import {
   GrpcCode,
 } from "@kvorum/proto";
 import type { Client } from "@kvorum/client";
+import { addConnectionFlags } from "../../advice/member-advice.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
@@ -272,7 +273,7 @@ function erasureErrors({ members, failure }: Erasure): string[] {
       .filter(({ error }) => error !== "")
       .map(({ id, name, error }) => {
         const member = name === "" ? id : `${sanitize(name)} (${id})`;
-        return `not erased on member ${member}: ${sanitize(error)}`;
+        return `not erased on member ${member}: ${sanitize(addConnectionFlags(error))}`;
       }),
     ...(failure === undefined ? [] : [`not erased: ${sanitize(failure)}`]),
   ];

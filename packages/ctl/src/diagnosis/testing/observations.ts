@@ -102,7 +102,12 @@ export function member(id: number, overrides: Partial<MemberState> = {}): Member
 }
 
 export const down = (id: number, missing = "connection refused"): MemberState =>
-  member(id, { status: { missing }, metrics: { missing }, links: { missing }, about: undefined });
+  member(id, {
+    status: { missing, ...(missing === "connection refused" && { isRefused: true }) },
+    metrics: { missing },
+    links: { missing },
+    about: undefined,
+  });
 
 export function cluster(
   members: readonly MemberState[] = [member(1), member(2), member(3)],

@@ -1,4 +1,5 @@
 /** Reaches the cluster of an interrupted roll, which may have left the given endpoint down, or the cluster without a leader. */
+import { kvorumctl } from "../../../advice/suggested-command.ts";
 import { CtlError } from "../../../ctl-error.ts";
 import {
   type ClusterState,
@@ -82,7 +83,7 @@ async function repeatUnfinished(
   // Members that this host cannot reach may still form a quorum, which the command could end.
   const voters = state.members.filter(({ isLearner }) => !isLearner);
   const isOutOfQuorum = ({ status }: MemberState): boolean =>
-    "value" in status ? status.value.leader === 0n : status.missing.includes("connection refused");
+    "value" in status ? status.value.leader === 0n : status.isRefused === true;
   const isQuorumLost = 2 * voters.filter(isOutOfQuorum).length >= voters.length;
   if (!(await options.acceptDowntime(state)) && !isQuorumLost) return;
   io.err("The cluster has no leader. Repeating the unfinished commands of the interrupted roll.\n");
@@ -106,7 +107,7 @@ async function repeatUnfinished(
   io.err("Waiting for a leader.\n");
   if (hasLeader(await awaitLeader(observer, timeoutMs))) return;
   throw fail(
-    "the cluster still has no leader; see kvorumctl status, and then run this command again",
+    `the cluster still has no leader; see ${kvorumctl("status")}, and then run this command again`,
   );
 }
 

@@ -4,6 +4,7 @@
  */
 import type { Client } from "@kvorum/client";
 import { EtcdError, EtcdErrors, ROLL_LOCK_ID } from "@kvorum/proto";
+import { kvorumctl } from "../../../advice/suggested-command.ts";
 import { CtlError } from "../../../ctl-error.ts";
 import { ExitCode } from "../../../exit-codes.ts";
 import { summarizeError } from "../../../session/error-summary.ts";
@@ -117,8 +118,8 @@ export class RollLock {
     } catch (error) {
       if (isError(error, EtcdErrors.leaseExists)) return false;
       const remedy = isError(error, EtcdErrors.noSpace)
-        ? "free up space first, or restart each member yourself after kvorumctl member ok-to-stop NAME --skip alarms"
-        : "see kvorumctl status";
+        ? `free up space first, or restart each member yourself after ${kvorumctl("member ok-to-stop", ["NAME"], { skip: "alarms" })}`
+        : `see ${kvorumctl("status")}`;
       const text = `cannot take the roll's lock, which is a lease: ${summarizeError(error)}; ${remedy}`;
       throw new CtlError(ExitCode.error, text);
     }

@@ -10,6 +10,7 @@ import {
   type RestoreResponse,
   RestoreResponse_Phase as Phase,
 } from "@kvorum/proto";
+import { addConnectionFlags } from "../../../advice/member-advice.ts";
 import { CtlError } from "../../../ctl-error.ts";
 import { ExitCode } from "../../../exit-codes.ts";
 import { formatError } from "../../../format-error.ts";
@@ -117,7 +118,7 @@ export class RestoreSteps {
       const { prepared, pendingMemberIds, unprovenMemberIds } = state;
       const failed = prepared.find(({ error }) => error !== "");
       if (failed !== undefined) {
-        const text = `member ${nameOf(failed.memberId)} cannot prepare the restore: ${failed.error}`;
+        const text = `member ${nameOf(failed.memberId)} cannot prepare the restore: ${addConnectionFlags(failed.error)}`;
         throw new CtlError(ExitCode.error, text);
       }
       if (pendingMemberIds.length === 0 && prepared.length > 0) return;
