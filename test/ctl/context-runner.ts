@@ -35,8 +35,13 @@ export class ContextRunner {
 
   /** Adds the read-only context prod and makes it current. */
   async useProd(flags: string): Promise<void> {
-    await this.out(`context add prod --read-only ${flags}`);
-    await this.out("context use prod");
+    await this.use("prod", `--read-only ${flags}`);
+  }
+
+  /** Adds a context and makes it current. */
+  async use(name: string, flags: string): Promise<void> {
+    await this.out(`context add ${name} ${flags}`);
+    await this.out(`context use ${name}`);
   }
 }
 

@@ -2,6 +2,7 @@
 import { testPage } from "./transcript/test-page.ts";
 
 testPage("docs/cli.md");
+testPage("docs/contexts.md");
 testPage("docs/history.md");
 testPage("docs/auth.md");
 testPage("docs/disk-space.md");

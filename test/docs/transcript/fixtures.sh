@@ -113,9 +113,7 @@ join_host() {
 # The cluster of secure-cluster.md.
 start_secure_cluster() {
   install_hosts && on m1 'kvorum init --name m1; systemctl start kvorum' && join_host m2 && join_host m3 &&
-    on m1 'kvorumctl cert add-signer m2; cd .config/kvorumctl/kvorum
-      kvorumctl context add kvorum --cacert ca.pem --cert root.pem --key root-key.pem \
-        --endpoints https://10.0.0.1:2379,https://10.0.0.2:2379,https://10.0.0.3:2379'
+    on m1 'kvorumctl cert add-signer m2'
 }
 
 # Stands in for age-keygen.

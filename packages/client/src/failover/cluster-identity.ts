@@ -31,7 +31,11 @@ export class ClusterIdentity {
    * a majority of all. A minority replaces an earlier ID only if it includes a former member, so that an outage does not
    * hand the client to an endpoint of another cluster.
    */
-  vote(reported: ReportedIds, isComplete: boolean): "adopted" | "tied" | "unchanged" {
+  vote(
+    reported: ReportedIds,
+    isComplete: boolean,
+    isRestored: (id: bigint) => boolean = () => true,
+  ): "adopted" | "tied" | "unchanged" {
     const groups = new Map<bigint, string[]>();
     for (const [endpoint, id] of reported) {
       if (id !== undefined && id !== 0n) groups.set(id, [...(groups.get(id) ?? []), endpoint]);
@@ -48,7 +52,7 @@ export class ClusterIdentity {
       this.#id === undefined ||
       endpoints.some((endpoint) => this.#members.has(endpoint)) ||
       (isMajority && isComplete && !groups.has(this.#id));
-    if (!isSuccessor) return "unchanged";
+    if (!isSuccessor || (this.#id !== undefined && !isRestored(id))) return "unchanged";
     this.#id = id;
     this.#members = new Set(endpoints);
     return "adopted";

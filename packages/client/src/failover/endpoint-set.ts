@@ -125,7 +125,11 @@ export class EndpointSet {
 
   /** Lets the endpoints decide on the cluster. Throws if a client without one finds them evenly split. */
   vote(isComplete: boolean): void {
-    const result = this.#identity.vote(this.#reportedIds(), isComplete);
+    const result = this.#identity.vote(
+      this.#reportedIds(),
+      isComplete,
+      (id) => this.#options.isRestored?.(id, this.#definiteIds()) ?? true,
+    );
     if (result === "tied") throw EtcdError.from(EtcdErrors.clusterIdMismatch);
     if (result === "unchanged") return;
     this.#first = undefined;

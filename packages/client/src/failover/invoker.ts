@@ -9,6 +9,8 @@ import {
   Election,
   isMutation,
   Lock,
+  type MemberListRequest,
+  type MemberListResponse,
   type MethodDefinition,
   type ResponseHeader,
 } from "@kvorum/proto";
@@ -26,6 +28,9 @@ import { ResumingStream, type StreamHandler } from "./resuming-stream.ts";
 import { RetryingCall, type Send } from "./retrying-call.ts";
 import { Router } from "./router.ts";
 import type { TokenSource } from "./token-cache.ts";
+
+/** Every response of this service lists the members. */
+const CLUSTER_SERVICE = "/etcdserverpb.Cluster/";
 
 export class Invoker {
   readonly #options: TransportOptions;
@@ -112,9 +117,17 @@ export class Invoker {
     const { path } = method;
     const isWrite = isMutation(path, message as object);
     const renewalMs = options.renewsTimeout === true && !isWrite ? options.timeoutMs : undefined;
-    const call = new RetryingCall(this.#router, {
+    const { onMembers } = this.#options;
+    const listsMembers =
+      onMembers !== undefined &&
+      path.startsWith(CLUSTER_SERVICE) &&
+      (isWrite || options.hasLeader === true || (message as MemberListRequest).linearizable);
+    const call = new RetryingCall<Response>(this.#router, {
       path,
       isWrite,
+      onResult: listsMembers
+        ? (list, endpoint) => onMembers(list as MemberListResponse, endpoint)
+        : undefined,
       isRepeatable: policy === "repeatable",
       isOpenEnded: path === Lock.lock.path || path === Election.campaign.path,
       options,

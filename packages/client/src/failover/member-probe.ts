@@ -31,6 +31,52 @@ export async function readHeaderAnonymously(
   return (await connection.exchange(Watch.watch, request, metadata, scope)).header;
 }
 
+/** Resolves to the cluster ID, which only Kvorum reports here. */
+async function checkHealth(
+  connection: Connection,
+  metadata: RequestMetadata,
+  scope: CallScope,
+): Promise<bigint | undefined> {
+  let id = "";
+  await connection
+    .unary(Health.check, { service: PROBE_SERVICE }, metadata, {
+      scope,
+      onHeaders: (headers) => (id = headers.get(CLUSTER_ID_METADATA).join()),
+    })
+    .catch(throwIfEndpointFailure);
+  return /^[0-9a-f]{1,16}$/.test(id) ? BigInt(`0x${id}`) : undefined;
+}
+
+/** An endpoint that refuses the request has responded, and so reports no ID. */
+function toNoId(thrown: unknown): bigint {
+  const error = toEtcdError(thrown);
+  if (isUnavailable(error) || error.code === GrpcCode.DeadlineExceeded) throw error;
+  return 0n;
+}
+
+export interface ReportedId {
+  /** 0 for etcd's learners and proxies, which report none. */
+  readonly clusterId: bigint;
+  /** True if the member refuses calls that are meant for another cluster. */
+  readonly isChecked: boolean;
+}
+
+/** Sends no token. `expectsEtcd` saves the round trip of a request that only Kvorum answers. */
+export async function readClusterId(
+  connection: Connection,
+  scope: CallScope,
+  expectsEtcd = false,
+): Promise<ReportedId> {
+  try {
+    const id = expectsEtcd ? undefined : await checkHealth(connection, {}, scope);
+    const clusterId = id ?? (await readHeaderAnonymously(connection, {}, scope))?.clusterId ?? 0n;
+    return { clusterId, isChecked: id !== undefined };
+  } catch (error) {
+    scope.throwIfDone();
+    return { clusterId: toNoId(error), isChecked: false };
+  }
+}
+
 /** A probe never logs in, because a login needs an endpoint that has passed one. */
 export class MemberProbe {
   readonly #connection: Connection;
@@ -49,35 +95,15 @@ export class MemberProbe {
    */
   async check(scope: CallScope, canFailOver: boolean): Promise<bigint | undefined> {
     const clusterId = await this.#listMembers(true, { hasLeader: true, canFailOver }, scope);
-    return clusterId ?? this.#checkHealth({ hasLeader: true, canFailOver: true }, scope);
+    return (
+      clusterId ?? checkHealth(this.#connection, { hasLeader: true, canFailOver: true }, scope)
+    );
   }
 
   /** Resolves to the cluster ID, also without a leader. It is 0 for learners and proxies, which do not report one. */
   async identify(scope: CallScope): Promise<bigint> {
-    try {
-      return (
-        (await this.#listMembers(false, {}, scope)) ??
-        (await this.#checkHealth({}, scope)) ??
-        (await readHeaderAnonymously(this.#connection, {}, scope))?.clusterId ??
-        0n
-      );
-    } catch (thrown) {
-      const error = toEtcdError(thrown);
-      if (isUnavailable(error) || error.code === GrpcCode.DeadlineExceeded) throw error;
-      return 0n;
-    }
-  }
-
-  /** Resolves to the cluster ID, which only Kvorum reports here. */
-  async #checkHealth(metadata: RequestMetadata, scope: CallScope): Promise<bigint | undefined> {
-    let id = "";
-    await this.#connection
-      .unary(Health.check, { service: PROBE_SERVICE }, metadata, {
-        scope,
-        onHeaders: (headers) => (id = headers.get(CLUSTER_ID_METADATA).join()),
-      })
-      .catch(throwIfEndpointFailure);
-    return /^[0-9a-f]{1,16}$/.test(id) ? BigInt(`0x${id}`) : undefined;
+    const listed = await this.#listMembers(false, {}, scope).catch(toNoId);
+    return listed ?? (await readClusterId(this.#connection, scope)).clusterId;
   }
 
   /** Resolves to the cluster ID, or to undefined if the client may not list the members. */

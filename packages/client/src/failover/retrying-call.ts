@@ -36,6 +36,7 @@ export interface CallSpec<Result> {
   readonly check?: EndpointCheck | undefined;
   readonly requestBytes?: () => number;
   readonly send: Send<Result>;
+  readonly onResult?: ((result: Result, endpoint: string) => void) | undefined;
 }
 
 const ATTEMPTS_MAX = 100;
@@ -105,13 +106,13 @@ export class RetryingCall<Result> {
     const { options, check } = this.#spec;
     for (let count = 1; ; count++) {
       const route = await this.#router.route(scope, options, this.#demand(scope));
-      if (check !== undefined) {
-        await scope.pauseDeadlineDuring(() => check(route.connection.endpoint.text));
-      }
+      if (check !== undefined && !(await this.#passes(check, route, scope, count))) continue;
       scope.throwIfDone();
       const sentAt = performance.now();
       try {
-        return await this.#attempt(route, scope, sentAt, hedging);
+        const result = await this.#attempt(route, scope, sentAt, hedging);
+        this.#spec.onResult?.(result, route.connection.endpoint.text);
+        return result;
       } catch (thrown) {
         if (thrown instanceof CallError) throw thrown;
         const error = toEtcdError(thrown);
@@ -125,6 +126,26 @@ export class RetryingCall<Result> {
       if (count % quorumSize(this.#router.endpoints.names.length) === 0) {
         await scope.sleep(BACKOFF_MS * (1 + BACKOFF_JITTER * (Math.random() * 2 - 1)));
       }
+    }
+  }
+
+  /** Resolves to false if the call should try another endpoint. Nothing has been sent yet. */
+  async #passes(
+    check: EndpointCheck,
+    route: Route,
+    scope: CallScope,
+    count: number,
+  ): Promise<boolean> {
+    const { connection } = route;
+    const hasChoice = this.#router.hasChoice(this.#spec.options);
+    try {
+      await scope.pauseDeadlineDuring(() => check(connection.endpoint.text, hasChoice));
+      return true;
+    } catch (error) {
+      const canMove = hasChoice && count < ATTEMPTS_MAX;
+      if (!canMove || !(error instanceof EtcdError && isEndpointFailure(error))) throw error;
+      this.#avoid(route, error);
+      return false;
     }
   }
 
@@ -211,7 +232,11 @@ export class RetryingCall<Result> {
       this.#markOutcomeUnknown();
     }
     if (error.code === GrpcCode.DataLoss) this.#tried.add(connection);
-    if (!isEndpointFailure(error)) return;
+    if (isEndpointFailure(error)) this.#avoid(route, error);
+  }
+
+  #avoid(route: Route, error: EtcdError): void {
+    const { connection } = route;
     this.#tried.add(connection);
     this.#failedAt = performance.now();
     this.#faults.set(connection.endpoint.text, toFault(connection, describeFailure(error)));

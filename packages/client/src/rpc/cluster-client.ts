@@ -25,7 +25,7 @@ import {
 } from "@kvorum/proto";
 import type { Invoker } from "../failover/invoker.ts";
 import type { CallOptions } from "../transport/options.ts";
-import { readHeaderAnonymously } from "../failover/member-probe.ts";
+import { readClusterId, readHeaderAnonymously } from "../failover/member-probe.ts";
 
 export interface Identity extends ResponseHeader {
   /** The endpoint that responded. */
@@ -47,6 +47,24 @@ export class ClusterClient {
       const header = await readHeaderAnonymously(connection, metadata, scope);
       return { ...(header ?? ResponseHeader.create()), endpoint: connection.endpoint.text };
     });
+  }
+
+  /**
+   * Like `identify`, but Kvorum does not audit it as a denied request. `isChecked` is true if the member refuses calls that
+   * are meant for another cluster. `expectsEtcd` saves a round trip to etcd, and leaves `isChecked` false.
+   */
+  readClusterId({
+    expectsEtcd,
+    ...options
+  }: CallOptions & { readonly expectsEtcd?: boolean } = {}): Promise<{
+    readonly clusterId: bigint;
+    readonly isChecked: boolean;
+  }> {
+    return this.#invoker.read(
+      Watch.watch.path,
+      { ...options, withoutToken: true },
+      (connection, _, scope) => readClusterId(connection, scope, expectsEtcd),
+    );
   }
 
   memberAdd(request: Partial<MemberAddRequest>, options?: CallOptions): Promise<MemberAddResponse> {

@@ -1,3 +1,4 @@
+import type { MemberListResponse } from "@kvorum/proto";
 import type { NoLeaderError, UnreachableError } from "../diagnostics/errors.ts";
 import type { TlsOptions } from "../net/verify-host.ts";
 
@@ -28,6 +29,15 @@ export interface TransportOptions {
   readonly clusterId?: bigint | "majority" | undefined;
   /** Called with the ID of the cluster in use and the ID of each endpoint that has reported one, when either changes. */
   readonly onClusterId?: ((id: bigint, reported: ReadonlyMap<string, bigint>) => void) | undefined;
+  /** Called before the client follows its endpoints to another cluster ID. If it returns false, the client does not. */
+  readonly isRestored?:
+    | ((id: bigint, reported: ReadonlyMap<string, bigint>) => boolean)
+    | undefined;
+  /**
+   * Called with each member list that the client's calls receive, and the endpoint that sent it. That includes the
+   * responses to member changes, but not a serializable read without `hasLeader`, which may be arbitrarily stale.
+   */
+  readonly onMembers?: ((list: MemberListResponse, endpoint: string) => void) | undefined;
   /**
    * Maximum wait for a connection, within the call's own timeout. Default: the call's own timeout. Without
    * either, a call waits forever, because a cluster that is down may come back.
@@ -71,10 +81,12 @@ export interface TransportOptions {
 }
 
 /**
- * Called with the target endpoint before each attempt. If it rejects, the call fails. Its duration does not
- * count toward the call's timeout, so it needs its own timeout.
+ * Called with the target endpoint before each attempt. If it rejects, the call fails, except that it moves to another
+ * endpoint after an error that is specific to this one, such as `clusterIdMismatch`. Its duration does not
+ * count toward the call's timeout, so it needs its own timeout. `hasChoice` is false if the call can go nowhere else,
+ * in which case the client neither sends nor checks a cluster ID.
  */
-export type EndpointCheck = (endpoint: string) => Promise<void>;
+export type EndpointCheck = (endpoint: string, hasChoice?: boolean) => Promise<void>;
 
 export type ClientLog = (
   level: "debug" | "warn",

@@ -15,7 +15,7 @@ export function checkConnectionFlags(flags: FlagValues): void {
   }
 }
 
-function isTlsEnabled(flags: FlagValues): boolean {
+export function isTlsEnabled(flags: FlagValues): boolean {
   const hasFiles = ["cert", "key", "cacert"].some((name) => flags.string(name) !== "");
   return hasFiles || !flags.bool("insecure-transport") || flags.bool("insecure-skip-tls-verify");
 }

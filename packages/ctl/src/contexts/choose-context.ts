@@ -2,11 +2,12 @@
  * Selects a command's context: the one named by `--context` or its variables, or else the current
  * context. Flags and environment variables override its settings, but cannot redirect it to another cluster.
  */
-import { canonicalUrl } from "@kvorum/proto";
+import { canonicalUrl, withScheme } from "@kvorum/proto";
 import { defaultValue, type FlagValues } from "../grammar/flag-values.ts";
 import type { FlagSpec } from "../grammar/command-spec.ts";
 import { CONTEXT_FLAGS } from "../grammar/global-flags.ts";
 import { type Context, getContext, contextsPath, readContexts } from "./context-file.ts";
+import { readRecord } from "./member-record.ts";
 
 /**
  * Maps each context setting to the other flags that override it. For example, --key also discards the context's cert.
@@ -67,6 +68,19 @@ export function targetsOtherCluster(flags: FlagValues, context: Context): boolea
   return !flags.strings("endpoints").every((endpoint) => known.has(withoutScheme(endpoint)));
 }
 
+/** Reports whether the flags name only members that the context has learned, and lack the TLS settings to reach them. */
+function needsContext(flags: FlagValues, context: Context, env: NodeJS.ProcessEnv): boolean {
+  const hasOwnSettings = CONTEXT_FLAGS.some(
+    ({ name }) => name !== "endpoints" && flags.changed(name),
+  );
+  if (hasOwnSettings || !context.flags.has("cacert")) return false;
+  const learned = readRecord(env, context)?.endpoints.map((url) => canonicalUrl(url)) ?? [];
+  return flags.strings("endpoints").every((endpoint) => {
+    const url = canonicalUrl(withScheme(endpoint.trim(), "https"));
+    return url.startsWith("https:") && learned.includes(url);
+  });
+}
+
 /** Throws CtlError if the named context does not exist. */
 export function chooseContexts(flags: FlagValues, env: NodeJS.ProcessEnv): ContextSelection {
   const name = flags.string("context");
@@ -78,12 +92,10 @@ export function chooseContexts(flags: FlagValues, env: NodeJS.ProcessEnv): Conte
   const all = [...(contexts?.all.values() ?? [])];
   const warnings = contexts?.warnings ?? [];
   if (named !== undefined) return { all, warnings, named, current, applied: named };
-  return {
-    all,
-    warnings,
-    current,
-    applied: current === undefined || targetsOtherCluster(flags, current) ? undefined : current,
-  };
+  const applies =
+    current !== undefined &&
+    (!targetsOtherCluster(flags, current) || needsContext(flags, current, env));
+  return { all, warnings, current, applied: applies ? current : undefined };
 }
 
 function overrideFlags(

@@ -19,6 +19,7 @@ import { hasAddress, isLocal } from "./address.ts";
 import { withContextEndpoints, contextEndpoints, ENDPOINT_FLAGS } from "./choose-context.ts";
 import type { Context } from "./context-file.ts";
 import { readCachedId } from "./cluster-id-cache.ts";
+import { readRecord, withLearnedEndpoints } from "./member-record.ts";
 import { Probe } from "./probe.ts";
 
 export interface Conflict {
@@ -35,7 +36,7 @@ export interface Conflict {
 async function fetchClusterAddresses(conflict: Conflict, io: Io): Promise<readonly string[]> {
   const { context, flags, options } = conflict;
   const contextOptions = await clientOptions(
-    withContextEndpoints(flags, context),
+    withContextEndpoints(flags, withLearnedEndpoints(io.env, context)),
     io,
     options.authToken,
   );
@@ -59,7 +60,9 @@ function conflictError({ context, cliFlags }: Conflict, reason: string): CtlErro
     .map((name) => cliFlags.sourceOf(name))
     .join(" and ");
   const contextSource = cliFlags.sourceOf("context");
-  const text = `${sources} and ${contextSource}=${context.name} conflict: ${reason}; remove one of them`;
+  const text = cliFlags.changed("context")
+    ? `${sources} and ${contextSource}=${context.name} conflict: ${reason}; remove one of them`
+    : `${sources} and the current context ${context.name} conflict: ${reason}; use --context='' to ignore the context`;
   return new CtlError(ExitCode.badArgs, text);
 }
 
@@ -91,7 +94,11 @@ async function fetchClusterId(
 
 async function checkClusterId(conflict: Conflict, io: Io): Promise<void> {
   const { context, flags, options } = conflict;
-  const contextOptions = await clientOptions(withContextEndpoints(flags, context), io, undefined);
+  const contextOptions = await clientOptions(
+    withContextEndpoints(flags, withLearnedEndpoints(io.env, context)),
+    io,
+    undefined,
+  );
   const timeoutMs = flags.number("dial-timeout") / MILLISECOND;
   const expected =
     (await fetchClusterId(contextOptions, timeoutMs)) ?? readCachedId(io.env, context);
@@ -101,7 +108,10 @@ async function checkClusterId(conflict: Conflict, io: Io): Promise<void> {
       fetchClusterId({ ...options, endpoints: [address] }, timeoutMs),
     ),
   );
-  const mismatch = options.endpoints.find((_, i) => (ids[i] ?? expected) !== expected);
+  const recorded = readRecord(io.env, context)?.clusterId;
+  const mismatch = options.endpoints.find(
+    (_, i) => (ids[i] ?? expected) !== expected && ids[i]?.toString(16) !== recorded,
+  );
   if (mismatch !== undefined) throw conflictError(conflict, noMemberMessage(mismatch));
 }
 

@@ -11,6 +11,7 @@ import { hasAddress } from "./address.ts";
 import { contextEndpoints, withContextConnectionFlags } from "./choose-context.ts";
 import type { Context } from "./context-file.ts";
 import { readCachedId, cacheClusterId } from "./cluster-id-cache.ts";
+import { readRecord, withLearnedEndpoints } from "./member-record.ts";
 import { Probe } from "./probe.ts";
 
 /**
@@ -97,7 +98,7 @@ export class ContextCluster {
   /** Takes only the timeouts and size limits from `flags`. The connection settings come from the context. */
   constructor(context: Context, flags: FlagValues, io: Io) {
     this.context = context;
-    this.#flags = withContextConnectionFlags(flags, context);
+    this.#flags = withContextConnectionFlags(flags, withLearnedEndpoints(io.env, context));
     this.#io = io;
   }
 
@@ -122,9 +123,12 @@ export class ContextCluster {
     );
     const identity = await target.identity();
     const live = await withTimeout(timeoutMs, liveId);
-    if (live !== undefined) {
-      return live === identity.clusterId ? this.#compare(target.probe, identity) : "no";
-    }
+    if (live === identity.clusterId) return this.#compare(target.probe, identity);
+    // The first response may have come from another cluster at a former member's address.
+    const record = readRecord(this.#io.env, this.context);
+    const isRecorded = record?.clusterId === identity.clusterId.toString(16);
+    if (isRecorded && hasAddress(record.endpoints, target.probe.endpoint)) return "probably";
+    if (live !== undefined) return "no";
     if (cachedId === identity.clusterId) return "probably";
     if (await this.#hasListedPeer(target.probe, identity)) return "probably";
     return cachedId === undefined ? "unknown" : "no";

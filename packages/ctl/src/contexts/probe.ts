@@ -25,6 +25,11 @@ export class Probe {
     return this.#client.cluster.identify({ timeoutMs });
   }
 
+  /** Sends no password or token. */
+  async readClusterId(timeoutMs: number): Promise<bigint> {
+    return (await this.#client.cluster.readClusterId({ timeoutMs })).clusterId;
+  }
+
   /**
    * A fallback for learners and proxies, which report no IDs in the watch response that `identify` reads. Requires
    * credentials if auth is enabled.

@@ -3,6 +3,8 @@ import { parseEndpoint, type TlsOptions } from "@kvorum/client";
 import {
   EtcdError,
   EtcdErrors,
+  Health,
+  PROBE_SERVICE,
   type Member,
   type MemberDetails,
   type StatusResponse,
@@ -54,10 +56,17 @@ export class EndpointProber {
   async probe(endpoint: string): Promise<EndpointView> {
     const stop = new AbortController();
     const rpc = this.requestStatus(endpoint, stop.signal);
+    const isForeign = this.#isForeign(endpoint, stop.signal);
     try {
       const early = await Promise.race([rpc, timeLimit(FALLBACK_DELAY_MS)]);
       const isFinal = early && ("value" in early.status || early.status.advice !== undefined);
-      return isFinal === true ? early! : await this.#fallBack(endpoint, rpc);
+      if (isFinal === true) return early!;
+      if (!(await isForeign)) return await this.#fallBack(endpoint, rpc);
+      return {
+        endpoint,
+        status: { missing: "this address leads to another cluster" },
+        about: undefined,
+      };
     } finally {
       stop.abort();
     }
@@ -131,6 +140,24 @@ export class EndpointProber {
     );
     if ("value" in result) return undefined;
     return giveUp?.aborted === true ? String(giveUp.reason) : result.missing;
+  }
+
+  /** The fallback to HTTP would send the password, and bypasses the session's check of the cluster, which this call triggers. */
+  async #isForeign(endpoint: string, signal: AbortSignal): Promise<boolean> {
+    if (this.#session.verifies?.(endpoint) !== true) return false;
+    const isMismatch = (error: unknown): boolean =>
+      error instanceof EtcdError && error.is(EtcdErrors.clusterIdMismatch);
+    const result = this.#prober.probe(
+      endpoint,
+      (client, options) =>
+        client
+          .call(Health.check, { service: PROBE_SERVICE }, { ...options, withoutToken: true })
+          .then(() => false, isMismatch),
+      signal,
+    );
+    // A member that has had no quorum since it started responds only over HTTP.
+    const limit = timeLimit(this.#session.flags.number("dial-timeout") / MILLISECOND);
+    return (await Promise.race([result.then(valueOf), limit])) === true;
   }
 
   async #fallBack(endpoint: string, rpc: Promise<EndpointView>): Promise<EndpointView> {

@@ -17,7 +17,11 @@ const PROBE_TIMEOUT_MS = 2000;
 
 /** Probes with `key`, because the user may not have permission to read any other key. */
 export async function findLongestHistory(
-  { client, call }: Store,
+  {
+    client,
+    call,
+    endpoints = client.endpoints,
+  }: Store & { readonly endpoints?: readonly string[] },
   key: Uint8Array,
 ): Promise<HistorySource> {
   const probe = async (
@@ -35,12 +39,12 @@ export async function findLongestHistory(
     startMs = performance.now();
     return probe(undefined);
   });
-  if (client.endpoints.length === 1) return first;
+  if (endpoints.length === 1) return first;
   const controller = new AbortController();
   const timeoutMs = PROBE_TIMEOUT_MS + 2 * (performance.now() - startMs);
   const timer = setTimeout(() => controller.abort(), timeoutMs);
   const responses = await Promise.all(
-    client.endpoints.map(async (endpoint) => {
+    endpoints.map(async (endpoint) => {
       const response = await probe(endpoint, controller.signal).catch(() => undefined);
       if (response?.reach.revision === 0) controller.abort();
       return response ?? [];

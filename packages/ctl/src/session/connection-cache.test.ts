@@ -7,8 +7,8 @@ test("a full cache closes the least recently used connection", () => {
   const closed: string[] = [];
   const add = (key: string): void => {
     const connection = {
-      endpoints: [key],
-      client: { endpoints: [key] },
+      isIntact: () => true,
+      client: {},
       close: () => closed.push(key),
     };
     cache.release(key, connection as unknown as Connection);

@@ -9,7 +9,10 @@ type Authentication = Awaited<ReturnType<typeof readAuthentication>>;
 
 /** The part of a session that can outlive a command. */
 export interface Connection extends Pick<Authentication, "login"> {
-  readonly endpoints: readonly string[];
+  readonly getEndpoints: () => readonly string[];
+  /** Returns false once a command has redirected the client. */
+  readonly isIntact: () => boolean;
+  readonly verifies: (endpoint: string) => boolean;
   readonly client: Client;
   readonly createExtra: (overrides?: Partial<ClientOptions>) => Client;
   readonly checkWritable: () => Promise<void>;
@@ -44,8 +47,7 @@ export class ConnectionCache {
 
   /** Keeps a connection for the next command, unless the last one has closed or redirected its client. */
   release(key: string, connection: Connection): void {
-    const { client, endpoints } = connection;
-    const isIntact = !client.isClosed && client.endpoints.join() === [...new Set(endpoints)].join();
+    const isIntact = !connection.client.isClosed && connection.isIntact();
     if (isIntact) addBounded(this.#connections, key, connection)?.close();
     else connection.close();
   }

@@ -2,8 +2,8 @@
  * Opens a session: the cluster client and the printer for the output format. Flags and environment variables
  * are validated in the same order as in etcdctl.
  */
-import { type CallOptions, type Client, type ClientOptions, createClient } from "@kvorum/client";
-import { EtcdError, EtcdErrors, isTransient } from "@kvorum/proto";
+import type { CallOptions, Client, ClientOptions } from "@kvorum/client";
+import { isTransient } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
 import { getScope } from "../advice/invocation-scope.ts";
 import {
@@ -12,9 +12,11 @@ import {
   withContextDefaults,
   targetsOtherCluster,
 } from "../contexts/choose-context.ts";
+import type { Context } from "../contexts/context-file.ts";
+import { chooseMembers } from "../contexts/member-choice.ts";
+import type { RemovalNotice } from "../contexts/removal-notice.ts";
 import { expectedCluster } from "../contexts/expected-cluster.ts";
 import { CtlError, SilentExit } from "../ctl-error.ts";
-import { formatError } from "../format-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import {
   type CommandPath,
@@ -33,6 +35,8 @@ import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
 import { logLine, logWarning } from "../io/log.ts";
 import type { Printer } from "../printers/printer.ts";
+import { createAuthenticatedClient } from "./authenticated-client.ts";
+import { type ContextRoute, routeContext } from "./context-route.ts";
 import type { Connection, ConnectionCache } from "./connection-cache.ts";
 import { choosePrinter } from "./choose-printer.ts";
 import {
@@ -43,7 +47,6 @@ import {
 } from "../connection/client-options.ts";
 import type { Login } from "../connection/token-source.ts";
 import { guardExplicitEndpoints, guardSession, recordClusterId } from "./write-guard.ts";
-import { timeLimit } from "../io/pause.ts";
 
 /** These commands diagnose a cluster that may be unable to issue a token, which takes a quorum. */
 const DIAGNOSTIC_COMMANDS = [
@@ -67,6 +70,8 @@ const MEMBER_LOCAL_COMMANDS = [
   "limit list",
 ];
 
+const REMOVING_COMMANDS = ["member remove", "member replace", "member prune"];
+
 /** These global flags do not affect the connection. */
 const PER_COMMAND_FLAGS = ["write-out", "output", "hex", "yes", "command-timeout"];
 
@@ -83,6 +88,8 @@ export interface Session {
   readonly endpoints: readonly string[];
   /** The password or token, for requests that cannot use the client. */
   readonly login?: Login | undefined;
+  /** Reports whether a call to the endpoint fails with `clusterIdMismatch` if that belongs to another cluster. */
+  readonly verifies?: (endpoint: string) => boolean;
   readonly client: Client;
   /**
    * Creates an additional client for the same cluster, with its own connections. It is closed with the session.
@@ -158,59 +165,6 @@ function printFlags(path: CommandPath, flags: FlagValues, io: Io): void {
   for (const line of lines.toSorted()) io.err(line);
 }
 
-interface AuthenticatedClient {
-  readonly client: Client;
-  /** Creates a further client, which starts with the same token instead of logging in. */
-  readonly createExtra: (overrides?: Partial<ClientOptions>) => Client;
-}
-
-/**
- * Creates a client and authenticates before the first RPC, so that a wrong password exits with
- * `ExitCode.badConnection`. The client requests a new token when a server rejects the old one. With `patienceMs`, only a
- * rejection within that time is an error, and a slower login continues in the background.
- */
-async function createAuthenticatedClient(
-  options: ClientOptions,
-  patienceMs?: number,
-): Promise<AuthenticatedClient> {
-  const { authToken: tokenSource } = options;
-  let initialToken: Promise<string | undefined> | undefined;
-  // All clients of a command use the same cluster.
-  let { clusterId } = options;
-  const onClusterId: ClientOptions["onClusterId"] = (id, reported) => {
-    clusterId = id;
-    options.onClusterId?.(id, reported);
-  };
-  const createExtra: AuthenticatedClient["createExtra"] = (overrides) => {
-    let isFirst = true;
-    const authToken: ClientOptions["authToken"] =
-      tokenSource &&
-      ((own, endpoint) => {
-        const token = isFirst ? initialToken : undefined;
-        isFirst = false;
-        return token ?? tokenSource(own, endpoint);
-      });
-    const cluster =
-      overrides?.endpoints === undefined
-        ? { clusterId, onClusterId }
-        : { clusterId: undefined, onClusterId: undefined };
-    return createClient({ ...options, ...cluster, authToken, ...overrides });
-  };
-  const client = createExtra();
-  initialToken = tokenSource?.(client);
-  initialToken?.catch(() => (initialToken = undefined));
-  try {
-    const patience = patienceMs === undefined ? [] : [timeLimit(patienceMs)];
-    await Promise.race([initialToken, ...patience]);
-  } catch (error) {
-    if (patienceMs === undefined || isRejection(error)) {
-      client.close();
-      throw new CtlError(ExitCode.badConnection, formatError(error), { cause: error });
-    }
-  }
-  return { client, createExtra };
-}
-
 function explainLoginFailure(error: unknown, commandName: string, io: Io): never {
   const cause = error instanceof CtlError ? error.cause : undefined;
   if (isTransient(cause) && MEMBER_LOCAL_COMMANDS.includes(commandName)) {
@@ -221,15 +175,22 @@ function explainLoginFailure(error: unknown, commandName: string, io: Io): never
   throw error;
 }
 
-function isRejection(error: unknown): boolean {
-  const rejections = [EtcdErrors.authFailed, EtcdErrors.authNoPasswordUser];
-  return !(error instanceof EtcdError) || rejections.some((status) => error.is(status));
-}
-
-/** Opens a client for another cluster. The caller must close it. `prompt` is shown if the password is missing. */
-export async function openClient(flags: FlagValues, io: Io, prompt: string): Promise<Client> {
-  const authToken = await authTokenSource(flags, io, prompt);
-  return (await createAuthenticatedClient(await clientOptions(flags, io, authToken))).client;
+/**
+ * Opens a client for another cluster, which `context` describes if it is set. The caller must close it. `prompt` is shown
+ * if the password is missing.
+ */
+export async function openClient(
+  flags: FlagValues,
+  io: Io,
+  prompt: string,
+  context?: Context,
+): Promise<Client> {
+  const options = await clientOptions(flags, io, await authTokenSource(flags, io, prompt));
+  const route =
+    context !== undefined && flags.string("discovery-srv") === ""
+      ? await routeContext({ context, choice: "any", options, flags }, io)
+      : undefined;
+  return (await createAuthenticatedClient({ ...options, ...route?.options }, route)).client;
 }
 
 /**
@@ -274,11 +235,37 @@ interface Target {
   readonly flags: FlagValues;
 }
 
+/** Returns undefined if the command does not depend on what a context has learned. */
+function chooseRoute(
+  { commandName, contexts: { applied: context, named }, flagsWithEnv, flags }: Target,
+  options: ClientOptions,
+  io: Io,
+): Promise<ContextRoute> | undefined {
+  if (context === undefined || flags.string("discovery-srv") !== "") return undefined;
+  if (!flagsWithEnv.changed("endpoints")) {
+    return routeContext({ context, choice: chooseMembers(commandName, flags), options, flags }, io);
+  }
+  // `checkConflict` decides on the endpoints that the user combines with a named context.
+  if (named !== undefined && targetsOtherCluster(flagsWithEnv, named)) return undefined;
+  const hasOwnLogin = flagsWithEnv.changed("user") || flagsWithEnv.changed("auth-jwt-token");
+  if (options.authToken === undefined || hasOwnLogin) return undefined;
+  return routeContext({ context, choice: "explicit", options, flags }, io);
+}
+
+async function createRemovalNotice(
+  { commandName, contexts: { all = [] }, flags }: Target,
+  io: Io,
+): Promise<RemovalNotice | undefined> {
+  if (all.length === 0 || !REMOVING_COMMANDS.includes(commandName)) return undefined;
+  return new (await import("../contexts/removal-notice.ts")).RemovalNotice(all, flags, io);
+}
+
 async function connect(
-  { commandName, contexts, flagsWithEnv, flags }: Target,
+  target: Target,
   authentication: Awaited<ReturnType<typeof readAuthentication>>,
   io: Io,
 ): Promise<Connection> {
+  const { commandName, contexts, flagsWithEnv, flags } = target;
   const context = contexts.applied;
   const { login, authToken } = authentication;
   const baseOptions = await clientOptions(flags, io, authToken);
@@ -301,31 +288,60 @@ async function connect(
     isDiagnostic || endpoints.length === 1
       ? {}
       : expectedCluster(hasEndpointOverride ? undefined : context, endpoints, io);
+  const route = await chooseRoute(target, baseOptions, io);
+  const notice = await createRemovalNotice(target, io);
+  const onMembers: ClientOptions["onMembers"] = (...list) => {
+    notice?.onMembers(...list);
+    route?.options.onMembers?.(...list);
+  };
+  // A roll can resume through other members than the given ones.
+  const isPatient = isDiagnostic || commandName === "cluster roll";
   const { client, createExtra } = await createAuthenticatedClient(
-    { ...baseOptions, ...cluster, guard: writeGuard.guard },
-    // A roll can resume through other members than the given ones.
-    isDiagnostic || commandName === "cluster roll"
-      ? flags.number("dial-timeout") / MILLISECOND
-      : undefined,
+    { ...baseOptions, ...cluster, ...route?.options, onMembers, guard: writeGuard.guard },
+    {
+      patienceMs: isPatient ? flags.number("dial-timeout") / MILLISECOND : undefined,
+      ...route,
+    },
   ).catch((error: unknown) => explainLoginFailure(error, commandName, io));
+  route?.start(client);
+  notice?.start(client, flags.number("command-timeout") / MILLISECOND);
   if (context?.isReadOnly === true && !hasEndpointOverride) {
     await recordClusterId(context, client, io);
   }
   const checkWritable = (): Promise<void> => writeGuard.checkWritable(client);
   const close = (): void => {
+    route?.close();
     writeGuard.close();
     client.close();
   };
-  return { endpoints, ...(login && { login }), client, createExtra, checkWritable, close };
+  const {
+    getEndpoints = () => endpoints,
+    isIntact = () => client.endpoints.join() === [...new Set(endpoints)].join(),
+  } = route ?? {};
+  return {
+    getEndpoints,
+    isIntact,
+    verifies: (endpoint) =>
+      route?.isVerified() === true || (login !== undefined && !endpoints.includes(endpoint)),
+    ...(login && { login }),
+    client,
+    createExtra,
+    checkWritable,
+    close,
+  };
 }
 
 /** Returns a text that is equal for commands that can share a connection. */
-function connectionKey(path: CommandPath, { commandName, contexts, flags }: Target): string {
+function connectionKey(
+  path: CommandPath,
+  { commandName, contexts, flags, flagsWithEnv }: Target,
+): string {
   const settings = (path[0].persistentFlags ?? []).filter(
     ({ name }) => !PER_COMMAND_FLAGS.includes(name),
   );
   return JSON.stringify([
     DIAGNOSTIC_COMMANDS.includes(commandName),
+    contexts.applied && [chooseMembers(commandName, flags), flagsWithEnv.changed("endpoints")],
     [contexts.applied, contexts.current].map((context) => [context?.name, context?.isReadOnly]),
     settings.map((flag) => flags.text(flag)),
   ]);
@@ -337,7 +353,7 @@ function toSession(
   printer: Printer,
   release: () => void,
 ): OpenSession {
-  const { endpoints, login, client, checkWritable } = connection;
+  const { login, client, checkWritable } = connection;
   const timeoutMs = flags.number("command-timeout") / MILLISECOND;
   const renewsTimeout = !flags.changed("command-timeout");
   const others: Client[] = [];
@@ -351,8 +367,9 @@ function toSession(
     flags,
     checkWritable,
     printer,
-    endpoints,
+    endpoints: connection.getEndpoints(),
     login,
+    verifies: connection.verifies,
     client,
     createExtraClient: (overrides) => {
       const extraClient = connection.createExtra(overrides);
@@ -391,7 +408,8 @@ export async function openSession(
     .map(({ name }) => name)
     .join(" ");
   const target = { commandName, contexts, flagsWithEnv, flags };
-  const shared = isShared ? cache : undefined;
+  // A removal starts with a fresh member list.
+  const shared = isShared && !REMOVING_COMMANDS.includes(commandName) ? cache : undefined;
   const key = shared === undefined ? "" : connectionKey(path, target);
   const finish = (printer: Printer, connection: Connection): OpenSession =>
     toSession(connection, flags, printer, () =>

@@ -12,8 +12,9 @@ import {
   SECRET_FLAGS,
   writeContexts,
 } from "../../contexts/context-file.ts";
-import { chooseContexts } from "../../contexts/choose-context.ts";
+import { chooseContexts, contextEndpoints } from "../../contexts/choose-context.ts";
 import { pruneCachedIds } from "../../contexts/cluster-id-cache.ts";
+import { readRecord, recordKey, removeRecord } from "../../contexts/member-record.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { FlagValue } from "../../grammar/command-spec.ts";
@@ -75,6 +76,12 @@ async function recordClusterId({ flags, io }: CommandContext, context: Context):
   cluster.close();
 }
 
+/** Discards what the context has learned, unless one of `others` shares that. */
+function forgetMembers(env: NodeJS.ProcessEnv, context: Context, others: Contexts["all"]): void {
+  const isShared = [...others.values()].some((other) => recordKey(other) === recordKey(context));
+  if (!isShared) removeRecord(env, context);
+}
+
 function formatAdded(name: string, previous: Context | undefined, flags: FlagValues): string {
   if (previous === undefined) return `context ${name} added`;
   const replaced = `context ${name} replaced`;
@@ -109,6 +116,9 @@ export const contextAdd: Command = async (command) => {
   const all = new Map(contexts.all).set(name, context);
   await writeContexts(path, { ...contexts, all });
   pruneCachedIds(command.io.env, all.values());
+  // Adding a context again is the way to accept another cluster at its endpoints.
+  forgetMembers(command.io.env, context, previous === undefined ? contexts.all : new Map());
+  if (previous !== undefined) forgetMembers(command.io.env, previous, all);
   await recordClusterId(command, context);
   const text = formatAdded(name, previous, flags);
   return createReport(text, {
@@ -133,12 +143,13 @@ export const contextUse: Command = async (command) => {
 export const contextRemove: Command = async (command) => {
   const name = parseName(command, "remove");
   const { path, contexts } = loadContexts(command);
-  getContext(contexts, name);
+  const context = getContext(contexts, name);
   const all = new Map(contexts.all);
   all.delete(name);
   const wasInUse = contexts.current === name;
   await writeContexts(path, { current: wasInUse ? undefined : contexts.current, all });
   pruneCachedIds(command.io.env, all.values());
+  forgetMembers(command.io.env, context, all);
   const text = `context ${name} removed${wasInUse ? "; no context is in use" : ""}`;
   return createReport(text, { context: name, wasInUse });
 };
@@ -198,7 +209,9 @@ export const contextShow: Command = (command) => {
       ? chooseContexts(flags, io.env).applied
       : getContext(loadContexts(command).contexts, name);
   if (context === undefined) throw badArguments("no context is in use");
-  const fields = redactedFields(context);
+  const members = readRecord(io.env, context)?.endpoints;
+  const hasLearned = members !== undefined && members.join() !== contextEndpoints(context).join();
+  const fields = { ...redactedFields(context), ...(hasLearned && { members }) };
   return Promise.resolve({
     kind: "listing",
     lines: () => [

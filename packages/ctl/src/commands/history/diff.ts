@@ -151,7 +151,12 @@ async function diffClusters(context: CommandContext, prefix: string): Promise<bo
   }
   const local = await session();
   const prompt = "Password of the other cluster: ";
-  const other = await openClient(otherClusterFlags(local.flags, io.env), io, prompt);
+  const other = await openClient(
+    otherClusterFlags(local.flags, io.env),
+    io,
+    prompt,
+    findAgainstContext(flags.strings("against"), io.env),
+  );
   try {
     const remote: Store = { client: other, call: local.call };
     const range = prefixRange(prefix);

@@ -1,0 +1,90 @@
+/** Creates the clients of a command, which share one login and one cluster. */
+import { type Client, type ClientOptions, createClient } from "@kvorum/client";
+import { EtcdError, EtcdErrors, isMutation } from "@kvorum/proto";
+import type { CallKind } from "../contexts/cluster-check.ts";
+import { CtlError } from "../ctl-error.ts";
+import { ExitCode } from "../exit-codes.ts";
+import { formatError } from "../format-error.ts";
+import { timeLimit } from "../io/pause.ts";
+
+/** Rejects unless `client` may send the request to the endpoint. */
+export type Verify = (client: Client, endpoint: string, call: CallKind) => Promise<void>;
+
+export interface ClientSettings {
+  readonly patienceMs?: number | undefined;
+  readonly verify?: Verify;
+  readonly getCandidates?: () => readonly string[];
+}
+
+function createVerifiedClient(options: ClientOptions, verify: Verify | undefined): Client {
+  if (verify === undefined) return createClient(options);
+  const client: Client = createClient({
+    ...options,
+    guard: (method, request) => {
+      const check = options.guard?.(method, request);
+      return async (endpoint, hasChoice = false) => {
+        await verify(client, endpoint, { isWrite: isMutation(method, request), hasChoice });
+        await check?.(endpoint);
+      };
+    },
+  });
+  return client;
+}
+
+export interface AuthenticatedClient {
+  readonly client: Client;
+  /** Creates a further client, which starts with the same token instead of logging in. */
+  readonly createExtra: (overrides?: Partial<ClientOptions>) => Client;
+}
+
+/**
+ * Creates a client and authenticates before the first RPC, so that a wrong password exits with
+ * `ExitCode.badConnection`. The client requests a new token when a server rejects the old one. With `patienceMs`, only a
+ * rejection within that time is an error, and a slower login continues in the background.
+ */
+export async function createAuthenticatedClient(
+  options: ClientOptions,
+  { patienceMs, verify, getCandidates }: ClientSettings = {},
+): Promise<AuthenticatedClient> {
+  const { authToken: tokenSource } = options;
+  let initialToken: Promise<string | undefined> | undefined;
+  // All clients of a command use the same cluster.
+  let { clusterId } = options;
+  const onClusterId: ClientOptions["onClusterId"] = (id, reported) => {
+    clusterId = id;
+    options.onClusterId?.(id, reported);
+  };
+  const createExtra: AuthenticatedClient["createExtra"] = (overrides) => {
+    let isFirst = true;
+    const authToken: ClientOptions["authToken"] =
+      tokenSource &&
+      ((own, endpoint) => {
+        const token = isFirst ? initialToken : undefined;
+        isFirst = false;
+        return token ?? tokenSource(own, endpoint);
+      });
+    const cluster =
+      overrides?.endpoints === undefined
+        ? { clusterId, onClusterId, endpoints: getCandidates?.() ?? options.endpoints }
+        : { clusterId: undefined, onClusterId: undefined };
+    return createVerifiedClient({ ...options, ...cluster, authToken, ...overrides }, verify);
+  };
+  const client = createExtra();
+  initialToken = tokenSource?.(client);
+  initialToken?.catch(() => (initialToken = undefined));
+  try {
+    const patience = patienceMs === undefined ? [] : [timeLimit(patienceMs)];
+    await Promise.race([initialToken, ...patience]);
+  } catch (error) {
+    if (patienceMs === undefined || isRejection(error)) {
+      client.close();
+      throw new CtlError(ExitCode.badConnection, formatError(error), { cause: error });
+    }
+  }
+  return { client, createExtra };
+}
+
+function isRejection(error: unknown): boolean {
+  const rejections = [EtcdErrors.authFailed, EtcdErrors.authNoPasswordUser];
+  return !(error instanceof EtcdError) || rejections.some((status) => error.is(status));
+}

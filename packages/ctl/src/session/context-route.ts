@@ -1,0 +1,90 @@
+/** Connects a command's clients to the members that its context has learned. */
+import type { Client, ClientOptions } from "@kvorum/client";
+import { MILLISECOND } from "@kvorum/proto/go";
+import type { Context } from "../contexts/context-file.ts";
+import type { MemberChoice } from "../contexts/member-choice.ts";
+import { MemberFollower } from "../contexts/member-follower.ts";
+import type { FlagValues } from "../grammar/flag-values.ts";
+import type { Io } from "../io/io.ts";
+import type { Verify } from "./authenticated-client.ts";
+
+export interface ContextRoute {
+  /** The endpoints for `Session.endpoints`. */
+  readonly getEndpoints: () => readonly string[];
+  readonly options: Partial<ClientOptions>;
+  /** Returns the endpoints for a further client, which may include members that were learned since the first. */
+  readonly getCandidates: () => readonly string[];
+  readonly verify: Verify;
+  /** False while the context knows only one address, in which case `verify` accepts every endpoint. */
+  readonly isVerified: () => boolean;
+  /** Set if the route changes the client's endpoints. Returns false once the command has done so too. */
+  readonly isIntact?: () => boolean;
+  readonly start: (client: Client) => void;
+  readonly close: () => void;
+}
+
+export interface RouteRequest {
+  readonly context: Context;
+  /** `explicit` means that the endpoints come from a flag or a variable, and only the credentials from the context. */
+  readonly choice: MemberChoice | "explicit";
+  readonly options: ClientOptions;
+  readonly flags: FlagValues;
+}
+
+async function responds({ options, flags }: RouteRequest, clusterId: bigint): Promise<boolean> {
+  const { Probe } = await import("../contexts/probe.ts");
+  const probes = options.endpoints.map((endpoint) => new Probe(options, endpoint));
+  const timeoutMs = flags.number("command-timeout") / MILLISECOND;
+  const matches = probes.map(async (probe) => {
+    if ((await probe.readClusterId(timeoutMs)) === clusterId) return true;
+    throw new Error(`${probe.endpoint} belongs to another cluster`);
+  });
+  const result = await Promise.any(matches).catch(() => false);
+  for (const probe of probes) probe.close();
+  return result;
+}
+
+async function usesLearned(request: RouteRequest, follower: MemberFollower): Promise<boolean> {
+  const { choice, options } = request;
+  const { check, endpoints } = follower;
+  if (choice !== "prefersGiven" || check === undefined) return choice === "any";
+  const isIntact = options.endpoints.every((endpoint) => endpoints.includes(endpoint));
+  if (!isIntact || endpoints.length === options.endpoints.length) return true;
+  return !(await responds(request, check.id));
+}
+
+export async function routeContext(request: RouteRequest, io: Io): Promise<ContextRoute> {
+  const { context, choice, options, flags } = request;
+  const warned = new Set<string>();
+  const warn = (text: string): void => {
+    if (!warned.has(text)) io.err(`Warning: ${text}\n`);
+    warned.add(text);
+  };
+  const timeoutMs = flags.number("command-timeout") / MILLISECOND;
+  const follower = new MemberFollower(context, io.env, { options, timeoutMs, warn });
+  const follows = await usesLearned(request, follower);
+  const former = options.endpoints.filter((endpoint) => !follower.endpoints.includes(endpoint));
+  if (choice === "given" && former.length > 0) {
+    warn(
+      `this command uses only the endpoints of context ${context.name}, and no member advertises ${former.join(",")} any more; ` +
+        `the members are at ${follower.endpoints.join(",")}`,
+    );
+  }
+  const endpoints = follows ? follower.candidates : options.endpoints;
+  const isExplicit = choice === "explicit";
+  return {
+    getEndpoints: () => (follows ? follower.endpoints : endpoints),
+    getCandidates: () => (follows ? follower.candidates : endpoints),
+    options: {
+      endpoints,
+      ...(endpoints.length > 1 && !isExplicit && follower.check?.clientOptions),
+      ...(!isExplicit && { onMembers: follower.onMembers }),
+      isRestored: (id, reported) => follower.check?.follow(id, reported) ?? true,
+    },
+    isVerified: () => follower.check !== undefined,
+    verify: async (...call) => follower.check?.verify(...call),
+    ...(follows && { isIntact: () => follower.isIntact }),
+    start: (client) => (isExplicit ? undefined : follower.start(client, follows)),
+    close: () => follower.close(),
+  };
+}
