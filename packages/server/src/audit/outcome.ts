@@ -13,6 +13,7 @@ import { toError } from "../lib/error-code.ts";
 import type { Action } from "./actions.ts";
 import type { Outcome } from "./record.ts";
 import { clientText, enumName } from "./targets.ts";
+import { findJoinRefusal } from "../lib/join-refusals.ts";
 
 export interface Status {
   readonly code: number;
@@ -42,7 +43,10 @@ export function toStatus(error: unknown): Status {
 
 export function isDenial({ isInvited }: Action, code: number, message: string): boolean {
   if (code === GrpcCode.PermissionDenied || code === GrpcCode.Unauthenticated) return true;
-  if (isInvited && code === GrpcCode.FailedPrecondition) return /\binvitation\b/.test(message);
+  if (isInvited && code === GrpcCode.FailedPrecondition) {
+    const refusal = findJoinRefusal(message);
+    return refusal !== undefined && refusal !== "clock";
+  }
   return DENIALS.has(message) || message.startsWith(PROTECTED_PREFIX_MESSAGE);
 }
 

@@ -33,6 +33,7 @@ import type { StateMachine } from "../../state/state-machine.ts";
 import type { Identity } from "../../member/member-options.ts";
 import type { ServiceOptions } from "../../member/services/service-options.ts";
 import type { MembershipService } from "../../member/services/membership-service.ts";
+import { JoinRefusals } from "../../lib/join-refusals.ts";
 
 /** The name is used in `--initial-cluster` and in a path. */
 const NAME_PATTERN = /^[\w][\w.-]*$/;
@@ -149,7 +150,7 @@ export class AdmissionService {
     const invitation = this.#findInvitation(request, isOpen);
     if (invitation?.state === "revoked") {
       throw failedPrecondition(
-        "the invitation has been revoked: create a new one with kvorumctl member invite",
+        `${JoinRefusals.revoked}: create a new one with kvorumctl member invite`,
       );
     }
     const peerURLs = this.#parsePeerUrls(request.peerUrls);
@@ -206,16 +207,15 @@ export class AdmissionService {
     if (request.invitation === "") {
       if (isOpen && !state.auth.isEnabled) return undefined;
       throw failedPrecondition(
-        "this cluster requires client authentication, so new members need an invitation: " +
-          "create one with kvorumctl member invite",
+        `${JoinRefusals.uninvited}: ` + "create one with kvorumctl member invite",
       );
     }
     if (request.clusterId !== identity.clusterId) {
-      throw failedPrecondition("the invitation is for a different cluster");
+      throw failedPrecondition(JoinRefusals.otherCluster);
     }
     const status = getStatus(state.invitations, request.invitation, env.clock.wallMs());
     if (status !== undefined && matchesSecret(status.record, request.secret)) return status;
-    throw failedPrecondition("the invitation is unknown or has been discarded: create a new one");
+    throw failedPrecondition(`${JoinRefusals.unknown}: create a new one`);
   }
 
   /** Finds the record of a member that joined without an invitation and is retrying before its first start. */
@@ -267,7 +267,7 @@ function checkRole(
 ): void {
   if (invitation?.isReadReplica && !readReplica) {
     throw failedPrecondition(
-      "the invitation admits only a read replica: start Kvorum 0.4.0 or newer with --read-replica",
+      `${JoinRefusals.replicaOnly}: start Kvorum 0.4.0 or newer with --read-replica`,
     );
   }
   if (added === undefined || readReplica === (added.isReadReplica === true)) return;
@@ -312,13 +312,13 @@ function checkClock(remoteMs: number, localMs: number): void {
   const skew = hours < 48 ? `${hours.toFixed(1)} hours` : `${Math.round(hours / 24)} days`;
   const direction = aheadMs > 0 ? "ahead of" : "behind";
   throw failedPrecondition(
-    `the new host's clock is ${skew} ${direction} the cluster's: correct it, then rerun the command`,
+    `${JoinRefusals.clock} is ${skew} ${direction} the cluster's: correct it, then rerun the command`,
   );
 }
 
 function expiredError({ expiresMs }: Invitation): EtcdError {
   return failedPrecondition(
-    `the invitation expired at ${formatTimestamp(expiresMs)}: create a new one`,
+    `${JoinRefusals.expired} at ${formatTimestamp(expiresMs)}: create a new one`,
   );
 }
 

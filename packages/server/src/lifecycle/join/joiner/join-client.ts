@@ -18,6 +18,7 @@ import { flagsInScope } from "../../../config/flags/flag-scopes.ts";
 import type { JoinToken } from "../../../lib/join-token.ts";
 import { KVORUM_VERSION } from "../../../lib/version.ts";
 import { StartError } from "../../../member/bootstrap/bootstrap.ts";
+import { findJoinRefusal } from "../../../lib/join-refusals.ts";
 
 const TIMEOUT_MS = 15_000;
 const RETRY_DELAY_MS = 1_000;
@@ -132,8 +133,11 @@ export class JoinClient {
 
 /** Reports whether the cluster has rejected the invitation or the host's clock, which every member would do. */
 export function isVerdict(error: unknown): boolean {
-  const pattern = /^the (?:invitation (?:has|was|expired) |new host's clock)/;
-  return error instanceof EtcdError && pattern.test(error.message);
+  if (!(error instanceof EtcdError)) return false;
+  const refusal = findJoinRefusal(error.message);
+  // Early releases word these refusals differently.
+  if (refusal === undefined) return /^the invitation (?:has|was) /.test(error.message);
+  return ["revoked", "used", "expired", "clock"].includes(refusal);
 }
 
 /** A member's rejection says more than its release or its absence. */

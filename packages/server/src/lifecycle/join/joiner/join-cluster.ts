@@ -21,7 +21,7 @@ import { checkFiles, checkNeededFlags } from "./joiner-flags.ts";
 import { createJoinerKey } from "./joiner-key.ts";
 import { chooseUrls, type Route } from "./joiner-urls.ts";
 import { createJoinedSettings, type JoinPlan, saveJoinSettings } from "./save-join-settings.ts";
-import { resolveTlsOptions } from "./trust.ts";
+import { ClockSkewError, resolveTlsOptions } from "./trust.ts";
 
 const CONNECT_TIMEOUT_MS = 5_000;
 /** The files that a cluster with a signer provides. */
@@ -175,8 +175,7 @@ function mergeSettings(
  * invitation. The token's expiry is checked only after a failure, because this host's clock may be wrong.
  */
 function explainExpiry(error: unknown, { expiresMs }: JoinToken, { clock }: Env): unknown {
-  const { message, cause } = toError(error);
-  const isExplained = isVerdict(cause) || message.includes("clock");
+  const isExplained = isVerdict(toError(error).cause) || error instanceof ClockSkewError;
   if (expiresMs === 0 || clock.wallMs() < expiresMs || isExplained) return error;
   const reason = `the invitation expired at ${formatTimestamp(expiresMs)}: create a new one`;
   return new StartError("cannot join the cluster", { cause: new Error(reason) });

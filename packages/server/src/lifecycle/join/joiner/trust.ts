@@ -13,6 +13,9 @@ import { getFingerprint } from "../../../tls/fingerprint.ts";
 const TIMEOUT_MS = 15_000;
 const DAY_MS = 24 * 60 * 60 * 1000;
 
+/** This host's clock is too far from the cluster's to judge a certificate or an expiry. */
+export class ClockSkewError extends StartError {}
+
 /** Returns undefined for a cluster without TLS. Rejects with StartError. */
 export async function resolveTlsOptions(
   token: JoinToken,
@@ -27,7 +30,7 @@ export async function resolveTlsOptions(
   const skewMs = Math.abs(env.clock.wallMs() - time);
   if (skewMs > DAY_MS) {
     const days = Math.round(skewMs / DAY_MS);
-    throw new StartError(
+    throw new ClockSkewError(
       `this machine's clock differs from the cluster's by ${days} days: correct it, then run the same command again`,
     );
   }
