@@ -219,3 +219,11 @@ test("names that every object inherits are not subcommands", async () => {
   const { stderr } = await (await InitHost.create()).run("kvorum", ["constructor"]);
   assert.match(stderr, /is not a valid flag/);
 });
+
+test("init leaves nothing behind if the cluster refuses a shared name", async () => {
+  await rejectsUnchanged(
+    await InitHost.create(),
+    [`--san=${"a".repeat(64)}.test`],
+    /--san: invalid host/,
+  );
+});

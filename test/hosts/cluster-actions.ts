@@ -168,6 +168,18 @@ function caRotation(round: Round): Action {
   };
 }
 
+/** `cert name list` fails unless every member has the names, including those from before the other actions. */
+function sharedName(round: Round): Action {
+  const add = ["cert", "name", "add", `${round.random.pick(["a", "b", "c", "d"])}.store.test`];
+  return {
+    attempt: async () => void (await tryCommand(round, [...add, "--timeout=15s"])),
+    finish: async () => {
+      await round.cluster.operator.retry(...add);
+      await round.cluster.operator.retry("cert", "name", "list");
+    },
+  };
+}
+
 /** Restores a second cluster from the archive, which it shares with production. Later it is reset to a fixture. */
 async function trialCopy(round: Round): Promise<Action> {
   const { cluster, workload, random, log } = round;
@@ -218,6 +230,7 @@ async function trialCopy(round: Round): Promise<Action> {
 /** These leave the members running, so a fault may interrupt them. */
 export const ONLINE_ACTIONS: Readonly<Record<string, Prepare>> = {
   "ca-rotation": caRotation,
+  "shared-name": sharedName,
   "trial-copy": trialCopy,
 };
 

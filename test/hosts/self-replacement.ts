@@ -16,7 +16,8 @@ async function issueCertificate(
     "cert",
     "issue-member",
     name,
-    `--hosts=${address}`,
+    // The wildcard covers the names of the action shared-name.
+    `--hosts=${address},*.store.test`,
     `--output-dir=${directory}`,
     "--force",
   );

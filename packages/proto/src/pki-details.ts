@@ -19,6 +19,21 @@ export interface PkiDetails {
   readonly error?: string;
   /** Why the member still uses certificate files that have since been replaced. */
   readonly reloadError?: string;
+  /** Absent before 0.7.0. */
+  readonly sharedNames?: SharedNamesDetails;
+}
+
+export interface SharedNamesDetails {
+  /** The host names and addresses that every member should serve to clients. */
+  readonly names: readonly string[];
+  /** The responding member and, on a signer, the others as it last saw them. Empty if no name was ever shared. */
+  readonly members: readonly {
+    readonly id: string;
+    /** The positions in `names` of the names that the member's certificate lacks. */
+    readonly missing: readonly number[];
+    /** The removed names that it still has. */
+    readonly obsolete: readonly string[];
+  }[];
 }
 
 export interface ServedCertificate {

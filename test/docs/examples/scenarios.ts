@@ -160,6 +160,7 @@ const SECURE: readonly Step[] = [
     setup: "prepare_certificates",
     before: "rm -f app.pem app-key.pem",
   },
+  { match: /^cert name/ },
   { match: /^snapshot save/ },
   { match: /^context add/, input: PASSWORD },
   { match: /^member ok-to-stop|^cluster (roll|exec)/ },

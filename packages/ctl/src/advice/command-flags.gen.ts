@@ -25,6 +25,9 @@ export interface CommandFlags {
   "cert add-signer": never;
   "cert issue": "output-dir" | "ttl" | "csr" | "update-context" | "data-dir" | "force";
   "cert issue-member": "hosts" | "output-dir" | "ttl" | "csr" | "data-dir" | "force";
+  "cert name add": "timeout";
+  "cert name list": never;
+  "cert name remove": "timeout";
   "cert rotate-ca": "signers" | "finish" | "force" | "timeout";
   "cert save-ca": "recipients" | "force";
   "cert status": never;

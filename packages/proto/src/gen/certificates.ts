@@ -662,6 +662,155 @@ function readBlockingMember(r: BinaryReader, end: number, target?: BlockingMembe
   return m;
 }
 
+export interface ChangeNamesRequest {
+  /** Host names, which may start with "*.", and IP addresses. */
+  add: string[];
+  remove: string[];
+}
+
+export const ChangeNamesRequest: MessageType<ChangeNamesRequest> = {
+  typeName: "kvorumpb.ChangeNamesRequest",
+  create: createChangeNamesRequest,
+  write: writeChangeNamesRequest,
+  read: readChangeNamesRequest,
+  encode: (message) => encodeWith(message, writeChangeNamesRequest),
+  decode: (bytes) => decodeWith(bytes, readChangeNamesRequest),
+  fields: () => [
+    { name: "add", localName: "add", number: 1, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "remove", localName: "remove", number: 2, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyChangeNamesRequest(): ChangeNamesRequest {
+  return {
+    add: [],
+    remove: [],
+  };
+}
+
+function createChangeNamesRequest(init?: Partial<ChangeNamesRequest>): ChangeNamesRequest {
+  if (init === undefined) {
+    return emptyChangeNamesRequest();
+  }
+  return {
+    add: init.add ?? [],
+    remove: init.remove ?? [],
+  };
+}
+
+function writeChangeNamesRequest(m: ChangeNamesRequest, w: BinaryWriter): void {
+  for (let i = 0; i < m.add.length; i++) {
+    const value = m.add[i] as string;
+    w.byte(10);
+    w.string(value);
+  }
+  for (let i = 0; i < m.remove.length; i++) {
+    const value = m.remove[i] as string;
+    w.byte(18);
+    w.string(value);
+  }
+}
+
+function readChangeNamesRequest(r: BinaryReader, end: number, target?: ChangeNamesRequest): ChangeNamesRequest {
+  const m = target ?? emptyChangeNamesRequest();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.add.push(r.string());
+        break;
+      case 18:
+        m.remove.push(r.string());
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export interface ChangeNamesResponse {
+  header: ResponseHeader | undefined;
+  /** The shared names after the change. */
+  names: string[];
+  changed: boolean;
+}
+
+export const ChangeNamesResponse: MessageType<ChangeNamesResponse> = {
+  typeName: "kvorumpb.ChangeNamesResponse",
+  create: createChangeNamesResponse,
+  write: writeChangeNamesResponse,
+  read: readChangeNamesResponse,
+  encode: (message) => encodeWith(message, writeChangeNamesResponse),
+  decode: (bytes) => decodeWith(bytes, readChangeNamesResponse),
+  fields: () => [
+    { name: "header", localName: "header", number: 1, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: ResponseHeader as MessageType<unknown>, enumType: undefined },
+    { name: "names", localName: "names", number: 2, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "changed", localName: "changed", number: 3, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyChangeNamesResponse(): ChangeNamesResponse {
+  return {
+    header: undefined,
+    names: [],
+    changed: false,
+  };
+}
+
+function createChangeNamesResponse(init?: Partial<ChangeNamesResponse>): ChangeNamesResponse {
+  if (init === undefined) {
+    return emptyChangeNamesResponse();
+  }
+  return {
+    header: init.header,
+    names: init.names ?? [],
+    changed: init.changed ?? false,
+  };
+}
+
+function writeChangeNamesResponse(m: ChangeNamesResponse, w: BinaryWriter): void {
+  if (m.header !== undefined) {
+    w.byte(10);
+    const mark = w.fork(0);
+    ResponseHeader.write(m.header, w);
+    w.join(mark);
+  }
+  for (let i = 0; i < m.names.length; i++) {
+    const value = m.names[i] as string;
+    w.byte(18);
+    w.string(value);
+  }
+  if (m.changed) {
+    w.byte(24);
+    w.bool(m.changed);
+  }
+}
+
+function readChangeNamesResponse(r: BinaryReader, end: number, target?: ChangeNamesResponse): ChangeNamesResponse {
+  const m = target ?? emptyChangeNamesResponse();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.header = ResponseHeader.read(r, r.enter(), m.header);
+        r.leave();
+        break;
+      case 18:
+        m.names.push(r.string());
+        break;
+      case 24:
+        m.changed = r.bool();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
 export interface SaveCaRequest {
   /** The age public keys to encrypt to. */
   recipients: string[];
@@ -1036,6 +1185,11 @@ export const Certificates: {
    * request until `waiting_for` is empty.
    */
   readonly rotateCa: ApiMethod<RotateCaRequest, RotateCaResponse>;
+  /**
+   * Changes the shared names, which every member serves to clients. The responding member must be a signer. It reissues
+   * the certificates in the background, unless it is the only member. Since 0.7.0.
+   */
+  readonly changeNames: ApiMethod<ChangeNamesRequest, ChangeNamesResponse>;
   /** Returns a CA backup for `kvorum init --restore`. The responding member must be a signer. Since 0.6.0. */
   readonly saveCa: ApiMethod<SaveCaRequest, SaveCaResponse>;
   /**
@@ -1105,6 +1259,22 @@ export const Certificates: {
       routes: ["/v3/kvorum/cert/rotate-ca"],
       traffic: "admin",
       audit: {"category":"admin","name":"cert.rotate-ca","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
+  },
+  changeNames: {
+    path: "/kvorumpb.Certificates/ChangeNames",
+    service: "kvorumpb.Certificates",
+    name: "ChangeNames",
+    requestType: ChangeNamesRequest,
+    responseType: ChangeNamesResponse,
+    requestStream: false,
+    responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kvorum/cert/change-names"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"cert.change-names","hasSecrets":false,"isInvited":false},
       isOnLearner: false,
     },
   },

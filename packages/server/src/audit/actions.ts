@@ -159,6 +159,10 @@ const MEMBERSHIP = [
     hosts: firstItems(hosts).map(clientText),
     ttl,
   })),
+  row(Certificates.changeNames, ({ add, remove }) => ({
+    add: firstItems(add).map(clientText),
+    remove: firstItems(remove).map(clientText),
+  })),
   row(Certificates.saveCa, ({ recipients }) => ({
     recipients: firstItems(recipients.filter((key) => /^\s*age1\w+\s*$/.test(key))).map(clientText),
   })),

@@ -25,6 +25,9 @@ export interface JoinedSettings {
 /** The `memberId` of settings that `--auto-join` has saved, which it does before the member is admitted. */
 export const NO_MEMBER_ID = "0";
 
+/** Stands in for the invitation in the saved settings, so that no join token or URL matches this member. */
+export const INIT_INVITATION = "init";
+
 /** Relative to the data directory. */
 export const JOINED_DIR = "joined";
 export const JOINED_FILE = "settings.json";

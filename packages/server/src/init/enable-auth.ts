@@ -1,18 +1,34 @@
 /** Runs the new member in this process, just long enough to store the cluster settings and enable auth. */
+import { X509Certificate } from "node:crypto";
 import type { Client } from "@kvorum/client";
-import { areSameUrls, Auth, EtcdError, EtcdErrors, type Setting, Settings } from "@kvorum/proto";
+import {
+  areSameUrls,
+  Auth,
+  canonicalHost,
+  Certificates,
+  EtcdError,
+  EtcdErrors,
+  GrpcCode,
+  isUnspecifiedHost,
+  type Setting,
+  Settings,
+} from "@kvorum/proto";
 import type { Config } from "../config/config.ts";
 import { requireConfig } from "../config/parse-config.ts";
 import { MemberRunner } from "../startup/member-runner.ts";
 import { loadConfigInput } from "../embed/config-input.ts";
 import type { Env } from "../env/env.ts";
+import { readFile } from "../env/file-io.ts";
 import { findFreePorts, findLoopbackAddress } from "../env/free-ports.ts";
 import { createDeferred } from "../lib/deferred.ts";
 import { toError } from "../lib/error-code.ts";
+import { ValueError } from "../lib/value-error.ts";
+import { listHosts, LOCAL_HOSTS } from "../pki/member-hosts.ts";
 import { ADMIN_USER, type AdminCredentials } from "./admin-context.ts";
 import { httpsUrl } from "./member-urls.ts";
 
 const ROOT_ROLE = "root";
+const REFUSALS: readonly number[] = [GrpcCode.InvalidArgument, GrpcCode.FailedPrecondition];
 const TIMEOUT_MS = 30_000;
 
 /** Loads the configuration exactly as the member will. Rejects with `ValueError`. */
@@ -25,7 +41,7 @@ export async function enableAuth(
   config: Config,
   admin: AdminCredentials,
   env: Env,
-  settings: Setting[],
+  { settings, sans }: { readonly settings: Setting[]; readonly sans: readonly string[] },
 ): Promise<void> {
   const { createClient } = await import("@kvorum/client");
   const [port = 0] = await findFreePorts(1);
@@ -68,6 +84,7 @@ export async function enableAuth(
       config.flags["initial-advertise-peer-urls"].map(({ text }) => text),
     );
     if (settings.length > 0) await client.call(Settings.change, { set: settings });
+    await shareNames(client, config, sans, env);
     await addAdmin(client);
   };
   try {
@@ -101,6 +118,26 @@ async function updatePeerUrls(client: Client, peerURLs: string[]): Promise<void>
   for (const member of members.filter((other) => !areSameUrls(other.peerURLs, peerURLs))) {
     await client.cluster.memberUpdate({ ID: member.ID, peerURLs });
   }
+}
+
+/** Even without a name to add, the request gives the member's certificate the shared names of restored data. */
+async function shareNames(
+  client: Client,
+  { flags, clientTls }: Config,
+  sans: readonly string[],
+  { fs }: Env,
+): Promise<void> {
+  const own = flags["initial-advertise-peer-urls"].map(({ hostname }) => canonicalHost(hostname));
+  const add = sans.filter(
+    (san) => !own.includes(san) && !LOCAL_HOSTS.includes(san) && !isUnspecifiedHost(san),
+  );
+  await client.call(Certificates.changeNames, { add }).catch((error: unknown) => {
+    if (!(error instanceof EtcdError) || !REFUSALS.includes(error.code)) throw error;
+    throw new ValueError(`--san: ${error.message}`);
+  });
+  const hosts = listHosts(new X509Certificate(await readFile(fs, clientTls.certFile)));
+  const missing = add.find((name) => !hosts.includes(name));
+  if (missing !== undefined) throw new Error(`cannot add ${missing} to the member's certificate`);
 }
 
 /** Restored data may have the user, the role and auth already. The certificate then authenticates that user. */

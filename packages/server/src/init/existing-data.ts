@@ -3,6 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { FLAGS } from "../config/flags/flags.ts";
 import {
+  INIT_INVITATION,
   JOINED_DIR,
   JOINED_FILE,
   type JoinedSettings,
@@ -22,9 +23,6 @@ import { createEngines } from "../storage/engines.ts";
 import { type InitConfig, isSameValue } from "./init-config-file.ts";
 import { listDirectory, readText } from "./init-files.ts";
 import type { InitOptions } from "./init-options.ts";
-
-/** Stands in for the invitation in the saved settings, so that no join token or URL matches this member. */
-export const INIT_INVITATION = "init";
 
 const OTHER_DIRECTORY = "choose another data directory";
 
@@ -103,7 +101,10 @@ export async function checkSameRequest(
   for (const san of sans) {
     const certificate = new X509Certificate(await readSaved("cert-file"));
     const match = isIP(san) === 0 ? certificate.checkHost(san) : certificate.checkIP(san);
-    check("san", match !== undefined, `a certificate without ${san}`);
+    if (match !== undefined) continue;
+    throw new ValueError(
+      `${dataDir} has a certificate without ${san}, and init does not change a cluster: omit --san, and run kvorumctl cert name add`,
+    );
   }
   if (ca === undefined) return;
   const compact = (pem = ""): string => pem.replaceAll(/\s/g, "");

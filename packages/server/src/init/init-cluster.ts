@@ -8,6 +8,7 @@ import { EARLY_COMPACTION_REVISIONS, type Setting } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
 import { getStorageEngine } from "../config/data-dir.ts";
 import {
+  INIT_INVITATION,
   JOINED_DIR,
   JOINED_FILE,
   type JoinedSettings,
@@ -34,7 +35,6 @@ import {
   checkNoMember,
   checkSameRequest,
   hasRun,
-  INIT_INVITATION,
   readInitialized,
   readMember,
 } from "./existing-data.ts";
@@ -59,7 +59,7 @@ import {
   writeJournal,
 } from "../startup/init-journal.ts";
 import type { InitOptions, RestoreRequest } from "./init-options.ts";
-import { certificateHosts, checkCanListen, chooseMemberUrls } from "./member-urls.ts";
+import { certificateHosts, checkCanListen, chooseMemberUrls, isLocalHost } from "./member-urls.ts";
 import { RESTORE_WORK_DIR, restoreData, type RestoredRevision } from "./restore-data.ts";
 
 const LOCK = "init.lock";
@@ -272,7 +272,7 @@ class Initializer {
     const { flags } = this.#config;
     const memberCertTtlMs = flags.get("member-cert-ttl", "duration");
     const memberId = restored?.self.id ?? computeMemberId(peerUrls, token);
-    const hosts = await certificateHosts(urls, options.sans);
+    const hosts = await certificateHosts(urls, options.sans.filter(isLocalHost));
     const subject = { name, memberId, hosts, memberCertTtlMs, adminUser: ADMIN_USER };
     const { files, admin } =
       ca === undefined
@@ -341,12 +341,10 @@ class Initializer {
     await new AdminContext(fs, journal).create(admin, endpoints, this.#directories);
     try {
       const storageEngine = getStorageEngine(this.#config.flags);
-      await enableAuth(
-        { ...config, storageEngine },
-        admin,
-        this.#env,
-        this.#getClusterSettings(journal),
-      );
+      await enableAuth({ ...config, storageEngine }, admin, this.#env, {
+        settings: this.#getClusterSettings(journal),
+        sans: this.#options.sans,
+      });
     } finally {
       for (const path of [join(dataDir, "member"), directory, this.#walDir]) {
         await matchTreeOwner(fs, path, dataDir);

@@ -67,7 +67,12 @@ export const COMMAND: Subcommand = {
   flags: [
     text("name", "Name of the member. Default: the host name."),
     text("advertise-address", "IP address or host name of this host. Default: its only address."),
-    supported("san", "strings", "", "Additional host names and addresses for the certificate."),
+    supported(
+      "san",
+      "strings",
+      "",
+      "Host names and addresses that every member serves to clients, such as a load balancer's.",
+    ),
     supported("client-port", "uint", "2379", "Port for clients."),
     supported("peer-port", "uint", "2380", "Port for other members."),
     ...URL_FLAGS.map((name) => supported(name, "urls", "", "Overrides the address and port.")),

@@ -19,6 +19,9 @@ export const DIRECTORY_NAME_SINCE = "0.4.0";
 /** Older releases would admit the members from before a restore, and sign certificates without its time. */
 export const RESTORE_TIME_SINCE = "0.6.0";
 
+/** Older releases would accept a certificate with `CLIENT_PORT_ONLY` on the peer port. */
+export const CLIENT_PORT_SINCE = "0.7.0";
+
 /** No member has this ID, so a certificate with it is not tied to one member's data. */
 export const ANY_MEMBER_ID = 0n;
 
@@ -34,6 +37,7 @@ const ENTRY =
   /(?:^|, )(URI:|DirName:CN=)urn:kvorum:(?:member:([0-9a-f]{1,16})|invitation:([\w-]+)|client)(?:, |$)/;
 const NAME_ENTRY = /(?:^|, )(?:URI:|DirName:CN=)urn:kvorum:name:([\w.-]+)(?:, |$)/;
 const RESTORE_ENTRY = /(?:^|, )(?:URI:|DirName:CN=)urn:kvorum:restored:(\d+)(?:, |$)/;
+const CLIENT_PORT_ENTRY = /(?:^|, )(?:URI:|DirName:CN=)urn:kvorum:port:client(?:, |$)/;
 
 type Named = { readonly subjectAltName?: string | undefined } | undefined;
 
@@ -63,6 +67,13 @@ export function formatRestoreTime(wallMs: number): string {
 export function getRestoreTime(certificate: Named): number | undefined {
   const digits = RESTORE_ENTRY.exec(certificate?.subjectAltName ?? "")?.[1];
   return digits === undefined ? undefined : Number(digits);
+}
+
+/** A further entry keeps a certificate with shared names off the peer port, which identifies a member by its hosts. */
+export const CLIENT_PORT_ONLY: string = `${PREFIX}port:client`;
+
+export function isClientPortOnly(certificate: Named): boolean {
+  return CLIENT_PORT_ENTRY.test(certificate?.subjectAltName ?? "");
 }
 
 export function getPurposeForm(certificate: Named): PurposeForm | undefined {

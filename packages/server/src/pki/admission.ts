@@ -25,18 +25,22 @@ import {
 import type { Keystore } from "./keystore.ts";
 import type { LocalMember } from "./local-member.ts";
 import { CA_KEY_FLAG, type Side, sideFlag, SIDES } from "./managed-files.ts";
+import { getPeerHosts, withoutSharedNames, withSharedNames } from "./member-hosts.ts";
 import type {
   Applicant,
   JoinerDescription,
   PkiCluster,
+  PkiMember,
   SignerOperations,
 } from "./peer-protocol.ts";
 import { choosePurposeForm, readsDirectoryName } from "./purpose-form.ts";
 import { memberLabel } from "./rotator.ts";
+import type { SharedNames } from "./shared-names.ts";
 
 export interface AdmissionOptions {
   readonly local: LocalMember;
   readonly cluster: PkiCluster;
+  readonly names: SharedNames;
   readonly tls: Readonly<Record<Side, TlsSettings>>;
   /** 0 if certificates expire with the CA. */
   readonly ttlMs: number;
@@ -163,7 +167,8 @@ export class Admission implements SignerOperations {
     const memberId = BigInt(`0x${joiner.memberId}`);
     await cluster.readBarrier();
     // Otherwise a member could obtain a certificate that stays valid after its own removal.
-    if (!cluster.members().some(({ id, name }) => id === memberId && name === "")) {
+    const member = cluster.members().find(({ id, name }) => id === memberId && name === "");
+    if (member === undefined) {
       throw failedPrecondition(`member ${joiner.memberId} is not joining the cluster`);
     }
     const keystore = await this.#readSigner();
@@ -171,7 +176,7 @@ export class Admission implements SignerOperations {
     for (const side of SIDES) {
       const { certFile, trustedCaFile, crlFile } = tls[side];
       if (certFile !== "") {
-        files[sideFlag(side, "cert-file")] = await this.#sign(side, joiner, keystore);
+        files[sideFlag(side, "cert-file")] = await this.#sign(side, joiner, member, keystore);
       }
       const copied = {
         [sideFlag(side, "trusted-ca-file")]: trustedCaFile,
@@ -186,18 +191,31 @@ export class Admission implements SignerOperations {
     return { files };
   }
 
-  #sign(side: Side, joiner: JoinerDescription, keystore: Keystore): Promise<string> {
-    const { tls, ttlMs, env } = this.#options;
+  async #sign(
+    side: Side,
+    joiner: JoinerDescription,
+    member: PkiMember,
+    keystore: Keystore,
+  ): Promise<string> {
+    const { cluster, names, tls, ttlMs, env } = this.#options;
+    const { lists } = names;
+    const ca = servingCa(keystore, side);
+    const { commonName, hosts } = this.#joinerNames(joiner);
     const isRenewed = joiner.canRenew && ttlMs > 0 && tls.peer.trustedCaFile !== "";
     const subject = {
-      memberId: BigInt(`0x${joiner.memberId}`),
-      ...this.#joinerNames(joiner),
+      memberId: member.id,
+      commonName,
+      hosts:
+        side === "client"
+          ? await withSharedNames(hosts, lists, { ca, advertised: hosts })
+          : withoutSharedNames(hosts, lists.shared, getPeerHosts(member, cluster)),
+      isClientPortOnly: side === "client" && lists.shared.length > 0,
       form: this.#purposeForm(keystore),
       restoredMs: keystore.restoredMs,
       publicKey: decodePublicKey(Buffer.from(joiner.publicKey, "base64")),
       notAfterMs: isRenewed ? env.clock.wallMs() + ttlMs : undefined,
     };
-    return signMember(servingCa(keystore, side), subject, keystore.rotation);
+    return signMember(ca, subject, keystore.rotation);
   }
 
   #joinerNames({ name, hosts }: Pick<Applicant, "name" | "hosts">) {

@@ -94,13 +94,14 @@ export class CertificateService {
 
   /** Renews what is due if the member holds a CA key. Call it periodically. */
   async check(): Promise<void> {
-    const { local, cluster, ttlMs, env } = this.#options;
+    const { local, cluster, names, ttlMs, env } = this.#options;
     if (local.keystore.cas.length === 0) return;
     const nowMs = env.clock.monotonicMs();
     const isRecent = nowMs < (this.#quiet?.untilMs ?? -Infinity);
     const connections = this.#describeConnections();
     if (
       isRecent &&
+      names.isSettled &&
       this.#quiet?.keystore === local.keystore &&
       this.#quiet.connections === connections
     ) {
@@ -120,13 +121,15 @@ export class CertificateService {
     });
   }
 
-  /** Changes whenever a peer joins, leaves, reconnects or is upgraded. Undefined while one is disconnected. */
+  /** Changes whenever a peer joins, leaves, reconnects or is upgraded, and with the shared names. Undefined while a peer is disconnected. */
   #describeConnections(): string | undefined {
-    const { cluster } = this.#options;
+    const { cluster, names } = this.#options;
     const peers = cluster.members().filter(({ id }) => id !== cluster.localId);
     const times = peers.map(({ id }) => cluster.connectedSince(id));
     const releases = cluster.members().map(({ release }) => release);
-    return times.includes(undefined) ? undefined : [...times, ...releases].join();
+    return times.includes(undefined)
+      ? undefined
+      : [...times, ...releases, names.lists.shared].join();
   }
 
   async issue({ user, csr, ttl }: CertificateIssueRequest): Promise<IssuedClientCertificate> {

@@ -11,6 +11,7 @@ import {
 import type { Clock } from "../env/env.ts";
 import {
   ANY_MEMBER_ID,
+  CLIENT_PORT_ONLY,
   formatMemberName,
   formatPurpose,
   formatRestoreTime,
@@ -32,6 +33,8 @@ const CLIENT_TTL_SECONDS: number = 365 * 24 * 60 * 60;
 const COMMON_NAME_MAX = 64;
 const MEMBER_NAME = /^\w[\w.-]{0,63}$/;
 const HOST_NAME = /^(?:\*\.)?(?:\w[\w-]*\.)*(?![0-9]+$)\w[\w-]*$/;
+/** RFC 1035 limits a name to 253 characters, and a label to 63. */
+const OVERLONG_NAME = /^.{254}|[^.]{64}/s;
 
 export interface MemberSubject {
   readonly memberId: bigint;
@@ -45,6 +48,8 @@ export interface MemberSubject {
   readonly memberName?: string;
   /** See `Keystore.restoredMs`. */
   readonly restoredMs?: number | undefined;
+  /** True if `hosts` has shared names. */
+  readonly isClientPortOnly?: boolean;
 }
 
 /** A member whose certificate is kept outside its data directory, and outlives it. */
@@ -154,7 +159,15 @@ async function sign(
 /** Returns the certificate followed by its intermediates, in PEM. */
 export async function signMember(
   ca: SigningCa,
-  { memberId, notAfterMs, form, memberName, restoredMs, ...subject }: MemberSubject,
+  {
+    memberId,
+    notAfterMs,
+    form,
+    memberName,
+    restoredMs,
+    isClientPortOnly,
+    ...subject
+  }: MemberSubject,
   rotation?: Keystore["rotation"],
 ): Promise<string> {
   const request: SigningRequest = {
@@ -165,6 +178,7 @@ export async function signMember(
   const names = [formatPurpose({ kind: "member", memberId })];
   if (memberName !== undefined) names.push(formatMemberName(memberName));
   if (restoredMs !== undefined) names.push(formatRestoreTime(restoredMs));
+  if (isClientPortOnly === true) names.push(CLIENT_PORT_ONLY);
   const certificate = await sign(ca, request, names, form);
   return certificate + intermediates(ca.certificate, rotation);
 }
@@ -176,6 +190,18 @@ function invalidArgument(reason: string): EtcdError {
 function toExpiry(clock: Clock, ttlSeconds: number): number {
   if (ttlSeconds < 0) throw invalidArgument("the TTL must not be negative");
   return clock.wallMs() + (ttlSeconds || CLIENT_TTL_SECONDS) * 1000;
+}
+
+/** Throws an `EtcdError` unless a certificate can name `host`. */
+export function checkHost(host: string): void {
+  const isValid =
+    isIP(host) === 0
+      ? !OVERLONG_NAME.test(host) && HOST_NAME.test(host)
+      : !isUnspecifiedHost(host) && !host.includes("%");
+  if (isValid) return;
+  throw invalidArgument(
+    `invalid host ${quoteInput(host)}: give an IP address or a host name, without a scheme or port`,
+  );
 }
 
 /** The certificate serves both ports. Its name and hosts limit it to one member. */
@@ -190,14 +216,7 @@ export async function signHost(
     );
   }
   const hosts = [...new Set(given.map((host) => canonicalHost(host.trim())))];
-  const isValid = (host: string): boolean =>
-    isIP(host) === 0 ? HOST_NAME.test(host) : !isUnspecifiedHost(host) && !host.includes("%");
-  const invalid = hosts.length === 0 ? "" : hosts.find((host) => !isValid(host));
-  if (invalid !== undefined) {
-    throw invalidArgument(
-      `invalid host ${quoteInput(invalid)}: give an IP address or a host name, without a scheme or port`,
-    );
-  }
+  for (const host of hosts.length === 0 ? [""] : hosts) checkHost(host);
   const ca = servingCa(keystore, "peer");
   if (servingCa(keystore, "client") !== ca) {
     throw failedPrecondition(

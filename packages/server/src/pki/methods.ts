@@ -45,6 +45,10 @@ export function certificateMethods(
     handle(Certificates.rotateCa, async (scoped, request) =>
       (await authorizeChange(scoped)).rotateCa(request),
     ),
+    handle(Certificates.changeNames, async (scoped, request) => {
+      await authorizeChange(scoped);
+      return authorize(scoped).changeNames(request);
+    }),
     handle(Certificates.saveCa, async (scoped, { recipients }) => {
       await authorizeChange(scoped);
       return authorize(scoped).saveCa(recipients);

@@ -1,6 +1,8 @@
 /** Connects a member's certificates to its TLS listeners, and runs the certificate service once the member exists. */
 import type { X509Certificate } from "node:crypto";
 import {
+  type ChangeNamesRequest,
+  ChangeNamesResponse,
   EtcdError,
   GrpcCode,
   type PkiDetails,
@@ -22,11 +24,13 @@ import { CertificateService, checkInterval } from "./certificate-service.ts";
 import { formatCertificates, parseCertificates, uniqueCertificates } from "./certificates.ts";
 import { ClientTracker } from "./client-tracker.ts";
 import { describePki, isRenewedOnSchedule, pkiMetrics } from "./details.ts";
+import { findInitNames } from "./init-names.ts";
 import { type Keystore, readableKeyMessage, readKeystore } from "./keystore.ts";
 import { LocalMember } from "./local-member.ts";
 import { CA_KEY_FILE, ManagedFiles, type Side } from "./managed-files.ts";
 import { OPERATIONS, type PkiCluster } from "./peer-protocol.ts";
 import { hasDirectoryName } from "./purpose-form.ts";
+import { SharedNames } from "./shared-names.ts";
 import { isSameRotation } from "./state.ts";
 import { TrustRecorder, type TrustStore } from "./trust-recorder.ts";
 
@@ -39,6 +43,8 @@ export class Pki {
   readonly #local: LocalMember;
   readonly #clients: ClientTracker;
   readonly #peers: ClientTracker;
+  readonly #hosts: readonly string[];
+  #names: SharedNames | undefined;
   #listeners: readonly TlsConfig[] = [];
   #cluster: PkiCluster | undefined;
   #service: CertificateService | undefined;
@@ -68,6 +74,7 @@ export class Pki {
       onChange: (latest: Keystore) => this.#onChange(latest),
       env,
     };
+    this.#hosts = options.hosts;
     this.#local = new LocalMember(options, keystore);
     this.#onChange(keystore);
   }
@@ -120,7 +127,9 @@ export class Pki {
     this.#cluster = cluster;
     this.#listeners = listeners;
     this.#local.identity = { id: cluster.localId.toString(16), name };
+    this.#names = new SharedNames(store, cluster);
     this.#service = new CertificateService({
+      names: this.#names,
       local: this.#local,
       cluster,
       tls: { client: clientTls, peer: peerTls },
@@ -205,6 +214,29 @@ export class Pki {
     return saved;
   }
 
+  async changeNames(request: ChangeNamesRequest): Promise<ChangeNamesResponse> {
+    assert(this.#names !== undefined, "the member has started");
+    const changed = await this.#names.change(request, await this.#local.refresh());
+    const names = [...this.#names.lists.shared];
+    if (changed) this.#env.log.info("changed the shared names", { names });
+    const renewal = this.#logFailure("check", this.service.check());
+    // A peer that does not respond would hold up the response.
+    if (this.#cluster?.members().length === 1) await renewal;
+    return ChangeNamesResponse.create({ names, changed });
+  }
+
+  async #adoptInitNames(): Promise<void> {
+    const names = await this.#names?.adopt(() =>
+      findInitNames({
+        flags: this.#config.flags,
+        files: new ManagedFiles(this.#env.fs, this.#config.dataDir),
+        keystore: this.#local.keystore,
+        formerHosts: this.#cluster?.formerHosts() ?? [],
+      }),
+    );
+    if (names?.length) this.#env.log.info("shared the names from init --san", { names });
+  }
+
   /** Starts to update the member's trust record. The periodic check retries after a failure. */
   recordTrust(): void {
     if (this.#recorder === undefined || this.#isClosed) return;
@@ -220,7 +252,13 @@ export class Pki {
   get details(): PkiDetails {
     const [reloadError] = this.#listeners.flatMap((listener) => listener.reloadError ?? []);
     const details = describePki(this.#local, (id) => this.#isRemoved(id));
-    return { ...details, ...(reloadError !== undefined && { reloadError }) };
+    const [leaf] = this.#local.keystore.sides.client.chain;
+    const sharedNames = this.#names?.describe({ leaf, hosts: this.#hosts });
+    return {
+      ...details,
+      ...(sharedNames && { sharedNames }),
+      ...(reloadError !== undefined && { reloadError }),
+    };
   }
 
   metrics(): MetricFamily[] {
@@ -235,6 +273,7 @@ export class Pki {
     if (this.#isClosed) return;
     this.#clients.closeRemoved((id) => this.#isRemoved(id));
     this.recordTrust();
+    void this.#logFailure("adopt", this.#adoptInitNames());
     void this.#logFailure("check", this.service.check()).then(() => {
       if (this.#isClosed) return;
       const delayMs = checkInterval(this.#config.flags["member-cert-ttl"], CHECK_INTERVAL_MS_MAX);
@@ -243,7 +282,10 @@ export class Pki {
   }
 
   /** Logs a lasting error once. */
-  async #logFailure(step: "check" | "read" | "record", work: Promise<unknown>): Promise<void> {
+  async #logFailure(
+    step: "adopt" | "check" | "read" | "record",
+    work: Promise<unknown>,
+  ): Promise<void> {
     const error = await work.then(() => undefined, toError);
     if (error !== undefined && error.message !== this.#lastErrors.get(step) && !this.#isClosed) {
       this.#env.log.warn("failed to check the member certificates", { error });

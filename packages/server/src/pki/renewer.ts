@@ -8,6 +8,7 @@ import {
   getPurpose,
   getPurposeForm,
   getRestoreTime,
+  isClientPortOnly,
   type PurposeForm,
 } from "../lib/certificate-purpose.ts";
 import { toError } from "../lib/error-code.ts";
@@ -15,13 +16,21 @@ import { getCommonName } from "../tls/certificate-names.ts";
 import { getFingerprint } from "../tls/fingerprint.ts";
 import { isIssuedBy } from "../tls/revocation.ts";
 import { findIssuer, getSchedule, notBeforeMs, parseCertificates } from "./certificates.ts";
-import { readRequestedKey, servingCa, signMember } from "./issuer.ts";
+import { type MemberSubject, readRequestedKey, servingCa, signMember } from "./issuer.ts";
 import type { Keystore } from "./keystore.ts";
 import type { LocalMember } from "./local-member.ts";
 import { type Side, SIDES } from "./managed-files.ts";
-import { chooseHosts } from "./member-hosts.ts";
+import {
+  chooseHosts,
+  getPeerHosts,
+  listHosts,
+  type NameLists,
+  withoutSharedNames,
+  withSharedNames,
+} from "./member-hosts.ts";
 import type { MemberReport, PkiCluster, PkiMember } from "./peer-protocol.ts";
 import { choosePurposeForm } from "./purpose-form.ts";
+import type { SharedNames } from "./shared-names.ts";
 import { toState } from "./state.ts";
 
 /** Certificates record whole seconds, and signing takes a moment. */
@@ -35,6 +44,7 @@ export type Observation =
 export interface RenewerOptions {
   readonly local: LocalMember;
   readonly cluster: PkiCluster;
+  readonly names: SharedNames;
   /** 0 if certificates expire with the CA. */
   readonly ttlMs: number;
   readonly env: Pick<Env, "clock" | "log">;
@@ -69,7 +79,8 @@ export class Renewer {
 
   /** Renews the certificates that are due. Returns the errors of the members whose renewal failed. */
   async renew(observations: readonly Observation[]): Promise<Map<bigint, string>> {
-    const { local, cluster } = this.#options;
+    const { local, cluster, names } = this.#options;
+    const lists = await names.confirm();
     const { keystore } = local;
     const isComplete = observations.length >= cluster.members().length;
     const failures = new Map<bigint, string>();
@@ -77,7 +88,7 @@ export class Renewer {
     for (const { member, report } of observations) {
       if (report === undefined) continue;
       try {
-        await this.#renewMember(member, report, { keystore, observations, isComplete });
+        await this.#renewMember(member, report, { keystore, observations, isComplete, lists });
         this.#errors.delete(member.id);
       } catch (error) {
         failures.set(member.id, toError(error).message);
@@ -92,27 +103,35 @@ export class Renewer {
     const { keystore } = round;
     const form = choosePurposeForm(keystore, cluster.members());
     const permitted = { ...report, hosts: await this.#permittedHosts(member, report, keystore) };
-    const due = SIDES.flatMap((side) => {
+    this.#observeNames(member, report);
+    const due = [];
+    for (const side of SIDES) {
       const chain = parseCertificates(report.certificates[side] ?? "");
       const [leaf] = chain;
-      if (leaf === undefined) return [];
-      const context = { ...round, member, report, form, ttlMs, nowMs: env.clock.wallMs() };
-      const { hosts, isChanged } = chooseHosts(leaf, { member, report: permitted, cluster });
-      return isDue(side, chain, { ...context, hasOtherHosts: isChanged })
-        ? [{ side, leaf, hosts }]
-        : [];
-    });
+      if (leaf === undefined) continue;
+      const context = {
+        ...round,
+        member,
+        report: permitted,
+        form,
+        ttlMs,
+        nowMs: env.clock.wallMs(),
+      };
+      const { isChanged, ...names } = await this.#chooseNames(side, leaf, context);
+      if (isDue(side, chain, { ...context, hasOtherHosts: isChanged }))
+        due.push({ side, leaf, names });
+    }
     if (due.length === 0) return;
     const operations = cluster.connect(member);
     const { csr } = await operations.request({});
     const publicKey = await readRequestedKey(Buffer.from(csr, "base64"));
     const notAfterMs = ttlMs > 0 ? env.clock.wallMs() + ttlMs : undefined;
     const certificates: Partial<Record<Side, string>> = {};
-    for (const { side, leaf, hosts } of due) {
+    for (const { side, leaf, names } of due) {
       const subject = {
         memberId: member.id,
         commonName: getCommonName(leaf),
-        hosts,
+        ...names,
         publicKey,
         notAfterMs,
         form,
@@ -122,6 +141,37 @@ export class Renewer {
       certificates[side] = await signMember(servingCa(keystore, side), subject, keystore.rotation);
     }
     await operations.install({ certificates });
+    this.#observeNames(member, { ...report, certificates });
+  }
+
+  #observeNames({ id }: PkiMember, { certificates, hosts }: MemberReport): void {
+    const [leaf] = parseCertificates(certificates.client ?? "");
+    if (leaf !== undefined) this.#options.names.observe(id, { leaf, hosts });
+  }
+
+  async #chooseNames(
+    side: Side,
+    leaf: X509Certificate,
+    { member, report, keystore, lists }: Omit<DueContext, "hasOtherHosts">,
+  ): Promise<Pick<MemberSubject, "hosts" | "isClientPortOnly"> & { readonly isChanged: boolean }> {
+    const { cluster, names } = this.#options;
+    if (side === "peer") {
+      const hosts = withoutSharedNames(
+        report.hosts,
+        names.lists.shared,
+        getPeerHosts(member, cluster),
+      );
+      return chooseHosts(leaf, { member, report: { ...report, hosts }, cluster });
+    }
+    const own = chooseHosts(leaf, { member, report, cluster });
+    const wasMarked = isClientPortOnly(leaf);
+    if (lists === undefined) return { ...own, isClientPortOnly: wasMarked };
+    const ca = servingCa(keystore, side);
+    const hosts = await withSharedNames(own.hosts, lists, { ca, advertised: report.hosts });
+    const present = new Set(listHosts(leaf));
+    const isMarked = wasMarked || lists.shared.length > 0;
+    const isSame = hosts.length === present.size && hosts.every((host) => present.has(host));
+    return { hosts, isClientPortOnly: isMarked, isChanged: !isSame || isMarked !== wasMarked };
   }
 
   /** Omits the hosts that the CA forbids, so that they do not hold up the renewal. */
@@ -154,6 +204,8 @@ interface Round {
   readonly observations: readonly Observation[];
   /** False if only some members were asked. */
   readonly isComplete: boolean;
+  /** Undefined if the signer cannot confirm that it has the current names. */
+  readonly lists: NameLists | undefined;
 }
 
 interface DueContext extends Round {

@@ -9,7 +9,7 @@ import {
   SettingState,
 } from "@kvorum/proto";
 import type { GetCaller } from "../auth/caller.ts";
-import { MEMBER_SETTINGS_PREFIX } from "../state/cluster-settings.ts";
+import { MEMBER_SETTINGS_PREFIX, SHARED_NAME_PREFIX } from "../state/cluster-settings.ts";
 import { isTrafficRule } from "../state/traffic-rules.ts";
 import type { ServiceOptions } from "../member/services/service-options.ts";
 import { formatBackupValues } from "../backup/format/backup-values.ts";
@@ -37,7 +37,10 @@ export class SettingsService {
     const { rawValues } = this.#options.state.settings;
     return Object.fromEntries(
       [...rawValues].filter(
-        ([name]) => !isTrafficRule(name) && !name.startsWith(MEMBER_SETTINGS_PREFIX),
+        ([name]) =>
+          !isTrafficRule(name) &&
+          !name.startsWith(MEMBER_SETTINGS_PREFIX) &&
+          !name.startsWith(SHARED_NAME_PREFIX),
       ),
     );
   }

@@ -16,6 +16,8 @@ export const clusterSettingsKey: Buffer = Buffer.from("kvorumSettings");
 export const MEMBER_SETTINGS_PREFIX = "member-settings/";
 /** Followed by a member's ID. It extends the prefix above, which release 0.5.0 also hides from its settings. */
 export const TRUST_RECORD_PREFIX: string = `${MEMBER_SETTINGS_PREFIX}/trust/`;
+/** Followed by a host name or address that every member serves to clients. */
+export const SHARED_NAME_PREFIX = "shared-name/";
 
 export class ClusterSettings {
   readonly #backend: Backend;

@@ -12,7 +12,7 @@ import {
 import type { TlsSettings } from "../config/tls-settings.ts";
 import type { Clock, Env } from "../env/env.ts";
 import { parseOpensslTime } from "../env/timestamp.ts";
-import { getPurpose, getRestoreTime } from "../lib/certificate-purpose.ts";
+import { getPurpose, getRestoreTime, isClientPortOnly } from "../lib/certificate-purpose.ts";
 import type { HandshakeRejection, SecureClient, TlsListenerConfig } from "../rpc/tls.ts";
 import { type CertificateUse, daysLeft, getValidityError } from "./certificate-dates.ts";
 import type { CertificatePair, Certificates } from "./certificate-files.ts";
@@ -177,6 +177,7 @@ export class TlsConfig implements TlsListenerConfig {
     }
     return (
       this.#checkRemoved(certificate) ??
+      this.#checkPort(certificate) ??
       this.#checkRestore(certificate) ??
       this.#checkRevocation(certificate)
     );
@@ -233,6 +234,7 @@ export class TlsConfig implements TlsListenerConfig {
         const isListed = isIPv6(host) && isValidFor(parsed, host);
         return (
           this.#checkRevocation(certificate) ??
+          this.#checkPort(parsed) ??
           this.#checkRestore(parsed) ??
           (isListed ? undefined : checkServerIdentity(host, certificate))
         );
@@ -247,6 +249,11 @@ export class TlsConfig implements TlsListenerConfig {
         this.#checkRemoved({ subjectAltName: certificate.subjectaltname }) ??
         options.checkServerIdentity?.(host, certificate),
     };
+  }
+
+  #checkPort(certificate: X509Certificate): Error | undefined {
+    if (this.#settings.side !== "peer" || !isClientPortOnly(certificate)) return undefined;
+    return new Error("tls: a certificate with shared names is valid only on the client port");
   }
 
   #checkRemoved(certificate: Pick<X509Certificate, "subjectAltName">): Error | undefined {
@@ -292,6 +299,8 @@ export class TlsConfig implements TlsListenerConfig {
     if (this.#settings.side === "peer") {
       // The peer server rejects a removed member itself, with a status that tells the member to stop.
       if (kind !== "member") return new Error(`tls: a member cannot use this ${kind} certificate`);
+      const wrongPort = this.#checkPort(certificate);
+      if (wrongPort !== undefined) return wrongPort;
     } else {
       // An invitation is nobody's user, and the client servers let it do nothing but join.
       if (kind === "invitation") return undefined;

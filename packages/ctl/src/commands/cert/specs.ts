@@ -1,4 +1,5 @@
 import type { CommandSpec } from "../../grammar/command-spec.ts";
+import { sharedName } from "./name-specs.ts";
 
 const fileFlags = [
   {
@@ -97,7 +98,8 @@ const status: CommandSpec = {
   long: `Show each member's certificates with their expiry and next renewal, the signers, the trusted CAs, your own
 certificate, and any CA rotation in progress. Works without a quorum.
 
-Exits with status 7 if a certificate has expired, a renewal is overdue, or a member could not be checked.`,
+Exits with status 7 if a certificate has expired, a renewal is overdue, or a member lacks a shared name or could not be
+checked.`,
   example: `  kvorumctl cert status
   kvorumctl cert status -o json`,
   extension: true,
@@ -194,5 +196,5 @@ authority (CA); it issues client certificates and renews those of the members. R
   kvorumctl cert issue app`,
   group: "Authentication commands",
   extension: true,
-  commands: [issue, issueMember, status, addSigner, rotateCa, saveCa],
+  commands: [issue, issueMember, status, sharedName, addSigner, rotateCa, saveCa],
 };

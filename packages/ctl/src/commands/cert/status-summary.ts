@@ -2,6 +2,7 @@
 import type { KeyHolder, RotationStatus, TrustedCa } from "@kvorum/proto";
 import type { CallerCertificate } from "../../diagnosis/caller-certificate.ts";
 import { certificates } from "../../diagnosis/checks/certificates.ts";
+import { findOutdatedNames } from "../../diagnosis/checks/shared-names.ts";
 import { currentRotation, isOverdue, keyHolders, trustedCas } from "../../diagnosis/cluster-pki.ts";
 import { diagnose, type Diagnosis } from "../../diagnosis/diagnose.ts";
 import { CLUSTER } from "../../diagnosis/finding.ts";
@@ -38,7 +39,7 @@ export interface StatusSummary {
   readonly rotation: RotationStatus | undefined;
   readonly staleClients: readonly StaleClient[];
   readonly diagnosis: Diagnosis;
-  /** True if a certificate has expired or is overdue for renewal, or if a member was not checked. */
+  /** True if a certificate has expired, is overdue for renewal or has outdated shared names, or if a member was not checked. */
   readonly needsAttention: boolean;
 }
 
@@ -105,6 +106,7 @@ export function summarize(state: ClusterState, stale: StaleClients): StatusSumma
     diagnosis: { findings, gaps },
     needsAttention:
       gaps.length > 0 ||
+      findOutdatedNames(state).length > 0 ||
       findings.some(({ severity }) => severity === "critical") ||
       members.some((member) => member.certificates.some((row) => row.state !== "valid")),
   };

@@ -16,6 +16,7 @@ import { type Check, CLUSTER, type Finding } from "../finding.ts";
 import { groupBy } from "../group-by.ts";
 import { isPresumedRunning } from "../liveness.ts";
 import { type ClusterState, type MemberState, responsiveMembers } from "../observations.ts";
+import { findOutdatedNames } from "./shared-names.ts";
 
 const DAYS_MIN = 14;
 const DAY_MS = 86_400_000;
@@ -48,6 +49,7 @@ function examine(state: ClusterState): readonly Finding[] {
     ...views.flatMap((view) => overdueRenewal(view, pki)),
     ...views.flatMap(keyError),
     ...views.flatMap(failedReload),
+    ...findOutdatedNames(state),
     ...differingCas(pki),
     ...rotationInProgress(pki),
     ...removedKeyHolders(pki),

@@ -15,6 +15,8 @@ import { type Keystore, readKeystore } from "../keystore.ts";
 import { LocalMember } from "../local-member.ts";
 import { ManagedFiles, type Side, sideFileName, sideFlag } from "../managed-files.ts";
 import { OPERATIONS, type PeerOperations, type PkiMember } from "../peer-protocol.ts";
+import { SharedNames } from "../shared-names.ts";
+import type { TrustStore } from "../trust-recorder.ts";
 
 export const DAY_MS: number = 24 * 3600 * 1000;
 export const TTL_MS: number = 9 * DAY_MS;
@@ -25,6 +27,7 @@ export interface TestMember {
   readonly files: ManagedFiles;
   readonly local: LocalMember;
   readonly service: CertificateService;
+  readonly names: SharedNames;
   /** The hosts in its URLs. */
   readonly hosts: string[];
   formerHosts: readonly string[];
@@ -37,6 +40,17 @@ export class PkiTestCluster {
   /** Called before and after each request between members. Throwing loses the request or its response. */
   onRequest: () => void = () => undefined;
   readonly plannedUrls: Map<bigint, readonly string[]> = new Map();
+  hasQuorum = true;
+  readonly settings: Map<string, string> = new Map();
+  readonly #store: TrustStore = {
+    clusterId: "1",
+    settings: () => this.settings,
+    isWritable: () => this.hasQuorum,
+    change: ({ set }) => {
+      for (const { flag, value } of set) this.settings.set(flag, value);
+      return Promise.resolve();
+    },
+  };
   #list: PkiMember[] = [];
   readonly #removed = new Set<bigint>();
 
@@ -152,7 +166,9 @@ export class PkiTestCluster {
       formerHosts: () => this.member(id).formerHosts,
       connect: (member: PkiMember) => this.#connect(member.id),
     };
+    const names = new SharedNames(this.#store, cluster);
     const service = new CertificateService({
+      names,
       local,
       cluster,
       tls,
@@ -160,7 +176,17 @@ export class PkiTestCluster {
       sharesCaKey: false,
       env,
     });
-    this.members.set(id, { id, env, files, local, service, hosts, formerHosts: [], isDown: false });
+    this.members.set(id, {
+      id,
+      env,
+      files,
+      local,
+      service,
+      names,
+      hosts,
+      formerHosts: [],
+      isDown: false,
+    });
     this.#list = [
       ...this.#list.filter((member) => member.id !== id),
       { id, name: `m${id}`, peerURLs: [`https://host${id}:2380`], release: KVORUM_VERSION },
