@@ -44,7 +44,10 @@ test("an unknown name lists the valid names before the error that scripts match"
     assert.deepEqual([result.code, result.stdout], [128, ""]);
   }
   const promoted = await ctl.run(["member", "promote", "m1"]);
-  assert.match(promoted.stderr, /^Error: etcdserver: can only promote a learner member\n$/);
+  assert.match(
+    promoted.stderr,
+    /^Error: cannot promote m1 \(\w+\): it is already a voter\nError: etcdserver: can only promote a learner member\n$/,
+  );
 });
 
 test("a hexadecimal name is parsed as an ID, and a duplicate name is rejected", async () => {

@@ -18,7 +18,10 @@ test("nothing is removed while the remaining voters would have no quorum", async
   await cluster.member(1).stop();
   const { code, stderr } = await ctl.run([...prune, "--timeout=8s"], { timeoutMs: 60_000 });
   assert.equal(code, 1);
-  assert.match(stderr, /gave up after 8s: the remaining voters would have no quorum; start m1/);
+  assert.match(
+    stderr,
+    /gave up after 8s: the remaining voters would have no quorum; start m1; until then, m\d/,
+  );
   assert.equal((await names()).length, 5);
   await cluster.member(1).start();
 });

@@ -126,7 +126,8 @@ test("the replacement of the only signer becomes a signer", async () => {
   await start("m4", (await ctl(...args, "--no-wait")).token);
   const { changed, done, rotateCa, stderr } = await ctl(...args, "--no-wait");
   await kill("m1");
-  assert.deepEqual([changed, done, rotateCa?.command], [true, true, "kvorumctl cert rotate-ca"]);
+  assert.deepEqual([changed, done], [true, true]);
+  assert.match(rotateCa?.command ?? "", /kvorumctl cert rotate-ca --context kvorum /);
   assert.match(stderr, /m4 now holds the CA key[^]*rotate the certificate authority \(CA\)/);
   assert.equal((await ctl("cert", "add-signer", "m4")).changed, false);
   assert.equal((await ctl(...args)).changed, false);
@@ -137,7 +138,10 @@ test("after the only signer has failed, the advised commands work", async () => 
   const { code, stderr } = await run("member", "replace", "m4", "--name=m5");
   assert.equal(code, 1);
   const commands = [...stderr.matchAll(/kvorumctl ([^,\n]+)/g)].map(([, words = ""]) => words);
-  assert.match(commands.join("; "), /^member remove \w+; cert rotate-ca; member invite --name m5$/);
+  assert.match(
+    commands.join("; "),
+    /^member remove \w+ .*; cert rotate-ca .*; member invite --name m5 /,
+  );
   let token: string | undefined;
   for (const command of commands) ({ token } = await ctl(...command.split(" ")));
   await start("m5", token);

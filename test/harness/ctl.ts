@@ -7,11 +7,11 @@ import { launcher } from "./server-kind.ts";
 export type CtlName = "etcdctl" | "kvorumctl";
 
 /**
- * Matches the lines in which kvorumctl explains a failed connection or an unknown member before the final
+ * Matches the lines in which kvorumctl explains a failed connection or a refused member change before the final
  * error line. etcdctl prints some of this information in its client library's log lines.
  */
 export const CAUSE_LINES =
-  /^Error: \S+: (?:connection refused|no such|DNS server did not respond|no response|no member has|not a gRPC server|not of the form|the server (?:requires|does not use) TLS)[^\n]*\n(?=.)/gm;
+  /^Error: (?:cannot (?:add|remove|promote|update|transfer leadership to) |\S+: (?:connection refused|no such|DNS server did not respond|no response|no member has|not a gRPC server|not of the form|the server (?:requires|does not use) TLS))[^\n]*\n(?=.)/gm;
 
 export class Ctl {
   readonly name: CtlName;

@@ -165,7 +165,7 @@ export const replacement: Scenario = {
       newMember: "l1",
       masks: [LEARNER_LAST],
     },
-    `member replace {name} ${NEW_MEMBER}`,
+    { run: `member replace {name} ${NEW_MEMBER}`, masks: [[/(--endpoints=)\S+/g, "$1<endpoint>"]] },
     "member replace --help",
   ],
 };

@@ -5,6 +5,7 @@
 import type { CallOptions } from "@kvorum/client";
 import { EtcdError, EtcdErrors, type Member, type MemberListResponse } from "@kvorum/proto";
 import { parseUint64 } from "@kvorum/proto/go";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { CtlError, Explanation } from "../../ctl-error.ts";
 import type { Observation } from "../../diagnosis/observations.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
@@ -88,25 +89,37 @@ export async function retryUnhealthy<T>(send: () => Promise<T>): Promise<T> {
   }
 }
 
-/** The error keeps etcdctl's message as its last line, because scripts may match it. */
+/** Keeps etcdctl's message as its last line, because scripts may match it. */
+export class NameLookupError extends CtlError {
+  readonly reason: string;
+  /** True if the members could not be listed. */
+  readonly isUnanswered: boolean;
+
+  constructor(etcdctlMessage: string, reason: string, isUnanswered = false) {
+    super(ExitCode.badArgs, etcdctlMessage, { cause: new Explanation(reason) });
+    this.reason = reason;
+    this.isUnanswered = isUnanswered;
+  }
+}
+
 async function resolveMemberName(
   session: Session,
   name: string,
   etcdctlMessage: string,
 ): Promise<bigint> {
-  const lookupError = (reason: string): CtlError =>
-    new CtlError(ExitCode.badArgs, etcdctlMessage, { cause: new Explanation(reason) });
   const list = await listMembers(session);
   if ("missing" in list) {
     // A connection error explains itself. A timeout usually means that the cluster has no quorum.
-    const hint = ` while looking up the member named ${sanitize(name)}: check the cluster with kvorumctl status`;
-    throw lookupError(list.missing + (list.missing === NO_RESPONSE ? hint : ""));
+    const hint = ` while looking up the member named ${sanitize(name)}: check the cluster with ${kvorumctl("status")}`;
+    const isTimeout = list.missing === NO_RESPONSE;
+    throw new NameLookupError(etcdctlMessage, list.missing + (isTimeout ? hint : ""), true);
   }
   const members = await new AddedNames(session).annotate(list.value);
   const member = findByName(members, name);
   if (member !== undefined) return member.ID;
   const names = members.map((item) => sanitize(nameOf(item)) || hexId(item.ID)).toSorted();
-  throw lookupError(
+  throw new NameLookupError(
+    etcdctlMessage,
     `${sanitize(name)}: no member has this name; the members are ${names.join(", ")}`,
   );
 }

@@ -1,5 +1,6 @@
 /** Decides for `member add --if-not-exists` whether the cluster already has the member. */
 import { areSameUrls, sharesUrl } from "@kvorum/proto";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { type NamedMember, nameOf } from "../../diagnosis/added-names.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
@@ -37,6 +38,6 @@ export function findAdded(
   throw new CtlError(
     ExitCode.error,
     `no member was added, because the cluster already has ${sanitize(found)}: ` +
-      `choose another name and address, or first run kvorumctl member remove ${hexId(member.ID)}`,
+      `choose another name and address, or first run ${kvorumctl("member remove", [hexId(member.ID)])}`,
   );
 }

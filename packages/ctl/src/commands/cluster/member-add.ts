@@ -10,7 +10,7 @@ import {
   sharesUrl,
 } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError, Explanation } from "../../ctl-error.ts";
+import { CtlError } from "../../ctl-error.ts";
 import { AddedNames, type NamedMember, nameOf } from "../../diagnosis/added-names.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -21,6 +21,7 @@ import type { Report } from "../../report.ts";
 import type { Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
+import { adviseCertificate } from "./certificate-advice.ts";
 import { applyChange, outcomeFor, retryUnhealthy } from "./change-member.ts";
 import { dryRun } from "./dry-run.ts";
 import {
@@ -34,20 +35,19 @@ import { checkPeerUrls, NO_PEER_URLS_MESSAGE } from "./peer-urls.ts";
 import { ClusterView } from "./replacement/cluster-view.ts";
 import { countVoters, type VoterCounts } from "./replacement/plan.ts";
 import { REPLICAS_UNSUPPORTED_MESSAGE } from "./replicas-unsupported.ts";
-
-const UNHEALTHY_MESSAGE =
-  "unhealthy cluster: a voter is down or has just connected, so another would risk the quorum; see kvorumctl status, or use --learner";
+import { explainingRefusal } from "./explain-refusal.ts";
 
 interface Result {
   readonly response: MemberAddResponse;
   readonly changed: boolean;
 }
 
-export const memberAdd: Command = async (context) => {
+export const memberAdd: Command = explainingRefusal("add", async (context) => {
   const { flags, io } = context;
   const wanted = parseAddition(context);
   const session = await context.session();
   checkPeerUrls(wanted.peerURLs);
+  if (printsWarnings(context)) await adviseCertificate(session, io, wanted);
   const ifNotExists = flags.bool("if-not-exists");
   const existing = ifNotExists ? await readExisting(session, wanted) : undefined;
   if (existing !== undefined) {
@@ -58,7 +58,7 @@ export const memberAdd: Command = async (context) => {
   if (flags.bool("dry-run")) return preview(session, io, wanted);
   if (!wanted.isLearner && !flags.bool("force")) await confirmVoter(io, session, wanted.name);
   return report(context, wanted, await (ifNotExists ? addOrFind : add)(session, wanted));
-};
+});
 
 function previewExisting({ name }: Addition, { response }: Result): Report {
   const id = (response.member?.ID ?? 0n).toString(16);
@@ -117,10 +117,7 @@ async function add(session: Session, wanted: Addition): Promise<Result> {
         ? cluster.memberAddReplica(peerURLs, { ...options, name })
         : cluster.memberAdd({ name, peerURLs, isLearner }, options),
     (members) => members.some(isAdded),
-  ).catch((error: unknown) => {
-    if (isLearner || !(error instanceof EtcdError) || !error.is(EtcdErrors.unhealthy)) throw error;
-    throw EtcdError.from(EtcdErrors.unhealthy, { cause: new Explanation(UNHEALTHY_MESSAGE) });
-  });
+  );
   const added = await (isReadReplica
     ? withUnsupportedMessage(adding, REPLICAS_UNSUPPORTED_MESSAGE)
     : adding);

@@ -16,6 +16,8 @@ import { ClusterView, type MemberInfo } from "./replacement/cluster-view.ts";
 import { displayName } from "./replacement/next-step.ts";
 import { nameOf } from "../../diagnosis/added-names.ts";
 import { pause, POLL_MS } from "../../io/pause.ts";
+import { explainingRefusal } from "./explain-refusal.ts";
+import { describeQuorumCheck } from "./refusal-cause.ts";
 
 /** An entry of a member list. A member that has not started has no name yet, and is known only by its URL. */
 export interface Entry {
@@ -79,12 +81,17 @@ export function planPrune(members: readonly MemberInfo[], { from, to }: Lists): 
   return { leaving, staying, obstacle };
 }
 
+function describeRefusal(leaving: readonly MemberInfo[], cause: string): string {
+  return `${cause}; until then, ${leaving.map(displayName).join(", ")} cannot be removed`;
+}
+
 class Pruner {
   readonly removed: MemberInfo[] = [];
   readonly #context: CommandContext;
   readonly #session: Session;
   readonly #view: ClusterView;
   readonly #lists: Lists;
+  #members: readonly MemberInfo[] = [];
   /** Its removal was requested, but the response may have been lost. */
   #pending: { readonly member: MemberInfo; readonly advice: string | undefined } | undefined;
 
@@ -97,6 +104,7 @@ class Pruner {
 
   async plan(): Promise<PrunePlan> {
     const members = await this.#view.read();
+    this.#members = members;
     const pendingId = this.#pending?.member.id;
     if (!members.some(({ id }) => id === pendingId)) this.#confirm();
     return planPrune(members, this.#lists);
@@ -105,7 +113,9 @@ class Pruner {
   async run(timeout: number): Promise<void> {
     const deadlineMs = timeout === 0 ? Infinity : performance.now() + timeout / MILLISECOND;
     for (let reported = ""; ; ) {
-      const outcome = await this.#step().catch(describeTransient);
+      const outcome = await this.#step().catch((error: unknown) =>
+        describeTransient(error, this.#members, this.#lists),
+      );
       if (outcome === "done") return;
       if (outcome === "removed") continue;
       if (performance.now() > deadlineMs) {
@@ -124,7 +134,7 @@ class Pruner {
     const { leaving, staying, obstacle } = await this.plan();
     const [member] = leaving;
     if (member === undefined) return "done";
-    if (obstacle !== undefined) return { reason: obstacle };
+    if (obstacle !== undefined) return { reason: describeRefusal(leaving, obstacle) };
     const { call } = this.#session;
     const { client } = this.#view;
     const endpoints = staying.flatMap(({ response }) => response?.endpoint ?? []);
@@ -158,10 +168,18 @@ class Pruner {
 /** These errors mean that the cluster has changed since it was read. */
 const RACES = [EtcdErrors.memberNotFound, EtcdErrors.notLeader, EtcdErrors.badLeaderTransferee];
 
-function describeTransient(error: unknown): { readonly reason: string } {
+function describeTransient(
+  error: unknown,
+  members: readonly MemberInfo[],
+  lists: Lists,
+): { readonly reason: string } {
   if (!(error instanceof EtcdError)) throw error;
-  if (error.is(EtcdErrors.unhealthy)) {
-    return { reason: "too few members have been connected for five seconds" };
+  const [target] = planPrune(members, lists).leaving;
+  const isRefused = error.is(EtcdErrors.unhealthy) || error.is(EtcdErrors.memberNotEnoughStarted);
+  if (isRefused && target !== undefined) {
+    return {
+      reason: describeRefusal([target], describeQuorumCheck({ members, target, removes: true })),
+    };
   }
   if (classifyError(error) === "permanent" && !RACES.some((race) => error.is(race))) throw error;
   return { reason: `the cluster is unavailable: ${summarizeError(error)}` };
@@ -180,7 +198,7 @@ function toReport(members: readonly MemberInfo[], isDryRun: boolean): Report {
   };
 }
 
-export const memberPrune: Command = async (context) => {
+export const memberPrune: Command = explainingRefusal("prune", async (context) => {
   const { args, flags } = context;
   const lists = {
     from: parseList("from", flags.string("from")),
@@ -198,10 +216,11 @@ export const memberPrune: Command = async (context) => {
   const pruner = new Pruner(context, session, lists);
   if (isDryRun) {
     const { leaving, obstacle } = await pruner.plan();
-    if (obstacle !== undefined) throw new CtlError(ExitCode.error, obstacle);
+    if (obstacle !== undefined)
+      throw new CtlError(ExitCode.error, describeRefusal(leaving, obstacle));
     return toReport(leaving, true);
   }
   await session.checkWritable();
   await pruner.run(timeout);
   return toReport(pruner.removed, false);
-};
+});

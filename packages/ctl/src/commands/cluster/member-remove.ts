@@ -2,7 +2,6 @@
 import {
   EtcdError,
   EtcdErrors,
-  type MemberDetails,
   type MemberListResponse,
   type MemberRemoveResponse,
   Members,
@@ -12,7 +11,6 @@ import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { AddedNames, type NamedMember, nameOf } from "../../diagnosis/added-names.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
-import type { Observation } from "../../diagnosis/observations.ts";
 import { Prober } from "../../diagnosis/prober.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Io } from "../../io/io.ts";
@@ -49,8 +47,10 @@ import {
   type RotationAdvice,
 } from "./replacement/ca-key.ts";
 import { ClusterView } from "./replacement/cluster-view.ts";
+import { explainingRefusal } from "./explain-refusal.ts";
+import { readDetails } from "./read-details.ts";
 
-export const memberRemove: Command = async (context) => {
+export const memberRemove: Command = explainingRefusal("remove", async (context) => {
   const { args, flags, io } = context;
   const argument = parseMemberArgument(args);
   const ifExists = flags.bool("if-exists");
@@ -101,7 +101,7 @@ export const memberRemove: Command = async (context) => {
     if (removed === undefined) throw error;
     return removed;
   }
-};
+});
 
 async function mayBeVoter(session: Session, id: bigint): Promise<boolean> {
   const list = await new Prober(session).probe(undefined, (client, options) =>
@@ -192,24 +192,4 @@ export async function prepareRemoval(
     rotateCa: holder && adviseRotation(members, holder),
     rejoins: leaving.response?.details?.autoJoin ?? rejoins,
   };
-}
-
-/** Returns the details of the first endpoint that responds. etcd has none. */
-async function readDetails(session: Session): Promise<Observation<MemberDetails | undefined>> {
-  const prober = new Prober(session);
-  const done = new AbortController();
-  const reads = session.endpoints.map(async (endpoint) => {
-    let value: MemberDetails | undefined;
-    const onAbout = (about: MemberDetails): void => void (value = about);
-    const status = await prober.probe(
-      endpoint,
-      (client, options) => client.maintenance.status(endpoint, { ...options, onAbout }),
-      done.signal,
-    );
-    if ("missing" in status) throw new Error(status.missing);
-    return { value };
-  });
-  return Promise.any(reads)
-    .catch(() => ({ missing: "no endpoint responds" }))
-    .finally(() => done.abort());
 }

@@ -1,4 +1,5 @@
 /** `member replace`: replaces a member without cluster downtime. */
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { usesAutoJoin } from "../../diagnosis/auto-join.ts";
@@ -6,7 +7,6 @@ import { sanitize } from "../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { promptYesNo } from "../../io/confirm.ts";
 import { LINE_BREAK } from "../../io/escape.ts";
-import { shellQuote } from "../../io/shell-quote.ts";
 import { pause, SLOW_POLL_MS } from "../../io/pause.ts";
 import type { Fields } from "../../plain-json.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -23,6 +23,7 @@ import { displayName, findOldAndNew, type Replacement } from "./replacement/next
 import { type Plan, planReplacement, planReport } from "./replacement/plan.ts";
 import { Replacer, type ReplacerResult } from "./replacement/replacer.ts";
 import { findOldHolder, resolveReplacement } from "./replacement/resolve-replacement.ts";
+import { explainingRefusal } from "./explain-refusal.ts";
 
 /** How long the leader may take to notice that a member has failed or restarted. */
 const SETTLE_MS = 8000;
@@ -41,9 +42,8 @@ function parseReplacement({ args, flags }: CommandContext): Replacement {
 
 /** Returns a command that resumes the replacement, even between removing the old member and adding the new one. */
 function resumeCommand({ old, name, peerUrls, isReadReplica }: Replacement): string {
-  const words = [old, `--name=${name}`, `--peer-urls=${peerUrls.join(",")}`];
-  if (isReadReplica === true) words.push("--read-replica");
-  return sanitize(`kvorumctl member replace ${words.map(shellQuote).join(" ")}`);
+  const flags = { name, "peer-urls": peerUrls.join(","), "read-replica": isReadReplica };
+  return sanitize(String(kvorumctl("member replace", [old], flags)));
 }
 
 /** A later run can find a removed signer only by name, and so cannot tell that the new member replaces it. */
@@ -145,13 +145,13 @@ function describeFinished(
 function warnIfUnreachable(member: MemberInfo, notify: (line: string) => void): void {
   const name = displayName(member);
   if (member.isRunning !== true) {
-    notify(`Warning: ${name} may be down; check it with kvorumctl status`);
+    notify(`Warning: ${name} may be down; check it with ${kvorumctl("status")}`);
   } else if (member.response === undefined) {
     notify(`Warning: this host cannot reach ${name}, but the leader can`);
   }
 }
 
-export const memberReplace: Command = async (context) => {
+export const memberReplace: Command = explainingRefusal("replace", async (context) => {
   const { flags, io, print } = context;
   const requested = parseReplacement(context);
   const session = await context.session();
@@ -216,4 +216,4 @@ export const memberReplace: Command = async (context) => {
       : `Once ${sanitize(replacement.name)} has started and caught up, ${finish}`,
   );
   return undefined;
-};
+});

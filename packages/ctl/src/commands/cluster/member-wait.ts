@@ -1,6 +1,7 @@
 /** `member wait`: waits until a member is a running voter or read replica that has caught up. */
 import { type CatchUp, classifyError } from "@kvorum/proto";
 import { formatDuration, MILLISECOND } from "@kvorum/proto/go";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { describeCatchUp, findCatchUp } from "../../diagnosis/checks/catch-up.ts";
@@ -45,7 +46,7 @@ export class MemberWaiter {
     if (member.name === "") return "it has been added, but has not started";
     if (member.isRunning === false) return "the leader is not connected to it";
     if (member.isLearner && !member.isReadReplica) {
-      return "it is a learner; unless it joined by invitation or --auto-join, promote it with kvorumctl member promote";
+      return `it is a learner; unless it joined by invitation or --auto-join, promote it with ${kvorumctl("member promote", [hexId(member.id)])}`;
     }
     if (member.isRunning === undefined) {
       return "this host cannot confirm that the leader is connected to it";

@@ -10,37 +10,42 @@ import {
   outcomeFor,
   parseMemberArgument,
 } from "./change-member.ts";
-import { badArguments, isSerializable } from "../shared/arguments.ts";
+import { badArguments } from "../shared/arguments.ts";
 import { valueOf } from "../../diagnosis/observations.ts";
+import { explainingRefusal } from "./explain-refusal.ts";
 
-export const memberUpdate: Command = async ({ args, flags, session }) => {
-  const member = parseMemberArgument(args);
-  const peerUrls = flags.string("peer-urls");
-  if (peerUrls === "") throw badArguments(NO_PEER_URLS_MESSAGE);
-  const openSession = await session();
-  const peerURLs = peerUrls.split(",");
-  checkPeerUrls(peerURLs);
-  const outcome = outcomeFor(openSession, isName(member));
-  const before = outcome && valueOf(await listMembers(openSession));
-  const { id, response } = await changeMember(openSession, member, {
-    invalidIdMessage: INVALID_ID_MESSAGE,
-    apply: (ID) =>
-      applyChange(
-        openSession,
-        (options) => openSession.client.cluster.memberUpdate({ ID, peerURLs }, options),
-        (members) => members.some((item) => item.ID === ID && areSameUrls(item.peerURLs, peerURLs)),
-      ),
-  });
-  const urlsIn = (members: readonly Member[] | undefined): string | undefined =>
-    members
-      ?.find(({ ID }) => ID === id)
-      ?.peerURLs.toSorted()
-      .join();
-  const changed = urlsIn(before) !== urlsIn(response.members);
-  return { kind: "memberUpdate", id, response, outcome: outcome && { changed } };
-};
+export const memberUpdate: Command = explainingRefusal(
+  "update",
+  async ({ args, flags, session }) => {
+    const member = parseMemberArgument(args);
+    const peerUrls = flags.string("peer-urls");
+    if (peerUrls === "") throw badArguments(NO_PEER_URLS_MESSAGE);
+    const openSession = await session();
+    const peerURLs = peerUrls.split(",");
+    checkPeerUrls(peerURLs);
+    const outcome = outcomeFor(openSession, isName(member));
+    const before = outcome && valueOf(await listMembers(openSession));
+    const { id, response } = await changeMember(openSession, member, {
+      invalidIdMessage: INVALID_ID_MESSAGE,
+      apply: (ID) =>
+        applyChange(
+          openSession,
+          (options) => openSession.client.cluster.memberUpdate({ ID, peerURLs }, options),
+          (members) =>
+            members.some((item) => item.ID === ID && areSameUrls(item.peerURLs, peerURLs)),
+        ),
+    });
+    const urlsIn = (members: readonly Member[] | undefined): string | undefined =>
+      members
+        ?.find(({ ID }) => ID === id)
+        ?.peerURLs.toSorted()
+        .join();
+    const changed = urlsIn(before) !== urlsIn(response.members);
+    return { kind: "memberUpdate", id, response, outcome: outcome && { changed } };
+  },
+);
 
-export const memberPromote: Command = async ({ args, session }) => {
+export const memberPromote: Command = explainingRefusal("promote", async ({ args, session }) => {
   const member = parseMemberArgument(args);
   const openSession = await session();
   const { id, response } = await changeMember(openSession, member, {
@@ -54,11 +59,4 @@ export const memberPromote: Command = async ({ args, session }) => {
   });
   const outcome = outcomeFor(openSession, isName(member));
   return { kind: "memberPromote", id, response, outcome };
-};
-
-export const memberList: Command = async ({ flags, session }) => {
-  const linearizable = !isSerializable(flags.string("consistency"), "l");
-  const { client, call } = await session();
-  const response = await call((options) => client.cluster.memberList({ ...options, linearizable }));
-  return { kind: "memberList", response };
-};
+});

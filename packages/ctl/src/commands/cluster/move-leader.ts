@@ -1,12 +1,10 @@
-import { EtcdError, EtcdErrors, type MoveLeaderResponse } from "@kvorum/proto";
+import type { MoveLeaderResponse } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
-import { CtlError, Explanation } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { formatError } from "../../format-error.ts";
-import { hexId } from "../../printers/table-data.ts";
-import { changeMember, listMembers } from "./change-member.ts";
+import { changeMember } from "./change-member.ts";
 import type { Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
+import { explainingRefusal, LeaderNotListedError } from "./explain-refusal.ts";
 
 interface Transfer {
   readonly from: bigint;
@@ -15,7 +13,10 @@ interface Transfer {
 
 /** Only the leader accepts the request, so it must be among the endpoints. All are asked at once, as one may be down. */
 async function transfer({ client, call, endpoints }: Session, to: bigint): Promise<Transfer> {
-  const notListed = badArguments(`no leader endpoint given at [${endpoints.join(" ")}]`);
+  const notListed = new LeaderNotListedError(
+    ExitCode.badArgs,
+    `no leader endpoint given at [${endpoints.join(" ")}]`,
+  );
   const found = new AbortController();
   const candidates = endpoints.map(async (endpoint) => {
     const { header, leader } = await call((options) =>
@@ -32,28 +33,18 @@ async function transfer({ client, call, endpoints }: Session, to: bigint): Promi
   return { from, response };
 }
 
-/** Keeps etcdctl's message as the last line, because scripts may match it. */
-async function explainReplica(session: Session, id: bigint, error: unknown): Promise<unknown> {
-  if (!(error instanceof EtcdError && error.is(EtcdErrors.badLeaderTransferee))) return error;
-  const list = await listMembers(session);
-  const member = "value" in list ? list.value.find(({ ID }) => ID === id) : undefined;
-  if (member?.isReadReplica !== true) return error;
-  const reason = `a read replica cannot lead: choose a voter, or first run kvorumctl member promote ${hexId(id)}`;
-  return new CtlError(ExitCode.error, formatError(error), { cause: new Explanation(reason) });
-}
-
-export const moveLeader: Command = async ({ args, session }) => {
-  const [member] = args;
-  if (member === undefined || args.length !== 1) {
-    throw badArguments("move-leader command needs 1 argument");
-  }
-  const openSession = await session();
-  const { id: to, response } = await changeMember(openSession, member, {
-    invalidIdMessage: "%s",
-    apply: (id) =>
-      transfer(openSession, id).catch(async (error: unknown) => {
-        throw await explainReplica(openSession, id, error);
-      }),
-  });
-  return { kind: "moveLeader", from: response.from, to, response: response.response };
-};
+export const moveLeader: Command = explainingRefusal(
+  "transfer leadership to",
+  async ({ args, session }) => {
+    const [member] = args;
+    if (member === undefined || args.length !== 1) {
+      throw badArguments("move-leader command needs 1 argument");
+    }
+    const openSession = await session();
+    const { id: to, response } = await changeMember(openSession, member, {
+      invalidIdMessage: "%s",
+      apply: (id) => transfer(openSession, id),
+    });
+    return { kind: "moveLeader", from: response.from, to, response: response.response };
+  },
+);

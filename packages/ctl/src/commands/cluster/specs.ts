@@ -189,7 +189,7 @@ export const member: CommandSpec = {
 The default output is one comma-separated line per member: ID, status, name, peer URLs, client URLs, and
 whether the member is a learner. A read replica counts as a learner; -o json and -o yaml tell them apart.`,
       flags: [CONSISTENCY_FLAG],
-      load: async () => (await import("./member.ts")).memberList,
+      load: async () => (await import("./member-list.ts")).memberList,
     },
     {
       name: "promote",

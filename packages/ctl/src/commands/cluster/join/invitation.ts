@@ -1,5 +1,6 @@
 /** `member invitation list` and `member invitation revoke`. */
 import type { InvitationInfo } from "@kvorum/proto";
+import { kvorumctl } from "../../../advice/suggested-command.ts";
 import type { Command } from "../../../command.ts";
 import { CtlError } from "../../../ctl-error.ts";
 import { ExitCode } from "../../../exit-codes.ts";
@@ -45,7 +46,7 @@ export const invitationRevoke: Command = async ({ args, session }) => {
   if (args.length === 0) throw badArguments("member invitation revoke requires an invitation ID");
   if (args.some((id) => id.startsWith("kvorum1_"))) {
     throw badArguments(
-      "expected an ID, not a token: find it with kvorumctl member invitation list",
+      `expected an ID, not a token: find it with ${kvorumctl("member invitation list")}`,
     );
   }
   const { client, call, printer } = await session();
@@ -80,6 +81,6 @@ function checkUnused(invitations: readonly InvitationInfo[]): void {
   throw new CtlError(
     ExitCode.error,
     `invitation ${used.id} has already been used and admits nobody else: ` +
-      `to undo the join, run kvorumctl member remove ${used.memberId.toString(16)}`,
+      `to undo the join, run ${kvorumctl("member remove", [used.memberId.toString(16)])}`,
   );
 }

@@ -3,6 +3,7 @@ import type { Command } from "../../../command.ts";
 import { badArguments } from "../../shared/arguments.ts";
 import { withUnsupportedMessage } from "../../shared/with-unsupported-message.ts";
 import { REPLICAS_UNSUPPORTED_MESSAGE } from "../replicas-unsupported.ts";
+import { explainingRefusal } from "../explain-refusal.ts";
 
 const UNSUPPORTED_MESSAGE =
   "etcd does not support invitations: use member add; Kvorum supports them since 0.2.0";
@@ -26,31 +27,34 @@ export function formatNeededFlag(flag: string): string {
   return `--${flag}=${HOST_FLAGS[flag]?.placeholder ?? "FILE"}`;
 }
 
-export const memberInvite: Command = async ({ args, flags, io, session }) => {
-  if (args.length > 0) throw badArguments("member invite takes no arguments");
-  const ttlSeconds = Math.ceil(flags.number("ttl") / 1e9);
-  if (ttlSeconds < 1) throw badArguments("--ttl must be at least one second");
-  const { client, call } = await session();
-  const readReplica = flags.bool("read-replica");
-  const invitation = { name: flags.string("name"), ttlSeconds, readReplica };
-  const { id, token, name, expires, neededFlags } = await withUnsupportedMessage(
-    call((options) => client.cluster.memberInvite(invitation, options)),
-    readReplica ? REPLICAS_UNSUPPORTED_MESSAGE : UNSUPPORTED_MESSAGE,
-  );
-  const command = ["kvorum --join", token, ...neededFlags.map(formatNeededFlag)].join(" ");
-  const hints = neededFlags.map((flag) => HOST_FLAGS[flag]?.hint ?? CERTIFICATES_HINT);
-  for (const hint of new Set(hints)) io.err(hint);
-  return {
-    kind: "listing",
-    lines: () => [command],
-    json: () => ({
-      id,
-      command,
-      token,
-      name,
-      expires: new Date(expires).toISOString(),
-      isReadReplica: readReplica || undefined,
-      changed: true,
-    }),
-  };
-};
+export const memberInvite: Command = explainingRefusal(
+  "invite",
+  async ({ args, flags, io, session }) => {
+    if (args.length > 0) throw badArguments("member invite takes no arguments");
+    const ttlSeconds = Math.ceil(flags.number("ttl") / 1e9);
+    if (ttlSeconds < 1) throw badArguments("--ttl must be at least one second");
+    const { client, call } = await session();
+    const readReplica = flags.bool("read-replica");
+    const invitation = { name: flags.string("name"), ttlSeconds, readReplica };
+    const { id, token, name, expires, neededFlags } = await withUnsupportedMessage(
+      call((options) => client.cluster.memberInvite(invitation, options)),
+      readReplica ? REPLICAS_UNSUPPORTED_MESSAGE : UNSUPPORTED_MESSAGE,
+    );
+    const command = ["kvorum --join", token, ...neededFlags.map(formatNeededFlag)].join(" ");
+    const hints = neededFlags.map((flag) => HOST_FLAGS[flag]?.hint ?? CERTIFICATES_HINT);
+    for (const hint of new Set(hints)) io.err(hint);
+    return {
+      kind: "listing",
+      lines: () => [command],
+      json: () => ({
+        id,
+        command,
+        token,
+        name,
+        expires: new Date(expires).toISOString(),
+        isReadReplica: readReplica || undefined,
+        changed: true,
+      }),
+    };
+  },
+);

@@ -1,9 +1,9 @@
 /** Keeps the CA key in the cluster when a signer leaves, and says when the CA has to be rotated. */
 import { EtcdError } from "@kvorum/proto";
+import { kvorumctl } from "../../../advice/suggested-command.ts";
 import { CtlError } from "../../../ctl-error.ts";
 import { sanitize } from "../../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../../exit-codes.ts";
-import { shellQuote } from "../../../io/shell-quote.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import { summarizeError } from "../../../session/error-summary.ts";
 import type { Session } from "../../../session/session.ts";
@@ -11,7 +11,7 @@ import { addSigner, type MemberPki } from "../../shared/signers.ts";
 import { keyHoldersOf, type MemberInfo } from "./cluster-view.ts";
 import { displayName } from "./next-step.ts";
 
-const ROTATE_COMMAND = "kvorumctl cert rotate-ca";
+const ROTATE_COMMAND = kvorumctl("cert rotate-ca");
 
 /** A member that could issue certificates after its removal. */
 export interface FormerHolder {
@@ -61,7 +61,7 @@ export function adviseRotation(
   const risk = `${sanitize(name)} (${id}) held the CA key, so its files can still be used to issue certificates`;
   const advice = `${risk}; rotate the certificate authority (CA)`;
   return isManaged(members.filter((member) => hexId(member.id) !== id))
-    ? { message: `${advice}: ${ROTATE_COMMAND}`, command: ROTATE_COMMAND }
+    ? { message: `${advice}: ${ROTATE_COMMAND}`, command: String(ROTATE_COMMAND) }
     : {
         message: `${advice} by hand, because the cluster does not manage all members' certificates`,
       };
@@ -80,11 +80,11 @@ export function checkCanIssue(
   if (!isManaged(members) || signers.some(({ isRunning }) => isRunning !== false)) return;
   const lost = new Set([...signers, ...(old?.isRunning === false ? [old] : [])]);
   const commands = [
-    ...[...lost].map(({ id }) => `kvorumctl member remove ${hexId(id)}`),
+    ...[...lost].map(({ id }) => kvorumctl("member remove", [hexId(id)])),
     ROTATE_COMMAND,
     old?.isRunning === true
       ? "this command"
-      : `kvorumctl member invite --name ${sanitize(shellQuote(newName))}`,
+      : kvorumctl("member invite", [], { name: sanitize(newName) }),
   ].join(", then ");
   const names = signers.map(displayName).join(" or ");
   const text =

@@ -6,6 +6,7 @@
  * while a voter is down. A member that may be running remains a voter until the new member is promoted.
  */
 import { sharesUrl } from "@kvorum/proto";
+import { kvorumctl } from "../../../advice/suggested-command.ts";
 import { CtlError } from "../../../ctl-error.ts";
 import { sanitize } from "../../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../../exit-codes.ts";
@@ -131,7 +132,7 @@ function checkIsIntact(members: readonly MemberInfo[], member: MemberInfo): void
     : faults.some(({ kind }) => kind === "fileLost" || kind === "corrupt") && "has damaged data";
   if (problem === false) return;
   throw replacementError(
-    `${displayName(member)} ${problem}, and is still running: save its data as kvorumctl status shows, stop it, and rerun the command`,
+    `${displayName(member)} ${problem}, and is still running: save its data as ${kvorumctl("status")} shows, stop it, and rerun the command`,
   );
 }
 
@@ -144,7 +145,7 @@ function checkCanAdd(
   if (newId !== undefined) throw replacementError("the new member was removed by another client");
   const learner = members.find((member) => member.isLearner && !member.isReadReplica);
   if (learner !== undefined && isReadReplica !== true) {
-    const remove = `kvorumctl member remove ${hexId(learner.id)}`;
+    const remove = kvorumctl("member remove", [hexId(learner.id)]);
     throw replacementError(
       `another member, ${displayName(learner)}, is still joining: wait until it is promoted, or remove it: ${remove}`,
     );

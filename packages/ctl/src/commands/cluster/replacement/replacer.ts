@@ -29,6 +29,8 @@ import {
   type StartCommand,
 } from "./start-command.ts";
 import { AddedNames } from "../../../diagnosis/added-names.ts";
+import { sanitize } from "../../../diagnosis/format-findings.ts";
+import { CAUSES } from "../refusal-cause.ts";
 
 export interface ReplacerOptions {
   readonly session: Session;
@@ -127,7 +129,10 @@ export class Replacer {
       if (!(error instanceof EtcdError) || classifyError(error) === "permanent") throw error;
       if (error.is(EtcdErrors.unhealthy)) return { reason: this.#describeUnhealthy(members) };
       const isForNewMember = error.is(EtcdErrors.learnerNotReady);
-      return { reason: summarizeError(error), isForNewMember };
+      const cause = isForNewMember
+        ? `${sanitize(this.#replacement.name)} has not caught up with the leader`
+        : members.length > 0 && CAUSES.get(error.status)?.({ members });
+      return { reason: cause || summarizeError(error), isForNewMember };
     }
   }
 

@@ -1,0 +1,26 @@
+import type { MemberDetails } from "@kvorum/proto";
+import type { Observation } from "../../diagnosis/observations.ts";
+import { Prober } from "../../diagnosis/prober.ts";
+import type { Session } from "../../session/session.ts";
+
+/** Returns the details of the first endpoint that responds. etcd has none. */
+export async function readDetails(
+  session: Session,
+): Promise<Observation<MemberDetails | undefined>> {
+  const prober = new Prober(session);
+  const done = new AbortController();
+  const reads = session.endpoints.map(async (endpoint) => {
+    let value: MemberDetails | undefined;
+    const onAbout = (about: MemberDetails): void => void (value = about);
+    const status = await prober.probe(
+      endpoint,
+      (client, options) => client.maintenance.status(endpoint, { ...options, onAbout }),
+      done.signal,
+    );
+    if ("missing" in status) throw new Error(status.missing);
+    return { value };
+  });
+  return Promise.any(reads)
+    .catch(() => ({ missing: "no endpoint responds" }))
+    .finally(() => done.abort());
+}

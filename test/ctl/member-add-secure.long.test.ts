@@ -1,0 +1,39 @@
+/** Follows the advice of `member add` on a cluster from `kvorum init`. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { choosePorts, InitCluster, loopbackUrl } from "../harness/init-cluster.ts";
+
+const wordsOf = (text: string, pattern: RegExp): string[] => {
+  assert.match(text, pattern);
+  return text.match(pattern)!.flatMap((line) => line.trim().split(" "));
+};
+
+test("the advice starts a second voter, which the quorum needs, and then a learner", async (t) => {
+  const cluster = await InitCluster.start(t);
+  const { host } = cluster;
+  const [m2, m3] = [await choosePorts(), await choosePorts()];
+  const add = (name: string, port: number, ...flags: string[]) =>
+    host.run("kvorumctl", ["member", "add", name, `--peer-urls=${loopbackUrl(port)}`, ...flags]);
+
+  assert.match((await add("m2", m2.peer, "--dry-run")).stderr, /member invite --name m2/);
+  const voter = await add("m2", m2.peer);
+  assert.match(voter.stdout, /^Member .*\n\n(?:ETCD_\w+=".*"\n){4}$/);
+  const issue = wordsOf(voter.stderr, /cert issue-member .*/g);
+  const issued = await host.ctl(...issue.map((word) => word.replace("DATA_DIR", host.dataDir)));
+  const settings = [...voter.stdout.matchAll(/^ETCD_(\w+)="(.*)"/gm)].map(
+    ([, name = "", value]) => `--${name.toLowerCase().replaceAll("_", "-")}=${value}`,
+  );
+  await cluster.startNew("m2", m2, [...wordsOf(issued, /^ +--.*/gm), ...settings]);
+  assert.doesNotMatch((await add("m2", m2.peer, "--if-not-exists")).stderr, /certificate/);
+
+  const { stderr } = await add("m3", m3.peer, "--learner", "--if-not-exists");
+  const line = await host.ctl(...wordsOf(stderr, /member invite .*/g));
+  await cluster.startNew("m3", m3, [
+    ...wordsOf(line, /--join .*/g),
+    ...wordsOf(stderr, /--initial-advertise.*/g),
+  ]);
+
+  const shared = await host.run("kvorumctl", ["cert", "name", "add", "store.test"]);
+  assert.equal(shared.code, 1);
+  assert.match(shared.stderr, /m2 lacks the shared name store.test \(the cluster does not renew/);
+});
