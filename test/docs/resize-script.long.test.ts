@@ -1,4 +1,4 @@
-/** Kills the script in docs/membership.md after each of its steps, and reruns it. */
+/** Kills the resize scripts of the manual after each of their steps, and reruns them. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openTerminal } from "./transcript/open-terminal.ts";
@@ -17,29 +17,36 @@ ssh() { step ssh "$@"; }
 touch steps
 . ./resize.sh`;
 
-test("the resize script reaches five members and then three, wherever it is killed", async (t) => {
-  const terminal = await openTerminal(t, ["nsenter", "jq"]);
-  if (terminal === undefined) return;
-  await terminal.output("install_ssh; start_plain_cluster");
-  await terminal.output("first_block membership.md bash | on m1 'cat >resize.sh'");
-  for (const [direction, steps, voters] of [
-    ["grow", 11, "m1 m2 m3 m4 m5"],
-    ["shrink", 6, "m1 m2 m3"],
-  ] as const) {
-    const script = `on m1 ${quote(`${WITH_KILLS} ${direction}`)}`;
-    for (let step = 1; step <= steps; step++) {
+for (const [page, cluster] of [
+  ["membership.md", "secure"],
+  ["membership.md", "plain"],
+  ["reference/member-changes.md", "plain"],
+]) {
+  test(`the script in ${page} resizes a ${cluster} cluster, wherever it is killed`, async (t) => {
+    const terminal = await openTerminal(t, ["nsenter", "jq"]);
+    if (terminal === undefined) return;
+    await terminal.output(`install_ssh; start_${cluster}_cluster`);
+    await terminal.output(`first_block ${page} bash | on m1 'cat >resize.sh'`);
+    for (const [direction, steps, voters] of [
+      ["grow", 11, "m1 m2 m3 m4 m5"],
+      ["shrink", 6, "m1 m2 m3"],
+    ] as const) {
+      const script = `on m1 ${quote(`${WITH_KILLS} ${direction}`)}`;
+      for (let step = 1; step <= steps; step++) {
+        assert.equal(
+          await terminal.run(script),
+          KILLED,
+          `${direction}, step ${step}:\n${terminal.screen}`,
+        );
+      }
+      await terminal.output(script);
+      const filter =
+        '[.members[] | if .isLearner then "learner" else .name end] | sort | join(" ")';
       assert.equal(
-        await terminal.run(script),
-        KILLED,
-        `${direction}, step ${step}:\n${terminal.screen}`,
+        await terminal.output(`on m1 'kvorumctl member list -o json' | jq -r '${filter}'`),
+        `${voters}\n`,
       );
+      await terminal.output(`for m in ${voters}; do on m1 "kvorumctl member wait $m"; done`);
     }
-    await terminal.output(script);
-    const filter = '[.members[] | if .isLearner then "learner" else .name end] | sort | join(" ")';
-    assert.equal(
-      await terminal.output(`on m1 'kvorumctl member list -o json' | jq -r '${filter}'`),
-      `${voters}\n`,
-    );
-    await terminal.output(`for m in ${voters}; do on m1 "kvorumctl member wait $m"; done`);
-  }
-});
+  });
+}
