@@ -307,6 +307,8 @@ export interface PeerLink {
    * that heartbeats reach it but entries do not.
    */
   readonly errorKind?: "network" | "tls" | "otherCluster" | "refused" | "stalled";
+  /** The dialed URL, if `error` is that the peer's certificate is for other hosts. Not reported by 0.6.0 and earlier. */
+  readonly uncertifiedURL?: string;
   /** The URL at which the peer is connected, if the member list lacks it. Not reported by 0.6.0 and earlier. */
   readonly unlistedURL?: string;
   /** Why the peer is not reached at its listed URLs. Present only with `unlistedURL`. */

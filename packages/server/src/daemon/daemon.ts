@@ -29,7 +29,7 @@ import { formatId } from "../membership/member.ts";
 import { Mover } from "../lifecycle/move/mover.ts";
 import { Dialer } from "../peer/dialer.ts";
 import { withNeededRelease } from "../peer/peer-builds.ts";
-import { ReachedUrls } from "../peer/reached-urls.ts";
+import { ReachedUrls } from "../membership/reached-urls.ts";
 import { fetchRemoteCluster } from "../peer/remote-cluster.ts";
 import { DIAL_TIMEOUT_MS, peerTimeoutMs } from "../peer/protocol.ts";
 import { exchangeRescueReports } from "../peer/rescue-exchange.ts";

@@ -79,7 +79,8 @@ export interface OutgoingStreamOptions {
   readonly onClusterMismatch: (clusterId: bigint) => void;
 }
 
-export type LinkFailure = Required<Pick<PeerLink, "error" | "errorKind">>;
+export type LinkFailure = Required<Pick<PeerLink, "error" | "errorKind">> &
+  Pick<PeerLink, "uncertifiedURL">;
 
 function networkFailure(error: string): LinkFailure {
   return { error, errorKind: "network" };
@@ -89,12 +90,16 @@ function networkFailure(error: string): LinkFailure {
  * A member rejects a client certificate by closing the connection after the handshake, so a reset counts as a TLS
  * failure too.
  */
-function dialFailure(error: Error, socket: Socket | null): LinkFailure {
+function dialFailure(error: Error, socket: Socket | null, url: string): LinkFailure {
   const code = errorCode(error) ?? "";
   const isTls =
     /^ERR_(?:SSL|TLS|OSSL)_|^EPROTO$/.test(code) ||
     (socket instanceof TLSSocket && (Boolean(socket.authorizationError) || code === "ECONNRESET"));
-  return { error: error.message, errorKind: isTls ? "tls" : "network" };
+  return {
+    error: error.message,
+    errorKind: isTls ? "tls" : "network",
+    ...(code === "ERR_TLS_CERT_ALTNAME_INVALID" && { uncertifiedURL: url }),
+  };
 }
 
 /** A member that is still starting knows no cluster ID. */
@@ -281,7 +286,8 @@ export class OutgoingStream {
     dial.once("timeout", () => dial.destroy(new Error("dial timed out")));
     dial.on("error", (error) => {
       // The connection may also break after the response.
-      if (this.#dialRequest === dial) this.#onDialFailed(dialFailure(error, dial.socket));
+      if (this.#dialRequest === dial)
+        this.#onDialFailed(dialFailure(error, dial.socket, this.#url));
     });
     dial.end();
   }

@@ -17,7 +17,7 @@ import { uploadToPeer } from "./peer-client.ts";
 import { bodyOrThrow } from "./peer-error.ts";
 import { Peer } from "./peer.ts";
 import { PATHS } from "./protocol.ts";
-import type { ReachedUrls } from "./reached-urls.ts";
+import type { ReachedUrls } from "../membership/reached-urls.ts";
 import { callBack, type PeerStream, ResponsePair } from "./response-pair.ts";
 import { SilentStreamDetector } from "./silent-stream-detector.ts";
 import { type PeerTraffic, trafficMetrics } from "./traffic.ts";
@@ -167,10 +167,14 @@ export class PeerTransport implements Transport {
     this.#peers.get(id)?.setUrls({ advertised, announced: hasMoved ? advertised : [] });
   }
 
+  reachedUrl(id: NodeId): string | undefined {
+    return this.#options.reached?.get(id);
+  }
+
   /** Returns the URL at which the peer is connected, provided that an operator has assigned it, now or formerly. */
   trustedUrl(id: NodeId): string | undefined {
     const peer = this.#peers.get(id);
-    const url = this.#options.reached?.get(id);
+    const url = this.reachedUrl(id);
     return peer?.isConnected === true && peer.url === url ? url : undefined;
   }
 

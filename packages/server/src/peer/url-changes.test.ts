@@ -10,7 +10,7 @@ import { silentLog } from "../env/testing/silent-log.ts";
 import { createDeferred } from "../lib/deferred.ts";
 import { createMessage } from "../raft/messages.ts";
 import { TestCa } from "../tls/testing/test-ca.ts";
-import { ReachedUrls } from "./reached-urls.ts";
+import { ReachedUrls } from "../membership/reached-urls.ts";
 import { type PeerFixture, type PeerFixtureOptions, startPeer } from "./testing/peer-fixture.ts";
 import { Relay } from "./testing/relay.ts";
 

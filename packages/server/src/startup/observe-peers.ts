@@ -4,6 +4,7 @@ import { errorCode, toError } from "../lib/error-code.ts";
 import { callPeer, NoResponseError } from "../peer/peer-client.ts";
 import { isGatewayError } from "../peer/peer-error.ts";
 import { PATHS } from "../peer/protocol.ts";
+import type { ReachedUrls } from "../membership/reached-urls.ts";
 import { toRemoteCluster } from "../peer/remote-cluster.ts";
 import { isSecureUrl, parseUrl } from "../lib/member-url.ts";
 import { describeTlsError } from "../tls/rejection-log.ts";
@@ -20,10 +21,16 @@ type ProbeContext = Pick<StartupContext, "config" | "dialer" | "env" | "timeoutM
 export function observePeers(
   context: ProbeContext,
   peers: readonly PeerAddress[],
+  reached?: ReachedUrls,
 ): Promise<PeerState[]> {
   return Promise.all(
     peers.map(async ({ id, name, peerURLs }) => {
       const responses = await Promise.all(peerURLs.map((url) => probe(context, url)));
+      const former = id === undefined ? undefined : reached?.get(id);
+      const isFound = responses.some(({ kind }) => kind === "responding");
+      if (!isFound && former !== undefined && !peerURLs.includes(former)) {
+        responses.push(await probe(context, former));
+      }
       const find = (kind: PeerResponse["kind"]) => responses.find((one) => one.kind === kind);
       const response = find("responding") ?? find("failed") ?? find("absent");
       const address = { name, peerURLs, ...(id !== undefined && { id }) };

@@ -12,6 +12,7 @@ import type { Member } from "../membership/member.ts";
 import type { AutoJoinObservation } from "../lifecycle/auto-join/choose-step.ts";
 import type { PreparedJoin } from "../lifecycle/join/joiner/join-cluster.ts";
 import type { ShadowTarget } from "../lifecycle/migration/add-shadow.ts";
+import { ReachedUrls } from "../membership/reached-urls.ts";
 import type { StartupContext } from "./context.ts";
 import type { DirectoryState } from "./observe-directory.ts";
 import { observePeers } from "./observe-peers.ts";
@@ -59,12 +60,17 @@ export async function observe(
   const own = directory.stored
     ? undefined
     : await ask([{ name: "", peerURLs: getLocalUrls(context) }]);
-  const members = directory.stored?.members ?? own ?? (await ask(getListedPeers(context)));
+  // Between `member update` and their restarts, members listen at URLs that neither the list nor the new flags have.
+  const reached = await ReachedUrls.read(context.env, context.config.dataDir);
+  const members =
+    directory.stored?.members ??
+    own ??
+    (await ask([...getListedPeers(context), { name: "", peerURLs: reached.list() }]));
   return {
     // The response reveals a running member whose process is hidden.
     directory: { ...directory, user: directory.user ?? (own && {}) },
     members,
-    peers: await observeOthers(context, members ?? [], memberId),
+    peers: await observeOthers(context, members ?? [], memberId, reached),
   };
 }
 
@@ -82,6 +88,7 @@ function observeOthers(
   context: StartupContext,
   members: readonly Member[],
   localId: bigint,
+  reached?: ReachedUrls,
 ): Promise<PeerState[]> {
   const known = [...members.flatMap(({ peerURLs }) => peerURLs), ...getLocalUrls(context)];
   const unknown = getListedPeers(context).filter(({ peerURLs }) => !sharesUrl(peerURLs, known));
@@ -89,6 +96,7 @@ function observeOthers(
   return observePeers(
     context,
     others.sort((a, b) => a.name.localeCompare(b.name, "en")),
+    reached,
   );
 }
 

@@ -12,6 +12,7 @@ import type { Member } from "../../member/member.ts";
 import { formatId, isPlainLearner } from "../../membership/member.ts";
 import { Admission, type JoinableMember } from "./admission.ts";
 import { Applicant } from "./applicant.ts";
+import { listLeaderUrls } from "./leader-urls.ts";
 import type { InitialDataState, JoinStep } from "./choose-step.ts";
 import {
   compareWith,
@@ -202,9 +203,8 @@ export class AutoJoin {
     if (this.#applicant !== undefined) return this.#applicant.describe();
     const member = this.#member;
     if (member === undefined) throw new EtcdError(GrpcCode.Unavailable, "it is starting");
-    const { name, token } = this.#options.settings;
-    const leader = member.core.members.find(({ id }) => id === member.leaderId);
-    const leaderUrls = this.#hasEnded || !hasLeader(member) ? [] : (leader?.peerURLs ?? []);
+    const { name, token, peerUrls } = this.#options.settings;
+    const leaderUrls = this.#hasEnded || !hasLeader(member) ? [] : listLeaderUrls(member, peerUrls);
     const { clusterId, data } = describeLocalData(member);
     const comparison = removed && compareWith(member, removed);
     return { name, token, member: { clusterId, leaderUrls, data, ...comparison } };

@@ -2,6 +2,7 @@
 import type { PeerLink } from "@kvorum/proto";
 import type { Build } from "../../lib/capabilities.ts";
 import type { LinkFault, PeerHandler, PeerRequests, Transport } from "../../member/interfaces.ts";
+import type { WithReachedUrls } from "../../membership/reached-urls.ts";
 import type { Message, NodeId } from "../../raft/messages.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import { exportDatabase } from "./database.ts";
@@ -19,7 +20,7 @@ export interface MixedTransportOptions
     | "requestTimeoutMs"
     | "inspect"
   > {
-  readonly native: Transport;
+  readonly native: WithReachedUrls<Transport>;
   readonly host: PeerHandler;
   readonly state: StateMachine;
   readonly isShadow: () => boolean;
@@ -123,6 +124,10 @@ export class MixedTransport implements Transport {
 
   activeSince(id: NodeId): number | undefined {
     return this.#options.native.activeSince(id) ?? this.#peers.get(id)?.activeSince;
+  }
+
+  reachedUrl(id: NodeId): string | undefined {
+    return this.#options.native.reachedUrl?.(id);
   }
 
   linkFault(id: NodeId): LinkFault | undefined {

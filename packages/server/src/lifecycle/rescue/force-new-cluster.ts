@@ -13,6 +13,7 @@ import type { Env } from "../../env/env.ts";
 import { replaceFile, tryStat } from "../../env/file-io.ts";
 import { decodeMemberChange, encodeMemberChange } from "../../membership/member-change.ts";
 import { formatId, type Member, toVoter } from "../../membership/member.ts";
+import { ReachedUrls, withReachedUrl } from "../../membership/reached-urls.ts";
 import type { Rescue } from "../../membership/rescue.ts";
 import { decodeConfChangeV1, encodeConfChange } from "../../raft/codec.ts";
 import { type ConfChange, EMPTY_BYTES, type Entry } from "../../raft/messages.ts";
@@ -107,6 +108,7 @@ export async function recordRescue(
   others.delete(identity.memberId);
   const local = latest.get(identity.memberId);
   if (local === undefined || others.size === 0) return;
+  const reached = await ReachedUrls.read(env, dataDir);
   const rescue = {
     id: formatId(env.random.nextUint64()),
     memberId: formatId(local.id),
@@ -116,7 +118,7 @@ export async function recordRescue(
     fenced,
     wasLeaving: uncommittedEntries(log.stableLog).some((entry) => removedBy(entry) === local.id),
     excluded: [...others.values()].map(({ id, name, peerURLs }) => {
-      return { id: formatId(id), name, peerURLs };
+      return { id: formatId(id), name, peerURLs: withReachedUrl(peerURLs, reached.get(id)) };
     }),
   };
   const { rescues, dismissed } = await loadRescueRecord(member);
@@ -229,10 +231,11 @@ function toNormalEntry(data: Uint8Array): Pick<Entry, "type" | "data"> {
 }
 
 async function checkOthersAreDown(
-  { identity, fetchMembership }: ForcedMember,
+  { identity, env, dataDir, fetchMembership }: ForcedMember,
   others: readonly Member[],
 ): Promise<void> {
-  const urls = others.flatMap(({ peerURLs }) => peerURLs);
+  const reached = await ReachedUrls.read(env, dataDir);
+  const urls = others.flatMap(({ id, peerURLs }) => withReachedUrl(peerURLs, reached.get(id)));
   const responses = await Promise.all(
     urls.map(async (url) => {
       const response = await fetchMembership(url, PROBE_MARGIN_MS);

@@ -8,6 +8,7 @@ import type { Env } from "../../env/env.ts";
 import { sleep } from "../../env/sleep.ts";
 import type { Cluster } from "../../membership/cluster.ts";
 import { formatId, type Member } from "../../membership/member.ts";
+import { withReachedUrl, type WithReachedUrls } from "../../membership/reached-urls.ts";
 import {
   excludes,
   type Rescue,
@@ -40,7 +41,7 @@ export interface RescueMonitorOptions {
   readonly cluster: () => Pick<Cluster, "members" | "isRemoved" | "originId">;
   /** The members whose removal is in the log but not applied. */
   readonly leaving: () => readonly bigint[];
-  readonly transport: Pick<Transport, "activeSince" | "removePeer">;
+  readonly transport: WithReachedUrls<Pick<Transport, "activeSince" | "removePeer">>;
   /** The monotonic time since which the member has had its current leader, if it has one. */
   readonly leaderSinceMs: () => number | undefined;
   readonly isCaughtUp: () => boolean;
@@ -357,7 +358,13 @@ export class RescueMonitor {
   }
 
   #peers(): Member[] {
-    return this.#members().filter(({ id }) => id !== this.#options.memberId);
+    const { memberId, transport } = this.#options;
+    return this.#members()
+      .filter(({ id }) => id !== memberId)
+      .map((peer) => ({
+        ...peer,
+        peerURLs: withReachedUrl(peer.peerURLs, transport.reachedUrl?.(peer.id)),
+      }));
   }
 
   #report(): RescueReport {

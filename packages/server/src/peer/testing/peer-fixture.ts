@@ -12,7 +12,7 @@ import type { Message } from "../../raft/messages.ts";
 import { Dialer } from "../dialer.ts";
 import type { PeerIdentity } from "../identity.ts";
 import { DIAL_TIMEOUT_MS, HEADERS, PATHS, STREAM_PROTOCOL } from "../protocol.ts";
-import type { ReachedUrls } from "../reached-urls.ts";
+import type { ReachedUrls } from "../../membership/reached-urls.ts";
 import { PeerServer } from "../server.ts";
 import { PeerTransport } from "../transport.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";

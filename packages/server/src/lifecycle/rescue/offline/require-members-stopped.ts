@@ -38,8 +38,12 @@ export async function requireMembersStopped(
   const silent = new Set<Member>();
   const results = await Promise.all(
     [...members.values()].map(async (member) => {
+      const former = survivors.flatMap(({ reached }) => reached?.get(member.id) ?? []);
       const urls = await Promise.all(
-        member.peerURLs.map(async (url) => ({ url, result: await probe(url) })),
+        [...new Set([...member.peerURLs, ...former])].map(async (url) => ({
+          url,
+          result: await probe(url),
+        })),
       );
       if (urls.some(({ result }) => result === "silent")) silent.add(member);
       const mayBeOurs = ({ result }: { result: ProbeResult }): boolean =>

@@ -21,6 +21,7 @@ import type { LogPosition, StableLog } from "../../../member/log/stable-log.ts";
 import { readAutoJoinRecord } from "../auto-join-record.ts";
 import { revokeInvitations } from "../revoke-invitations.ts";
 import { formatId, type Member } from "../../../membership/member.ts";
+import { ReachedUrls } from "../../../membership/reached-urls.ts";
 import { excludes } from "../../../membership/rescue.ts";
 import { EngineError } from "../../../storage/engine.ts";
 import { WalError } from "../../../wal/errors.ts";
@@ -43,6 +44,7 @@ export interface Survivor extends DataLocation {
    * new members.
    */
   readonly members: readonly Member[];
+  readonly reached?: ReachedUrls;
   /** Also returns the name of a member that has not started. */
   readonly getName: (member: Member) => string;
   /** Reports whether, according to this survivor's data, the cluster has removed the given member. */
@@ -91,7 +93,8 @@ export async function readSurvivor(
   try {
     return await withDirectory(deps, location, (opened) => buildSurvivor(deps, location, opened));
   } catch (error) {
-    if (isLocked(error)) throw new ValueError(`${error.message}: stop its member first`);
+    if (isLocked(error))
+      throw new ValueError(`${error.message}: stop its member first`, { cause: error });
     if (!isCorruption(error)) throw error;
     return { dataDir: location.dataDir, reason: toError(error).message };
   }
@@ -134,6 +137,7 @@ async function buildSurvivor(
     clusterId,
     originId: cluster.originId,
     members,
+    reached: await ReachedUrls.read(env, location.dataDir),
     getName: (member) => getMemberName(state.invitations, member),
     hasRemoved: (id) =>
       cluster.isRemoved(id) || (cluster.member(id) !== undefined && !committed.has(id)),
@@ -154,7 +158,7 @@ async function buildSurvivor(
   };
 }
 
-function isLocked(error: unknown): error is EngineError {
+export function isLocked(error: unknown): error is EngineError {
   return error instanceof EngineError && error.code === "engine/locked";
 }
 

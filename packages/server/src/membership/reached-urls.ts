@@ -6,9 +6,22 @@ import type { Env } from "../env/env.ts";
 import { readFile, replaceFile } from "../env/file-io.ts";
 import { errorCode } from "../lib/error-code.ts";
 import { parseUrl } from "../lib/member-url.ts";
-import { formatId } from "../membership/member.ts";
+import { formatId } from "./member.ts";
 
 const FILE = "reached-urls.json";
+
+/** A transport that may know where it last reached each peer. */
+export type WithReachedUrls<Transport> = Transport & {
+  reachedUrl?(id: bigint): string | undefined;
+};
+
+/** Returns all URLs at which a member may listen. */
+export function withReachedUrl(
+  listed: readonly string[],
+  reached: string | undefined,
+): readonly string[] {
+  return reached === undefined || listed.includes(reached) ? listed : [reached, ...listed];
+}
 
 export class ReachedUrls {
   readonly #env: Pick<Env, "fs" | "log">;
@@ -41,6 +54,10 @@ export class ReachedUrls {
 
   get(id: bigint): string | undefined {
     return this.#urls.get(formatId(id));
+  }
+
+  list(): string[] {
+    return [...this.#urls.values()];
   }
 
   /** Forgets the peer if `url` is undefined. */
