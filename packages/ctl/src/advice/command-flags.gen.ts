@@ -92,7 +92,7 @@ export interface CommandFlags {
   "member invitation revoke": never;
   "member invite": "name" | "read-replica" | "ttl";
   "member list": "consistency";
-  "member move": "data-dir" | "wal-dir" | "listen-client-urls" | "advertise-client-urls" | "listen-peer-urls";
+  "member move": "data-dir" | "wal-dir" | "allow-plaintext" | "listen-client-urls" | "advertise-client-urls" | "listen-peer-urls";
   "member ok-to-stop": "wait" | "quorum-only" | "timeout" | "skip";
   "member promote": never;
   "member prune": "from" | "to" | "dry-run" | "timeout";

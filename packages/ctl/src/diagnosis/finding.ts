@@ -10,6 +10,8 @@ export interface Finding {
   /** Critical means that clients are affected, or will be after the next failure. */
   readonly severity: Severity;
   readonly problem: string;
+  /** The name of the member at the other end, if the finding is about a link. */
+  readonly peer?: string;
   /** Marks a finding that is no reason to postpone stopping, converting or promoting a member. */
   readonly isAdvisory?: boolean;
   /** The start time in Unix milliseconds, if known. */

@@ -2,6 +2,7 @@
 import { resolve } from "node:path";
 import { canonicalHost, canonicalUrl } from "@kvorum/proto";
 import type { MoveResult } from "@kvorum/server/offline";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { chooseContexts, contextEndpoints } from "../../contexts/choose-context.ts";
 import {
@@ -10,7 +11,7 @@ import {
   readContexts,
   writeContexts,
 } from "../../contexts/context-file.ts";
-import { formatCommand, shellQuote } from "../../io/shell-quote.ts";
+import { moveRecord } from "../../contexts/member-record.ts";
 import { withOffline } from "../../offline.ts";
 import { withEnvironment } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -52,18 +53,21 @@ async function updateContext(
   if (context === undefined || path === undefined || contexts === undefined) return undefined;
   const before = contextEndpoints(context);
   const endpoints = moveEndpoints(before, moved);
-  if (endpoints === before) return undefined;
   const updated = { ...context, flags: new Map(context.flags).set("endpoints", [...endpoints]) };
+  const after = endpoints === before ? context : updated;
+  // Members serve at their old addresses until they restart. The context forgets those when the member list does.
+  moveRecord(io.env, { before: context, after }, (learned) => [
+    ...new Set([...learned, ...moveEndpoints(learned, moved)]),
+  ]);
+  if (after === context) return undefined;
   await writeContexts(path, { ...contexts, all: new Map(contexts.all).set(context.name, updated) });
   return context.name;
 }
 
 function issueCommand({ name, peerURLs }: MoveResult["moves"][number]): string {
   const hosts = new Set(peerURLs.map((url) => canonicalHost(new URL(url).hostname)));
-  return formatCommand(
-    "cert issue-member",
-    [name],
-    `--hosts ${shellQuote([...hosts].join(","))} --output-dir DIR`,
+  return String(
+    kvorumctl("cert issue-member", [name], { hosts: [...hosts].join(","), "output-dir": "DIR" }),
   );
 }
 
@@ -77,6 +81,8 @@ function nextSteps({ moves, issuer, signers, hasSavedSettings, changed }: MoveRe
     peerURLs.map((url) => `${name}=${url}`),
   );
   const steps = [
+    unfinished.some(({ dropsTls }) => dropsTls) &&
+      "run this command on every member's host, because no member turns off TLS at a peer's request",
     others.length > 0 && `run this command on the host of ${others.join(", ")}, unless you have`,
     needsSigner && `run this command on the host of ${signer}, which then issues the certificate`,
     local &&
@@ -93,7 +99,7 @@ function nextSteps({ moves, issuer, signers, hasSavedSettings, changed }: MoveRe
     entries.length > 0 &&
       `if the members use --auto-join, put this in every member's --initial-cluster: ${entries.join(",")}`,
     local && `restart ${local.name} once this host has the new address`,
-    unfinished.length > 0 && "check the result: kvorumctl status",
+    unfinished.length > 0 && `check the result: ${kvorumctl("status")}`,
   ];
   return steps.filter((step) => typeof step === "string");
 }
@@ -117,6 +123,7 @@ export const memberMove: Command = async (command) => {
       dataDir: resolve(flags.string("data-dir")),
       walDir: flags.changed("wal-dir") ? resolve(flags.string("wal-dir")) : undefined,
       requests,
+      allowsPlaintext: flags.bool("allow-plaintext"),
       urlFlags: Object.fromEntries(urlFlags.map((name) => [name, flags.string(name)])),
     }),
   );

@@ -27,6 +27,11 @@ to correct or cancel a move, rerun it with the right address.`,
   flags: [
     { name: "data-dir", kind: "string", usage: "data directory of the member on this host" },
     { name: "wal-dir", kind: "string", usage: "its write-ahead log, if that is elsewhere" },
+    {
+      name: "allow-plaintext",
+      kind: "bool",
+      usage: "permit a peer URL to change from https to http",
+    },
     ...["listen-client-urls", "advertise-client-urls", "listen-peer-urls"].map(overrides),
   ],
   load: async () => (await import("./member-move.ts")).memberMove,

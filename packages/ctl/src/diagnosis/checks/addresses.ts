@@ -1,6 +1,7 @@
 /** Detects members whose address has changed. Their data is intact, so a restart, replacement or rescue is wrong. */
-import { areSameUrls, sharesUrl } from "@kvorum/proto";
-import { shellQuote } from "../../io/shell-quote.ts";
+import { areSameUrls, type PeerLink, sharesUrl } from "@kvorum/proto";
+import { type Step, step } from "../../advice/step.ts";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { isAutoJoinCluster } from "../data-advice.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
@@ -12,7 +13,7 @@ import {
   valueOf,
 } from "../observations.ts";
 
-/** How Node.js and Kvorum describe a certificate for other hosts. */
+/** Releases up to 0.6.0 report a certificate for other hosts only as text. */
 const WRONG_HOST = /does not match certificate's altnames|certificate is valid for/;
 /** The host that the dialing member expected. It follows a move that the connected peer has announced. */
 const DIALED_HOST = /(?:IP|Host): (\S+?)\.? is not |valid for .*, not (\S+)$/;
@@ -21,8 +22,25 @@ interface Change {
   readonly member: MemberState;
   readonly peerUrls: readonly string[];
   readonly problem: string;
-  /** True if the member works at its listed address. */
+  /** True if the member is reached in the meantime. */
   readonly isPlanned?: boolean;
+}
+
+const usesTls = (url: string): boolean => url.startsWith("https:");
+
+function listLinksTo({ id }: MemberState, state: ClusterState): PeerLink[] {
+  return responsiveMembers(state)
+    .flatMap(([{ about }]) => about?.peers ?? [])
+    .filter((link) => link.id === hexId(id));
+}
+
+/** Ignores a peer that has yet to apply the update which lists the URL. */
+function findUnlistedLink(member: MemberState, state: ClusterState): PeerLink | undefined {
+  const links = listLinksTo(member, state).filter(
+    ({ canSend, unlistedURL: url }) =>
+      canSend && url !== undefined && !sharesUrl([url], member.peerUrls),
+  );
+  return links.find(({ wasListed }) => wasListed) ?? links[0];
 }
 
 function findChange(member: MemberState, state: ClusterState): Change[] {
@@ -30,7 +48,7 @@ function findChange(member: MemberState, state: ClusterState): Change[] {
   const listed = member.peerUrls;
   if (listed.length === 0) return [];
   const reports = responsiveMembers(state).flatMap(([{ about }]) => about ?? []);
-  const links = reports.flatMap(({ peers = [] }) => peers).filter((link) => link.id === id);
+  const links = listLinksTo(member, state);
   const isCutOff =
     links.some(({ canSend }) => !canSend) || (valueOf(member.status)?.leader ?? 0n) === 0n;
   const move = reports
@@ -40,22 +58,29 @@ function findChange(member: MemberState, state: ClusterState): Change[] {
     const problem = `its move from ${listed.join(",")} to ${move.peerURLs.join(",")} is unfinished`;
     return [{ member, peerUrls: move.peerURLs, problem, isPlanned: !isCutOff }];
   }
-  if (!isCutOff) return [];
   const advertised = member.about?.advertisedPeerURLs ?? listed;
-  // After `member update`, the flags of a member that is still reached are merely outdated.
-  if (!areSameUrls(advertised, listed) && !links.some(({ canSend }) => canSend)) {
+  const isUnreached = isCutOff && !links.some(({ canSend }) => canSend);
+  const isFoundByFlags = findUnlistedLink(member, state)?.wasListed === false;
+  // The flags of a member that is reached at its listed URL are merely outdated.
+  if (!areSameUrls(advertised, listed) && (isUnreached || isFoundByFlags)) {
     const problem = `runs at ${advertised.join(",")}, but the member list has ${listed.join(",")}`;
-    return [{ member, peerUrls: advertised, problem }];
+    return [{ member, peerUrls: advertised, problem, isPlanned: !isCutOff }];
   }
   const isManaged = reports.some(({ pki }) => pki?.isManaged);
-  const error = links.find(({ error = "" }) => WRONG_HOST.test(error))?.error;
-  if (!isManaged || error === undefined) return [];
-  const peerUrls = findDialedUrls(error, listed);
+  const peerUrls = findUncertifiedUrls(links, listed);
+  if (!isManaged || peerUrls === undefined) return [];
   return [{ member, peerUrls, problem: `its certificate is not valid for ${peerUrls.join(",")}` }];
 }
 
 /** Advising the listed address to a member that has left it would cancel its move. */
-function findDialedUrls(error: string, listed: readonly string[]): readonly string[] {
+function findUncertifiedUrls(
+  links: readonly PeerLink[],
+  listed: readonly string[],
+): readonly string[] | undefined {
+  const reported = links.flatMap(({ uncertifiedURL }) => uncertifiedURL ?? []).slice(0, 1);
+  if (reported.length > 0) return sharesUrl(reported, listed) ? listed : reported;
+  const error = links.find(({ error = "" }) => WRONG_HOST.test(error))?.error;
+  if (error === undefined) return undefined;
   const match = DIALED_HOST.exec(error);
   const host = match?.[1] ?? match?.[2];
   if (host === undefined) return listed;
@@ -68,8 +93,60 @@ function findChanges(state: ClusterState): Change[] {
   return state.members.flatMap((member) => findChange(member, state));
 }
 
-function formatCommand(pairs: readonly string[]): string {
-  return `kvorumctl member move ${pairs.map(shellQuote).join(" ")} --data-dir DIR`;
+function suggestMove(pairs: readonly string[], dropsTls = false): Step {
+  return kvorumctl("member move", pairs, { "allow-plaintext": dropsTls, "data-dir": "DIR" });
+}
+
+function toPairs({ member, peerUrls }: Pick<Change, "member" | "peerUrls">): string[] {
+  return peerUrls.map((url) => `${member.hasStarted ? member.name : hexId(member.id)}=${url}`);
+}
+
+function adviseAutoJoin(state: ClusterState): Step[] {
+  return isAutoJoinCluster(state)
+    ? ["put the new address in every member's --initial-cluster and, with TLS, in its certificate"]
+    : [];
+}
+
+function adviseMoves(changes: readonly Change[], state: ClusterState): Step[] {
+  const hasSigners = state.members.some(({ about }) => about?.pki?.isManaged);
+  const dropsTls = changes.some(
+    ({ member, peerUrls }) => member.peerUrls.every(usesTls) && !peerUrls.every(usesTls),
+  );
+  return [
+    dropsTls
+      ? "restart it with its https URLs; or, to turn off peer TLS, on every member's host:"
+      : `on its host${hasSigners ? " and on a running signer's" : ""}:`,
+    suggestMove(changes.flatMap(toPairs), dropsTls),
+    ...adviseAutoJoin(state),
+    "then restart it at the new address; to cancel the move, give the listed address instead",
+  ];
+}
+
+/** Detects a member whose peers still use the URL that it had before `member update`. */
+function findPendingUpdate(member: MemberState, state: ClusterState): Finding[] {
+  const { unlistedURL: url, listedURLError } = findUnlistedLink(member, state) ?? {};
+  const { name, id, peerUrls, about } = member;
+  if (url === undefined || peerUrls.length === 0) return [];
+  const listed = peerUrls.join(",");
+  const cause = listedURLError === undefined ? "" : `: ${listedURLError}`;
+  const problem = `is reached at ${url}, but not at its listed URL ${listed}${cause}`;
+  const next: Step[] = [];
+  if (!usesTls(url) && peerUrls.some(usesTls)) {
+    next.push("make sure that every member runs with its peer certificate and CA");
+  }
+  if (areSameUrls(about?.advertisedPeerURLs ?? [], peerUrls)) {
+    next.push(`check its --listen-peer-urls, its certificate, and the network to ${listed}`);
+  } else if (about?.pki?.isManaged === true) {
+    next.push(
+      "on its host, save the new URL, and then restart it:",
+      suggestMove(toPairs({ member, peerUrls })),
+    );
+  } else {
+    next.push(`restart it with ${listed} in --listen-peer-urls and --initial-advertise-peer-urls`);
+  }
+  const revert = kvorumctl("member update", [hexId(id)], { "peer-urls": url });
+  next.push(...adviseAutoJoin(state), step`or revert the update: ${revert}`);
+  return [{ where: name, severity: "warning", problem, next }];
 }
 
 export const addresses: Check = {
@@ -77,25 +154,19 @@ export const addresses: Check = {
   isQuick: true,
   examine: (state) => {
     const changes = findChanges(state);
-    const pairs = changes.flatMap(({ member, peerUrls }) =>
-      peerUrls.map((url) => `${member.hasStarted ? member.name : hexId(member.id)}=${url}`),
-    );
-    const hasSigners = state.members.some(({ about }) => about?.pki?.isManaged);
-    return changes.map(({ member, problem, isPlanned }) => ({
-      where: member.name,
-      severity: isPlanned === true ? "warning" : "critical",
-      problem,
-      next: [
-        `on its host${hasSigners ? " and on a running signer's" : ""}:`,
-        formatCommand(pairs),
-        ...(isAutoJoinCluster(state)
-          ? [
-              "put the new address in every member's --initial-cluster and, with TLS, in its certificate",
-            ]
-          : []),
-        "then restart it at the new address; to cancel the move, give the listed address instead",
-      ],
-    }));
+    return state.members.flatMap((member): Finding[] => {
+      const change = changes.find((one) => one.member === member);
+      if (change === undefined) return findPendingUpdate(member, state);
+      const severity = change.isPlanned === true ? "warning" : "critical";
+      return [
+        {
+          where: member.name,
+          severity,
+          problem: change.problem,
+          next: adviseMoves(changes, state),
+        },
+      ];
+    });
   },
 };
 
@@ -103,7 +174,7 @@ export const addresses: Check = {
 function mayHaveMoved(member: MemberState, state: ClusterState): boolean {
   const { status, hasStarted } = member;
   if ("value" in status || !hasStarted || isPresumedRunning(member, state)) return false;
-  return [undefined, "unreachable"].includes(status.kind) && !status.missing.includes("refused");
+  return [undefined, "unreachable"].includes(status.kind) && status.isRefused !== true;
 }
 
 /**
@@ -122,16 +193,14 @@ export function withMoveAdvice<T extends Finding & { readonly check: string }>(
   const vanished =
     isEtcd || isOverloaded ? [] : state.members.filter((member) => mayHaveMoved(member, state));
   const pair = ({ id, name }: MemberState): string => `${id === 0n ? "NAME" : name}=ADDRESS`;
-  const hint = (members: readonly MemberState[]): string[] =>
+  const hint = (members: readonly MemberState[]): Step[] =>
     members.length === 0
       ? []
-      : ["if the address has changed:", formatCommand([...new Set(members.map(pair))])];
+      : ["if the address has changed:", suggestMove([...new Set(members.map(pair))])];
   return findings.map((finding) => {
-    const { check, where, problem, next } = finding;
+    const { check, where, peer, next } = finding;
     if (!["leader", "down", "links", "reads"].includes(check)) return finding;
-    const isSymptom = moving.some(
-      (name) => [name, CLUSTER].includes(where) || problem.startsWith(`cannot send to ${name} `),
-    );
+    const isSymptom = moving.some((name) => [name, CLUSTER].includes(where) || peer === name);
     if (isSymptom) return { ...finding, next: ["complete the address change first"] };
     const concerned = vanished.filter(
       ({ name }) => where === (check === "leader" ? CLUSTER : name),

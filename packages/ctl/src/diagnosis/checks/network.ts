@@ -65,7 +65,7 @@ function brokenLink(
   };
   // A later release may add kinds.
   const next = steps[linkErrorKind(link) ?? "network"] ?? steps.network;
-  return { where: from.name, severity: "critical", problem, next: [next] };
+  return { where: from.name, peer: name, severity: "critical", problem, next: [next] };
 }
 
 /** Detects members through which a linearizable read fails. `leader` covers those that have no leader. */

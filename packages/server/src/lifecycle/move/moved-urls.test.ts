@@ -41,7 +41,7 @@ test("invalid requests are rejected", () => {
     assert.throws(() => resolve(`m1=${address}`), /invalid address/, address);
   }
   assert.throws(() => resolve("m9=a"), /the members are m1, m2/);
-  assert.throws(() => resolve("m1=http://a:2380"), /cannot change the scheme/);
+  assert.throws(() => resolve("m1=unix://a:2380"), /invalid address/);
   assert.throws(() => resolve("m1=a m1=b"), /given twice/);
   assert.throws(() => resolve("m1=10.0.0.2"), /would both have/);
   assert.throws(() => resolve("m1=a", new Map([["a2", ["https://a:2380"]]])), /would both have/);
@@ -73,4 +73,17 @@ test("a member that moves to a host name listens on all addresses", () => {
   });
   assert.equal(moved["listen-client-urls"], "https://0.0.0.0:2379");
   assert.equal(moved["listen-peer-urls"], "https://0.0.0.0:2380");
+});
+
+test("a saved peer listener follows a new scheme, unless a proxy terminates TLS for it", () => {
+  const listener = (advertised: string, scheme: string): string | undefined =>
+    moveUrlFlags(
+      {
+        "initial-advertise-peer-urls": `${advertised}://10.0.0.1:2380`,
+        "listen-peer-urls": "http://0.0.0.0:2380",
+      },
+      { peerURLs: resolve(`m1=${scheme}://10.0.0.1:2380`), formerHosts: [] },
+    )["listen-peer-urls"];
+  assert.equal(listener("http", "https"), "https://0.0.0.0:2380");
+  assert.equal(listener("https", "https"), "http://0.0.0.0:2380");
 });

@@ -2,6 +2,7 @@
 import { isIP } from "node:net";
 import { canonicalHost, findSharedUrl, isLoopbackHost, isUnspecifiedHost } from "@kvorum/proto";
 import {
+  isSecureUrl,
   isSocketUrl,
   joinHostPort,
   joinUrls,
@@ -61,18 +62,13 @@ function toPeerUrls(member: ListedMember, address: string): MemberUrl[] {
   const url = address.includes("://") ? parseUrl(address) : undefined;
   const host = url?.hostname ?? canonicalHost(address);
   const hasPort = url === undefined || (Number(url.port) > 0 && Number(url.port) <= PORT_MAX);
-  if (!isDialable(host) || !hasPort) {
+  if (!isDialable(host) || !hasPort || (url !== undefined && isSocketUrl(url))) {
     throw new ValueError(
       `invalid address ${quoteInput(address)}: give an IP address, a host name, or a peer URL with a port`,
     );
   }
   const label = memberLabel(member);
-  if (url !== undefined) {
-    if (listed.some(({ scheme }) => scheme === url.scheme)) return [withHost(url, host)];
-    throw new ValueError(
-      `a move cannot change the scheme of ${label}: use ${listed[0]?.scheme}://`,
-    );
-  }
+  if (url !== undefined) return [withHost(url, host)];
   if (urlHosts(member.peerURLs).length !== 1) {
     throw new ValueError(
       `the peer URLs of ${label} do not have one host (${member.peerURLs.join(", ")}): give each new one as ${label}=URL`,
@@ -111,6 +107,12 @@ export function resolveTargets(
   return [...urls].map(([member, peerURLs]) => ({ member, peerURLs }));
 }
 
+/** True if the member list has only TLS for the member, and the move gives it a URL without. */
+export function dropsTls({ member, peerURLs }: Target): boolean {
+  const isSecure = (urls: readonly string[]): boolean => urls.map(parseUrl).every(isSecureUrl);
+  return isSecure(member.peerURLs) && !isSecure(peerURLs);
+}
+
 /** Replaces the former hosts in the saved listen and advertise flags of the member that moves. */
 export function moveUrlFlags(
   flags: Readonly<Record<string, string>>,
@@ -129,6 +131,11 @@ export function moveUrlFlags(
     (isLoopbackHost(hostname) && formerHosts.includes("localhost"));
   const movePort = (old: string): string =>
     before.some((url) => url.port === old) && !after.some((url) => url.port === old) ? port : old;
+  // A listener with another scheme than the advertised URL is behind a proxy, and stays as it is.
+  const moveScheme = (url: MemberUrl): MemberUrl => {
+    const isIn = (urls: MemberUrl[]): boolean => urls.some(({ scheme }) => scheme === url.scheme);
+    return isIn(before) && !isIn(after) ? { ...url, scheme: (after[0] ?? url).scheme } : url;
+  };
   // A listener needs an IP address, and a name may resolve to a router.
   const listenHost = isIP(host) === 0 && host !== "localhost" ? "0.0.0.0" : host;
   const moveClientListener = (url: MemberUrl): MemberUrl[] => {
@@ -138,7 +145,7 @@ export function moveUrlFlags(
   const movePeerListener = (url: MemberUrl): MemberUrl =>
     isSocketUrl(url)
       ? url
-      : withHost(url, hasLeft(url) ? listenHost : url.hostname, movePort(url.port));
+      : withHost(moveScheme(url), hasLeft(url) ? listenHost : url.hostname, movePort(url.port));
   const moved = {
     "initial-advertise-peer-urls": peerURLs.map(parseUrl),
     "advertise-client-urls": parse("advertise-client-urls").map((url) =>

@@ -5,7 +5,7 @@ import { stayAlive } from "../../env/stay-alive.ts";
 import { ValueError } from "../../lib/value-error.ts";
 import { formatId } from "../../membership/member.ts";
 import type { DataLocation, RescueDeps } from "../rescue/offline/opened-directory.ts";
-import { readSurvivor } from "../rescue/offline/survivor.ts";
+import { isLocked, readSurvivor } from "../rescue/offline/survivor.ts";
 import { LIST_REQUEST_FILE, LIST_RESULT_FILE, type MemberList, MoveFiles } from "./moves-file.ts";
 
 /** A running member looks for a request every second. */
@@ -38,8 +38,8 @@ export async function readMemberList(
     return (await awaitResult(PICKUP_MS)) ?? (await readStopped(deps, location));
   } catch (error) {
     // The store is locked, so the member may be starting or busy.
-    const isLocked = error instanceof ValueError && error.message.endsWith("stop its member first");
-    const result = isLocked ? await awaitResult(TIMEOUT_MS) : undefined;
+    const isRunning = error instanceof ValueError && isLocked(error.cause);
+    const result = isRunning ? await awaitResult(TIMEOUT_MS) : undefined;
     if (result === undefined) throw error;
     return result;
   } finally {

@@ -16,6 +16,7 @@ import { type Keystore, readManagedKeystore } from "../../pki/keystore.ts";
 import { findAncestors, hasNameConstraints } from "../../tls/ca-chain.ts";
 import type { RescueDeps } from "../rescue/offline/opened-directory.ts";
 import {
+  dropsTls,
   memberLabel,
   movedEndpoints,
   type MoveRequest,
@@ -32,6 +33,8 @@ export interface MoveOptions {
   /** Default: the saved setting, or else the one in the data directory. */
   readonly walDir?: string | undefined;
   readonly requests: readonly MoveRequest[];
+  /** Permits a move from `https` to `http`. */
+  readonly allowsPlaintext?: boolean;
   /** Listen and advertise flags of the local member that do not follow from its address, as behind NAT. */
   readonly urlFlags: Readonly<Record<string, string>>;
 }
@@ -45,6 +48,7 @@ export interface RecordedMove {
   readonly isLocal: boolean;
   /** True if that directory's member list has the new URLs. */
   readonly isListed: boolean;
+  readonly dropsTls: boolean;
 }
 
 export interface MoveResult {
@@ -79,8 +83,16 @@ function findFormerHosts(
   );
 }
 
+function checkKeepsTls(targets: readonly Target[]): void {
+  const downgraded = targets.find(dropsTls);
+  if (downgraded === undefined) return;
+  throw new ValueError(
+    `this would turn off peer TLS for ${memberLabel(downgraded.member)}: use https://, or pass --allow-plaintext`,
+  );
+}
+
 function checkUrlFlags(
-  { urlFlags }: MoveOptions,
+  { urlFlags, allowsPlaintext }: MoveOptions,
   settings: JoinedSettings | undefined,
   isLocal: boolean,
 ): void {
@@ -93,6 +105,7 @@ function checkUrlFlags(
     if (settings === undefined) {
       throw new ValueError(`this member has no saved settings: pass --${flag} to kvorum instead`);
     }
+    if (allowsPlaintext === true && flag === "listen-peer-urls") continue;
     const isSecure = parseUrlList(settings.flags[flag] || value).every(isSecureUrl);
     if (isSecure && !parseUrlList(value).every(isSecureUrl)) {
       throw new ValueError(`--${flag} must use https`);
@@ -153,6 +166,7 @@ export async function recordMoves(deps: RescueDeps, options: MoveOptions): Promi
   );
   const planned = new Map([...pending].map(([id, { peerURLs }]) => [id, peerURLs]));
   const targets = resolveTargets(options.requests, members, planned);
+  if (options.allowsPlaintext !== true) checkKeepsTls(targets);
   checkUrlFlags(
     options,
     settings,
@@ -199,6 +213,7 @@ export async function recordMoves(deps: RescueDeps, options: MoveOptions): Promi
       name: memberLabel(member),
       peerURLs,
       isLocal: member.id === localId,
+      dropsTls: dropsTls({ member, peerURLs }),
       isListed: areSameUrls(member.peerURLs, peerURLs),
     })),
     hasSavedSettings: settings?.flags["initial-advertise-peer-urls"] !== undefined,
