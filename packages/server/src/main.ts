@@ -147,6 +147,7 @@ async function run(args: readonly string[]): Promise<void> {
 async function serve(config: Config, input: ConfigInput, env: Env): Promise<void> {
   // Imported lazily, because `--version` and flag errors do not need it.
   const { MemberRunner } = await import("./startup/member-runner.ts");
+  const { setMemberDirectories } = await import("./startup/member-directories.ts");
   const onStopped = (failure: Error | undefined): void => exitOnStop(env, failure);
   const runner = new MemberRunner({ config, input, env, onStopped });
   const notifier = await openServiceNotifier(() => runner.describe(), env);
@@ -157,6 +158,7 @@ async function serve(config: Config, input: ConfigInput, env: Env): Promise<void
   stopOnSignal({ stop }, env);
   notifier?.starting();
   try {
+    setMemberDirectories(env.fs, config, input);
     await runner.start();
     notifyLauncher(true, runner.config.memoryLimit);
     notifier?.ready();

@@ -12,6 +12,7 @@ import {
 } from "node:fs";
 import { dirname } from "node:path";
 import { quote } from "@kvorum/proto/go";
+import { createOwnedFile } from "../env/owned-directory.ts";
 import { errorCode, toError } from "../lib/error-code.ts";
 import { ValueError } from "../lib/value-error.ts";
 
@@ -51,6 +52,7 @@ export function checkAuditPath(path: string, { creates = true }: { creates?: boo
     } else if (stat === undefined && !creates) {
       accessSync(`${dirname(path)}/.`, constants.W_OK);
     } else {
+      createOwnedFile(path, MODE);
       closeSync(openSync(path, APPEND | constants.O_CREAT, MODE));
     }
   } catch (error) {
@@ -124,6 +126,7 @@ export class AuditFile {
       if (named?.ino !== open.ino || named.dev !== open.dev) this.close();
     }
     if (named !== undefined) this.#isPipe = named.isFIFO();
+    if (this.#fd === undefined && !this.#isPipe) createOwnedFile(this.#path, MODE);
     // A file in the place of a pipe would keep its reader from creating it again.
     const fd = (this.#fd ??= openSync(
       this.#path,

@@ -95,10 +95,12 @@ export interface FileSystem {
   /** Returns the total and free space of the disk that holds `path`. Undefined if the file system cannot report it. */
   space?(path: string): Promise<DiskSpace>;
   /**
-   * Changes the owner of a directory and its files to the owner of `referencePath`. This covers files created by other
-   * code, such as the storage engine. Undefined if all files always belong to the current user.
+   * Gives the files that a storage engine's native code creates to the directory's owner, as they appear. Undefined if they
+   * belong to that user anyway.
    */
-  matchOwner?(directory: string, referencePath?: string): Promise<void>;
+  adoptEngineFiles?(directory: string): FileAdoption | undefined;
+  /** Gives new entries of these directories to the member's user, also where their parent belongs to root. */
+  setMemberDirectories?(dataDir: string, walDir: string): void;
   /**
    * Calls `onChange` when one of the files is created, written, replaced or removed. Resolves to a function that stops
    * watching, or to undefined if such changes cannot be observed.
@@ -117,3 +119,9 @@ export const LINK_UNSUPPORTED_CODES: ReadonlySet<string | undefined> = new Set([
   "EMLINK",
   "EINVAL",
 ]);
+
+export interface FileAdoption {
+  /** Adopts the existing files without waiting for their notifications. */
+  readonly sync: () => void;
+  readonly stop: () => void;
+}

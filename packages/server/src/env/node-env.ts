@@ -6,7 +6,7 @@ import { deflateRaw } from "node:zlib";
 import { errorCode } from "../lib/error-code.ts";
 import type { Clock, Env, LogFormat, LogLevel, Random, Timer } from "./env.ts";
 import { JsonLog, type WriteLog } from "./json-log.ts";
-import { NodeFileSystem } from "./node-file-system.ts";
+import { createFileSystem } from "./root-file-system.ts";
 
 const WRITE_ATTEMPTS_MAX = 1000;
 
@@ -104,7 +104,7 @@ export function createNodeEnv(options: NodeEnvOptions): Env {
     clock: nodeClock,
     random: nodeRandom,
     deflate: promisify(deflateRaw),
-    fs: new NodeFileSystem(),
+    fs: createFileSystem(),
     log: new JsonLog({ clock: nodeClock, level: logLevel, format: logFormat, write }),
   };
 }

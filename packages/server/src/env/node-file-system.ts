@@ -181,10 +181,14 @@ export class NodeFileSystem implements FileSystem {
     const syncsExplicitly = options.dataSync === true && this.#platform !== "linux";
     const flags = toFlags(syncsExplicitly ? { ...options, dataSync: false } : options);
     const mode = options.mode ?? 0o600;
-    const fd = await call<number>((done) => fs.open(path, flags, mode, done));
+    const fd = await this.openDescriptor(path, flags, mode);
     if (syncsExplicitly) return new ExplicitSyncFile(path, fd);
     const isDirect = options.dataSync === true && options.direct === true;
     return isDirect ? withDirectWrites(path, fd) : new NodeFile(path, fd);
+  }
+
+  protected openDescriptor(path: string, flags: number, mode: number): Promise<number> {
+    return call((done) => fs.open(path, flags, mode, done));
   }
 
   async stat(path: string): Promise<FileStat> {

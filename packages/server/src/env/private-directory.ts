@@ -61,7 +61,8 @@ export async function directoryAccessProblem(
   path: string,
 ): Promise<string | undefined> {
   const stat = await fs.stat(path);
-  if (hasPosixPermissions() && stat.uid !== fs.uid) {
+  // Root works on behalf of the owner.
+  if (hasPosixPermissions() && stat.uid !== fs.uid && fs.uid !== 0) {
     return `${path} belongs to user ${stat.uid}, not to ${fs.uid}`;
   }
   if (sharedPermissions(stat) === 0) return undefined;

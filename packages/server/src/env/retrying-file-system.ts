@@ -1,5 +1,12 @@
 /** A file system whose mutations block and retry while the disk is full, instead of failing. */
-import type { DiskSpace, File, FileStat, FileSystem, OpenOptions } from "./file-system.ts";
+import type {
+  DiskSpace,
+  File,
+  FileAdoption,
+  FileStat,
+  FileSystem,
+  OpenOptions,
+} from "./file-system.ts";
 
 /** Retries an operation as long as it fails because the disk is full. */
 export interface RetryPolicy {
@@ -26,6 +33,10 @@ export class RetryingFileSystem implements FileSystem {
   async open(path: string, options: OpenOptions = {}): Promise<File> {
     const file = await this.#retryPolicy.retryWhileFull(() => this.#inner.open(path, options));
     return options.access === "read-write" ? new RetryingFile(file, this.#retryPolicy) : file;
+  }
+
+  adoptEngineFiles(directory: string): FileAdoption | undefined {
+    return this.#inner.adoptEngineFiles?.(directory);
   }
 
   stat(path: string): Promise<FileStat> {

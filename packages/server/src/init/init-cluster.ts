@@ -45,13 +45,7 @@ import {
   type InitConfig,
   readInitConfig,
 } from "./init-config-file.ts";
-import {
-  checkFreeSpace,
-  listDirectory,
-  matchTreeOwner,
-  NewDirectories,
-  writeText,
-} from "./init-files.ts";
+import { checkFreeSpace, listDirectory, NewDirectories, writeText } from "./init-files.ts";
 import {
   type InitJournal,
   readJournal,
@@ -150,7 +144,8 @@ class Initializer {
     // The parents may also hold the configuration file, which a service user must be able to read.
     await this.#directories.create(dirname(dataDir), 0o755);
     await this.#directories.create(dataDir);
-    const unlock = await tryLock(join(dataDir, LOCK));
+    this.#env.fs.setMemberDirectories?.(dataDir, this.#walDir);
+    const unlock = await tryLock(join(dataDir, LOCK), this.#env.fs);
     if (unlock === undefined) {
       throw new ValueError(`another kvorum init is running in ${dataDir}: wait for it`);
     }
@@ -339,17 +334,11 @@ class Initializer {
     const config = await loadMemberConfig(this.#options.configFile);
     const endpoints = config.flags["advertise-client-urls"].map(({ text }) => text);
     await new AdminContext(fs, journal).create(admin, endpoints, this.#directories);
-    try {
-      const storageEngine = getStorageEngine(this.#config.flags);
-      await enableAuth({ ...config, storageEngine }, admin, this.#env, {
-        settings: this.#getClusterSettings(journal),
-        sans: this.#options.sans,
-      });
-    } finally {
-      for (const path of [join(dataDir, "member"), directory, this.#walDir]) {
-        await matchTreeOwner(fs, path, dataDir);
-      }
-    }
+    const storageEngine = getStorageEngine(this.#config.flags);
+    await enableAuth({ ...config, storageEngine }, admin, this.#env, {
+      settings: this.#getClusterSettings(journal),
+      sans: this.#options.sans,
+    });
   }
 
   /** A restored cluster keeps its settings, and a cluster setting must not override the operator's flag. */

@@ -1,6 +1,6 @@
 /** Creates the files and directories of `kvorum init`. */
-import { chmod, readdir, rmdir } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { chmod, rmdir } from "node:fs/promises";
+import { dirname } from "node:path";
 import { pemToUtf8 } from "@kvorum/proto/text";
 import { readFile, tryStat, writeFully } from "../env/file-io.ts";
 import type { FileSystem } from "../env/file-system.ts";
@@ -46,20 +46,6 @@ export async function writeText(
 /** Returns an empty list if the directory does not exist. */
 export async function listDirectory(fs: FileSystem, path: string): Promise<string[]> {
   return (await tryStat(fs, path)) === undefined ? [] : fs.readdir(path);
-}
-
-/** Gives a tree the owner of `reference` if the process runs as root. The storage engine's files bypass `fs`. */
-export async function matchTreeOwner(
-  fs: FileSystem,
-  path: string,
-  reference: string,
-): Promise<void> {
-  if (fs.matchOwner === undefined || (await tryStat(fs, path))?.kind !== "directory") return;
-  await fs.matchOwner(path, reference);
-  // Unlike `stat`, the entry types do not follow symbolic links, which the service user controls.
-  for (const entry of await readdir(path, { withFileTypes: true })) {
-    if (entry.isDirectory()) await matchTreeOwner(fs, join(path, entry.name), reference);
-  }
 }
 
 /** A member waits indefinitely on a full disk, so init must not start it there. Rejects with `ValueError`. */

@@ -22,8 +22,6 @@ export async function defragmentStore(
   try {
     const bytesBefore = await backend.sizeBytes();
     await backend.defragment();
-    // Fix the ownership first, so that the member can start no matter when this process exits.
-    await env.fs.matchOwner?.(store.directory);
     await store.accept();
     return { bytesBefore, bytesAfter: await backend.sizeBytes() };
   } finally {

@@ -9,7 +9,7 @@ import { parentPort, workerData } from "node:worker_threads";
 import type { BucketSource } from "./bolt/bucket-source.ts";
 import { openSnapshotStream, type SnapshotStream } from "./snapshot-stream.ts";
 import { nodeClock } from "../env/node-env.ts";
-import { NodeFileSystem } from "../env/node-file-system.ts";
+import { createFileSystem } from "../env/root-file-system.ts";
 import { mayDeniedCallKill } from "../env/own-service.ts";
 import { assert } from "../lib/assert.ts";
 import { readCheckpointPosition } from "../state/checkpoint-position.ts";
@@ -43,7 +43,7 @@ try {
   // A seccomp filter denied the call, or the process already has a lower priority. The thread works either way.
 }
 
-const host = { clock: nodeClock, fs: new NodeFileSystem() };
+const host = { clock: nodeClock, fs: createFileSystem() };
 
 /** The number of chunks of the current file that the main thread has not returned yet. */
 let chunksInFlight = 0;

@@ -27,7 +27,7 @@ import { readWal } from "../wal/wal-reader.ts";
  * Creates and locks the directory `path`. Resolves to a function that unlocks and removes it, or to undefined
  * if the lock is already held.
  */
-export type TryLock = (path: string) => Promise<(() => Promise<void>) | undefined>;
+export type TryLock = (path: string, fs?: FileSystem) => Promise<(() => Promise<void>) | undefined>;
 
 export interface Directories {
   readonly dataDir: string;
@@ -114,7 +114,7 @@ export class RestoreTargets {
     const fs = this.#fs;
     const isCreated = await createPrivateDirectory(fs, directory);
     const path = `${directory}/${RESTORE_LOCK}`;
-    const unlock = await this.#tryLock(path);
+    const unlock = await this.#tryLock(path, fs);
     if (unlock === undefined) {
       throw new ValueError(
         `another restore into ${quote(directory)} is running: wait for it to finish`,
@@ -124,7 +124,6 @@ export class RestoreTargets {
       await unlock();
       if (isCreated && (await fs.readdir(directory)).length === 0) await fs.remove(directory);
     });
-    await fs.matchOwner?.(path, directory);
   }
 
   /** The messages are etcdutl's. */

@@ -122,11 +122,11 @@ export async function createDataDir(
   const { dataDir } = options;
   const walDir = options.walDir || `${dataDir}/member/wal`;
   const fields = { path, "wal-dir": walDir, "data-dir": dataDir };
+  fs.setMemberDirectories?.(dataDir, walDir);
   await new RestoreTargets(fs, deps.tryLock, { dataDir, walDir }).populate(async (staged) => {
     options.log("restoring snapshot", fields);
     const restored = await writeStore(deps, { ...options, ...staged }, bootstrap, fill);
     await writeWal(deps, staged.walDir, restored);
-    await fs.matchOwner?.(staged.walDir, dataDir);
   });
   options.log("restored snapshot", fields);
 }
@@ -194,7 +194,6 @@ async function writeStore(
     await writeBootstrapState(backend, options, restored, contents);
   } finally {
     await backend.close();
-    await env.fs.matchOwner?.(directory);
   }
   await writePointer(env.fs, memberDir, 1);
   return restored;

@@ -26,11 +26,12 @@ export async function runReversion(
   if (owner === undefined) {
     throw new StartError(`${dataDir} holds no member's data: correct --data-dir`);
   }
-  if (owner !== env.fs.uid) {
+  if (owner !== env.fs.uid && env.fs.uid !== 0) {
     throw new StartError(
       `${memberDir} belongs to user ${owner}: run this as that user, or as root`,
     );
   }
+  env.fs.setMemberDirectories?.(dataDir, walDir);
   const engines = createEngines(env, config.storageEngine);
   let etcdVersion: string | undefined;
   const onEtcdVersion = (minor: string): void => void (etcdVersion = minor);

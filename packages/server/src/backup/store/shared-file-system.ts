@@ -4,17 +4,9 @@ import { dirname } from "node:path";
 import type { File, FileSystem, OpenOptions } from "../../env/file-system.ts";
 import { NodeFileSystem } from "../../env/node-file-system.ts";
 import { mayDeniedCallKill } from "../../env/own-service.ts";
+import { FIXED_OWNER_CODES } from "../../env/owned-directory.ts";
 import { RootFileSystem } from "../../env/root-file-system.ts";
 import { errorCode } from "../../lib/error-code.ts";
-
-/** The errors of mounts that squash root or have no owners. */
-const FIXED_OWNER_CODES: ReadonlySet<string | undefined> = new Set([
-  "EPERM",
-  "EACCES",
-  "EINVAL",
-  "ENOTSUP",
-  "ENOSYS",
-]);
 
 /** Returns a file system on which root's files get the owner of their directory. */
 export function sharedFileSystem(fs: FileSystem): FileSystem {
@@ -33,7 +25,7 @@ async function inheritOwner(path: string): Promise<void> {
   }
 }
 
-/** Unlike `RootFileSystem`, it also works where owners cannot be changed. */
+/** Unlike `RootFileSystem`, it makes no synchronous call, which a network mount could block. */
 class SharedFileSystem extends NodeFileSystem {
   override async open(path: string, options: OpenOptions = {}): Promise<File> {
     const file = await super.open(path, options);

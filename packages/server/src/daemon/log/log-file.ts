@@ -1,5 +1,6 @@
 import { closeSync, existsSync, fstatSync, mkdirSync, openSync, renameSync } from "node:fs";
 import { dirname } from "node:path";
+import { createOwnedFile } from "../../env/owned-directory.ts";
 import type { LogRotation } from "../../config/log-rotation.ts";
 import type { Log } from "../../env/env.ts";
 import { writeLine, writeAll } from "../../env/node-env.ts";
@@ -35,6 +36,7 @@ export class LogFile {
     this.#path = path;
     this.#errorLog = env.errorLog;
     if (rotation !== undefined) mkdirSync(dirname(path), { recursive: true });
+    createOwnedFile(path, MODE);
     this.#fd = openSync(path, "a", MODE);
     const file = fstatSync(this.#fd);
     this.#bytes = file.size;
@@ -67,6 +69,7 @@ export class LogFile {
     try {
       if (existsSync(this.#path)) renameSync(this.#path, this.#backups!.nextBackupPath());
       const { mode } = fstatSync(this.#fd);
+      createOwnedFile(this.#path, mode);
       const next = openSync(this.#path, "a", mode);
       closeSync(this.#fd);
       this.#fd = next;

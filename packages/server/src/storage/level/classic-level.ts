@@ -108,6 +108,7 @@ export function checkedLevelOpener(options: EngineHost): EngineOpener {
 function createOpener(options: EngineHost): (directory: string) => Promise<ClassicLevelEngine> {
   return async (directory) => {
     await disableInfoLog(options.fs, directory);
+    const adoption = options.fs.adoptEngineFiles?.(directory);
     const db: Level = new ClassicLevel<Uint8Array, Uint8Array>(directory, {
       keyEncoding: "buffer",
       valueEncoding: "buffer",
@@ -127,8 +128,11 @@ function createOpener(options: EngineHost): (directory: string) => Promise<Class
     try {
       await db.open();
     } catch (error) {
+      adoption?.stop();
       throw toEngineError(error, directory);
     }
+    adoption?.sync();
+    db.once("closed", () => adoption?.stop());
     options.sharing?.onOpened(directory);
     return new ClassicLevelEngine(db, directory, options);
   };

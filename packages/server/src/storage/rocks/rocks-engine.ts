@@ -51,14 +51,21 @@ export function checkedRocksOpener(
   host: EngineHost,
 ): (directory: string, onClosed?: () => void) => Promise<RocksEngine> {
   return async (directory, onClosed = () => undefined) => {
+    const adoption = host.fs.adoptEngineFiles?.(directory);
     let db: RocksDatabase;
     try {
       db = openDatabase(directory);
     } catch (error) {
+      adoption?.stop();
       throw toEngineError(error, directory);
     }
+    adoption?.sync();
     host.sharing?.onOpened(directory);
-    return new RocksEngine({ db, directory, host, onClosed });
+    const finish = (): void => {
+      adoption?.stop();
+      onClosed();
+    };
+    return new RocksEngine({ db, directory, host, onClosed: finish });
   };
 }
 
