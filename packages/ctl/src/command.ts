@@ -9,6 +9,8 @@ import type { Session } from "./session/session.ts";
 /** One command of a shell. */
 export interface ShellLine {
   readonly args: readonly string[];
+  /** Lacks the variables with credentials if the command is for another cluster than the shell. */
+  readonly env: NodeJS.ProcessEnv;
   readonly getStdin: () => Readable;
   /** Adds the shell's flags to the command's. */
   readonly inherit: (path: CommandPath, flags: FlagValues) => FlagValues;

@@ -307,7 +307,7 @@ export async function run(rawIo: Io, programName = "kvorumctl", line?: ShellLine
   const policy: EscapePolicy = { escapesInPipes: false };
   const io = escapingIo(rawIo, policy);
   const runLine = (next: ShellLine): Promise<number> =>
-    run(deriveIo(rawIo, { args: next.args }, next.getStdin), programName, next);
+    run(deriveIo(rawIo, { args: next.args, env: next.env }, next.getStdin), programName, next);
   try {
     await dispatch(selectProgram(programName), { io, policy, line, runLine }, io.args);
     return ExitCode.success;

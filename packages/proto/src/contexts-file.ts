@@ -2,8 +2,10 @@
  * The location and structure of `contexts.json`, the file of saved cluster connections. kvorumctl manages the file,
  * and `kvorum init` adds a context to it.
  */
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type JsonMember, type JsonNode, JsonParser } from "./text/json-parser.ts";
+import { expandHome } from "./text/expand-home.ts";
 import { InputError } from "./text/decode.ts";
 
 /** The settings of a context, named after the kvorumctl flags that they set. */
@@ -22,10 +24,15 @@ export const CONTEXT_NAME: RegExp = /^\w[\w.@-]*$/;
 export function contextsPath(
   env: Readonly<Record<string, string | undefined>>,
 ): string | undefined {
+  // A unit file or a quoted assignment leaves `~` as it is.
+  const expand = (path: string): string | undefined => {
+    const expanded = expandHome(path, env, existsSync);
+    return "path" in expanded ? expanded.path : undefined;
+  };
   const { KVORUMCTL_CONTEXTS: file, XDG_CONFIG_HOME: configHome } = env;
-  if (file) return file;
+  if (file) return expand(file);
   const home = env["HOME"] || env["USERPROFILE"];
-  const directory = configHome || (home && join(home, ".config"));
+  const directory = configHome ? expand(configHome) : home && join(home, ".config");
   return directory ? join(directory, "kvorumctl", "contexts.json") : undefined;
 }
 

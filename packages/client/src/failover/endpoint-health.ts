@@ -2,6 +2,7 @@
 import { Backoff, EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import { CallScope } from "../transport/call-scope.ts";
 import type { Connection } from "../transport/connection.ts";
+import type { TransportOptions } from "../transport/options.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
 import { lacksQuorum } from "./classify-failure.ts";
 import { MemberProbe } from "./member-probe.ts";
@@ -25,6 +26,7 @@ export interface Fault {
 
 export interface HealthOptions {
   readonly tokens: TokenCache;
+  readonly guard?: TransportOptions["guard"];
   /** How long a probe may take before the endpoint counts as unresponsive. */
   readonly probeLimitMs: () => number;
   readonly onChange: () => void;
@@ -61,7 +63,7 @@ export class EndpointHealth {
   constructor(connection: Connection, options: HealthOptions) {
     this.connection = connection;
     this.#options = options;
-    this.#probe = new MemberProbe(connection, options.tokens);
+    this.#probe = new MemberProbe(connection, options.tokens, options.guard);
     connection.onChange(() => this.#onConnectionChange());
   }
 

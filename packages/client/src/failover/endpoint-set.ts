@@ -43,7 +43,13 @@ export class EndpointSet {
     this.#identity = new ClusterIdentity(isVoting ? undefined : clusterId, endpoints);
     this.#first = isVoting ? undefined : this.#balancer.order()[0];
     const probeLimitMs = (): number => this.#probeLimitMs();
-    this.#healthOptions = { tokens, closed, probeLimitMs, onChange: () => this.#onChange() };
+    this.#healthOptions = {
+      tokens,
+      guard: options.guard,
+      closed,
+      probeLimitMs,
+      onChange: () => this.#onChange(),
+    };
   }
 
   get names(): readonly string[] {

@@ -13,6 +13,7 @@ import {
 } from "@kvorum/proto";
 import type { CallScope } from "../transport/call-scope.ts";
 import type { Connection, RequestMetadata } from "../transport/connection.ts";
+import type { TransportOptions } from "../transport/options.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
 import { isEndpointFailure, isUnavailable } from "./classify-failure.ts";
 import type { Token, TokenCache } from "./token-cache.ts";
@@ -80,11 +81,13 @@ export async function readClusterId(
 /** A probe never logs in, because a login needs an endpoint that has passed one. */
 export class MemberProbe {
   readonly #connection: Connection;
+  readonly #guard: TransportOptions["guard"];
   readonly #tokens: TokenCache;
   /** A token with which the member list was denied. Sending it again would fill the audit log. */
   #deniedToken: Token | undefined;
 
-  constructor(connection: Connection, tokens: TokenCache) {
+  constructor(connection: Connection, tokens: TokenCache, guard?: TransportOptions["guard"]) {
+    this.#guard = guard;
     this.#connection = connection;
     this.#tokens = tokens;
   }
@@ -106,6 +109,17 @@ export class MemberProbe {
     return listed ?? (await readClusterId(this.#connection, scope)).clusterId;
   }
 
+  /** The guard may know that the endpoint belongs to another cluster. */
+  async #maySendToken(linearizable: boolean): Promise<boolean> {
+    try {
+      const check = this.#guard?.(Cluster.memberList.path, { linearizable });
+      if (typeof check === "function") await check(this.#connection.endpoint.text, false);
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
   /** Resolves to the cluster ID, or to undefined if the client may not list the members. */
   async #listMembers(
     linearizable: boolean,
@@ -114,6 +128,7 @@ export class MemberProbe {
   ): Promise<bigint | undefined> {
     const token = this.#tokens.current;
     if (token === undefined || token === this.#deniedToken) return undefined;
+    if (token.value !== undefined && !(await this.#maySendToken(linearizable))) return undefined;
     try {
       const { header } = await this.#connection.unary(
         Cluster.memberList,

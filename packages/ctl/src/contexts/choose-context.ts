@@ -2,6 +2,7 @@
  * Selects a command's context: the one named by `--context` or its variables, or else the current
  * context. Flags and environment variables override its settings, but cannot redirect it to another cluster.
  */
+import { parseEndpoint } from "@kvorum/client";
 import { canonicalUrl, withScheme } from "@kvorum/proto";
 import { defaultValue, type FlagValues } from "../grammar/flag-values.ts";
 import type { FlagSpec } from "../grammar/command-spec.ts";
@@ -49,6 +50,16 @@ export function contextEndpoints({ flags }: Context): readonly string[] {
   return (flags.get("endpoints") ?? []) as readonly string[];
 }
 
+/** Reports whether one of the endpoints is in plaintext although the context uses only TLS. */
+export function isDowngrade(endpoints: readonly string[], context: Context): boolean {
+  const hasTls =
+    ["cacert", "cert", "insecure-skip-tls-verify"].some((name) => context.flags.get(name)) ||
+    context.flags.get("insecure-transport") === false;
+  const isSecure = (endpoint: string): boolean => parseEndpoint(endpoint.trim(), hasTls).isSecure;
+  const own = contextEndpoints(context);
+  return own.length > 0 && own.every(isSecure) && !endpoints.every(isSecure);
+}
+
 /**
  * Reports whether flags or environment variables may point to another cluster, which must not receive the
  * context's passwords.
@@ -64,6 +75,7 @@ export function targetsOtherCluster(flags: FlagValues, context: Context): boolea
     if (isDiscovered) return service !== (context.flags.get("discovery-srv-name") ?? "");
   }
   if (!flags.changed("endpoints")) return false;
+  if (isDowngrade(flags.strings("endpoints"), context)) return true;
   const known = new Set(contextEndpoints(context).map(withoutScheme));
   return !flags.strings("endpoints").every((endpoint) => known.has(withoutScheme(endpoint)));
 }

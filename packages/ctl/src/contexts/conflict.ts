@@ -20,6 +20,8 @@ import { withContextEndpoints, contextEndpoints, ENDPOINT_FLAGS } from "./choose
 import type { Context } from "./context-file.ts";
 import { readCachedId } from "./cluster-id-cache.ts";
 import { readRecord, withLearnedEndpoints } from "./member-record.ts";
+import { credentialsFromVariables } from "./credentials.ts";
+import { leadsToCluster } from "./leads-to-cluster.ts";
 import { Probe } from "./probe.ts";
 
 export interface Conflict {
@@ -122,6 +124,20 @@ export async function checkConflict(conflict: Conflict, io: Io): Promise<void> {
   const unlisted = findUnknown(contextEndpoints(conflict.context));
   if (unlisted === undefined) return;
   if (conflict.cliFlags.isGiven("endpoints")) return checkClusterId(conflict, io);
+  // Reading the member list takes a login, and credentials from variables belong to the endpoints from variables.
+  if (credentialsFromVariables(conflict.cliFlags).length > 0) {
+    const { context, flags, options } = conflict;
+    const tls = ["cacert", "cert", "key"]
+      .filter((name) => flags.changed(name))
+      .map((name) => [name, flags.string(name)] as const);
+    const cluster = { ...context, flags: new Map([...tls, ...context.flags]) };
+    if (!(await leadsToCluster(options.endpoints, cluster, flags, io))) {
+      throw conflictError(
+        conflict,
+        `${unlisted} does not respond as a member of the context's cluster`,
+      );
+    }
+  }
   const known = await fetchClusterAddresses(conflict, io).catch((error: unknown) => {
     const reason = `the context does not list ${unlisted}, and its cluster cannot confirm it`;
     throw conflictError(conflict, `${reason} (${describeFailure(error)})`);

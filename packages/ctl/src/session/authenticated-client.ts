@@ -1,6 +1,6 @@
 /** Creates the clients of a command, which share one login and one cluster. */
 import { type Client, type ClientOptions, createClient } from "@kvorum/client";
-import { EtcdError, EtcdErrors, isMutation } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, Health, isMutation, PROBE_SERVICE } from "@kvorum/proto";
 import type { CallKind } from "../contexts/cluster-check.ts";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
@@ -12,7 +12,10 @@ export type Verify = (client: Client, endpoint: string, call: CallKind) => Promi
 
 export interface ClientSettings {
   readonly patienceMs?: number | undefined;
+  /** Limits each request for a cluster ID. */
+  readonly timeoutMs: number;
   readonly verify?: Verify;
+  readonly isVerified?: () => boolean;
   readonly getCandidates?: () => readonly string[];
 }
 
@@ -44,7 +47,7 @@ export interface AuthenticatedClient {
  */
 export async function createAuthenticatedClient(
   options: ClientOptions,
-  { patienceMs, verify, getCandidates }: ClientSettings = {},
+  { patienceMs, verify, isVerified, getCandidates, timeoutMs }: ClientSettings,
 ): Promise<AuthenticatedClient> {
   const { authToken: tokenSource } = options;
   let initialToken: Promise<string | undefined> | undefined;
@@ -67,10 +70,34 @@ export async function createAuthenticatedClient(
       overrides?.endpoints === undefined
         ? { clusterId, onClusterId, endpoints: getCandidates?.() ?? options.endpoints }
         : { clusterId: undefined, onClusterId: undefined };
-    return createVerifiedClient({ ...options, ...cluster, authToken, ...overrides }, verify);
+    const own = { ...options, ...cluster, authToken, ...overrides };
+    if (tokenSource === undefined) return createVerifiedClient(own, verify);
+    return createVerifiedClient(own, async (extra, endpoint, call) => {
+      if (isVerified?.() === true) await verify?.(extra, endpoint, call);
+      else if (!own.endpoints.includes(endpoint)) await verifyAdvertised(extra, endpoint);
+    });
+  };
+  // An advertised URL, such as http://localhost:2379, may lead to another cluster from this host.
+  const members = new Set<string>();
+  const verifyAdvertised = async ({ cluster }: Client, endpoint: string): Promise<void> => {
+    if (members.has(endpoint)) return;
+    const [own, { clusterId: other }] = await Promise.all([
+      typeof clusterId === "bigint" ? { clusterId } : cluster.readClusterId({ timeoutMs }),
+      cluster.readClusterId({ endpoint, timeoutMs }),
+    ]);
+    if (own.clusterId && other && own.clusterId !== other)
+      throw EtcdError.from(EtcdErrors.clusterIdMismatch);
+    members.add(endpoint);
   };
   const client = createExtra();
-  initialToken = tokenSource?.(client);
+  // A token that needs no login could first be sent on a stream, which has no guard. This call rules out a foreign endpoint.
+  const first =
+    tokenSource && isVerified?.() === true
+      ? client
+          .call(Health.check, { service: PROBE_SERVICE }, { withoutToken: true, timeoutMs })
+          .catch(throwIfMismatch)
+      : undefined;
+  initialToken = tokenSource && Promise.all([tokenSource(client), first]).then(([token]) => token);
   initialToken?.catch(() => (initialToken = undefined));
   try {
     const patience = patienceMs === undefined ? [] : [timeLimit(patienceMs)];
@@ -82,6 +109,10 @@ export async function createAuthenticatedClient(
     }
   }
   return { client, createExtra };
+}
+
+function throwIfMismatch(error: unknown): void {
+  if (error instanceof EtcdError && error.is(EtcdErrors.clusterIdMismatch)) throw error;
 }
 
 function isRejection(error: unknown): boolean {

@@ -165,6 +165,9 @@ function printFlags(path: CommandPath, flags: FlagValues, io: Io): void {
   for (const line of lines.toSorted()) io.err(line);
 }
 
+const commandTimeoutMs = (flags: FlagValues): number =>
+  flags.number("command-timeout") / MILLISECOND;
+
 function explainLoginFailure(error: unknown, commandName: string, io: Io): never {
   const cause = error instanceof CtlError ? error.cause : undefined;
   if (isTransient(cause) && MEMBER_LOCAL_COMMANDS.includes(commandName)) {
@@ -190,7 +193,12 @@ export async function openClient(
     context !== undefined && flags.string("discovery-srv") === ""
       ? await routeContext({ context, choice: "any", options, flags }, io)
       : undefined;
-  return (await createAuthenticatedClient({ ...options, ...route?.options }, route)).client;
+  return (
+    await createAuthenticatedClient(
+      { ...options, ...route?.options },
+      { ...route, timeoutMs: commandTimeoutMs(flags) },
+    )
+  ).client;
 }
 
 /**
@@ -212,7 +220,10 @@ export async function withDestination<T>(
     flags,
     io,
   );
-  const { client } = await createAuthenticatedClient({ ...options, guard: writeGuard.guard });
+  const { client } = await createAuthenticatedClient(
+    { ...options, guard: writeGuard.guard },
+    { timeoutMs: commandTimeoutMs(flags) },
+  );
   try {
     await writeGuard.checkWritable(client).catch((error: unknown) => {
       // Ignore connection errors: `work` may wait for the cluster to come up, and the guard then checks its first
@@ -260,6 +271,19 @@ async function createRemovalNotice(
   return new (await import("../contexts/removal-notice.ts")).RemovalNotice(all, flags, io);
 }
 
+function describeEndpoints(
+  client: Client,
+  { endpoints, authToken }: ClientOptions,
+  route: ContextRoute | undefined,
+): Pick<Connection, "getEndpoints" | "isIntact" | "verifies"> {
+  return {
+    getEndpoints: route?.getEndpoints ?? (() => endpoints),
+    isIntact: route?.isIntact ?? (() => client.endpoints.join() === [...new Set(endpoints)].join()),
+    verifies: (endpoint) =>
+      route?.isVerified() === true || (authToken !== undefined && !endpoints.includes(endpoint)),
+  };
+}
+
 async function connect(
   target: Target,
   authentication: Awaited<ReturnType<typeof readAuthentication>>,
@@ -300,11 +324,12 @@ async function connect(
     { ...baseOptions, ...cluster, ...route?.options, onMembers, guard: writeGuard.guard },
     {
       patienceMs: isPatient ? flags.number("dial-timeout") / MILLISECOND : undefined,
+      timeoutMs: commandTimeoutMs(flags),
       ...route,
     },
   ).catch((error: unknown) => explainLoginFailure(error, commandName, io));
   route?.start(client);
-  notice?.start(client, flags.number("command-timeout") / MILLISECOND);
+  notice?.start(client, commandTimeoutMs(flags));
   if (context?.isReadOnly === true && !hasEndpointOverride) {
     await recordClusterId(context, client, io);
   }
@@ -314,15 +339,8 @@ async function connect(
     writeGuard.close();
     client.close();
   };
-  const {
-    getEndpoints = () => endpoints,
-    isIntact = () => client.endpoints.join() === [...new Set(endpoints)].join(),
-  } = route ?? {};
   return {
-    getEndpoints,
-    isIntact,
-    verifies: (endpoint) =>
-      route?.isVerified() === true || (login !== undefined && !endpoints.includes(endpoint)),
+    ...describeEndpoints(client, baseOptions, route),
     ...(login && { login }),
     client,
     createExtra,
@@ -354,7 +372,7 @@ function toSession(
   release: () => void,
 ): OpenSession {
   const { login, client, checkWritable } = connection;
-  const timeoutMs = flags.number("command-timeout") / MILLISECOND;
+  const timeoutMs = commandTimeoutMs(flags);
   const renewsTimeout = !flags.changed("command-timeout");
   const others: Client[] = [];
   let isClosed = false;

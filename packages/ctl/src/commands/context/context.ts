@@ -13,6 +13,8 @@ import {
   writeContexts,
 } from "../../contexts/context-file.ts";
 import { chooseContexts, contextEndpoints } from "../../contexts/choose-context.ts";
+import { hasAddress } from "../../contexts/address.ts";
+import { credentialsFromVariables } from "../../contexts/credentials.ts";
 import { pruneCachedIds } from "../../contexts/cluster-id-cache.ts";
 import { readRecord, recordKey, removeRecord } from "../../contexts/member-record.ts";
 import { CtlError } from "../../ctl-error.ts";
@@ -49,11 +51,25 @@ const createReport = (text: string, fields: Readonly<Record<string, unknown>>): 
   json: () => fields,
 });
 
+/** Returns the credentials from variables if another variable shows that they are for other endpoints. */
+function findForeignCredentials(flags: FlagValues, env: NodeJS.ProcessEnv): string[] {
+  const theirs =
+    (env["KVORUMCTL_ENDPOINTS"] || env["ETCDCTL_ENDPOINTS"])?.split(",").filter(Boolean) ?? [];
+  if (theirs.length === 0 || !(flags.isGiven("endpoints") || flags.isGiven("discovery-srv")))
+    return [];
+  const isSame =
+    flags.isGiven("endpoints") && flags.strings("endpoints").some((own) => hasAddress(theirs, own));
+  return isSame ? [] : credentialsFromVariables(flags);
+}
+
 /** Returns the settings from flags and environment variables. File paths are made absolute. */
-function collectSettings(flags: FlagValues): ReadonlyMap<string, FlagValue> {
+function collectSettings(
+  flags: FlagValues,
+  omitted: readonly string[],
+): ReadonlyMap<string, FlagValue> {
   const found = new Map<string, FlagValue>();
   for (const { name, kind } of CONTEXT_FLAGS) {
-    if (!flags.changed(name)) continue;
+    if (!flags.changed(name) || omitted.includes(name)) continue;
     if (kind === "bool") found.set(name, flags.bool(name));
     else if (kind === "strings") found.set(name, flags.strings(name));
     else found.set(name, FILE_FLAGS.has(name) ? resolve(flags.string(name)) : flags.string(name));
@@ -112,7 +128,14 @@ export const contextAdd: Command = async (command) => {
   const previous = contexts.all.get(name);
   const staysReadOnly = previous?.isReadOnly === true && !flags.changed("read-only");
   const isReadOnly = staysReadOnly || flags.bool("read-only");
-  const context = { name, flags: collectSettings(flags), isReadOnly };
+  const omitted = findForeignCredentials(flags, command.io.env);
+  if (omitted.length > 0) {
+    const variables = omitted.map((flag) => flags.sourceOf(flag)).join(", ");
+    command.io.err(
+      `Warning: the context does not save ${variables}, because the variables name other endpoints; pass its credentials as flags\n`,
+    );
+  }
+  const context = { name, flags: collectSettings(flags, omitted), isReadOnly };
   const all = new Map(contexts.all).set(name, context);
   await writeContexts(path, { ...contexts, all });
   pruneCachedIds(command.io.env, all.values());

@@ -1,7 +1,9 @@
 /** `diff`: compares keys between two points in time, two clusters or two snapshot files. */
 import { isIP } from "node:net";
 import type { Command, CommandContext } from "../../command.ts";
-import { withContextConnectionFlags } from "../../contexts/choose-context.ts";
+import { chooseContexts, withContextConnectionFlags } from "../../contexts/choose-context.ts";
+import { CREDENTIAL_FLAGS } from "../../contexts/credentials.ts";
+import { leadsToCluster } from "../../contexts/leads-to-cluster.ts";
 import { CtlError, SilentExit } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
@@ -131,32 +133,44 @@ async function diffRevisions(context: CommandContext, prefix: string): Promise<b
   return true;
 }
 
-/** Returns the other cluster's flags. A context supplies its own credentials; endpoints reuse the first cluster's. */
-function otherClusterFlags(local: FlagValues, env: NodeJS.ProcessEnv): FlagValues {
-  const against = local.strings("against");
-  const context = findAgainstContext(against, env);
-  if (context !== undefined) return withContextConnectionFlags(local, context);
-  return local.with(
-    new Map<string, string | readonly string[]>([
-      ["endpoints", against],
-      ["discovery-srv", ""],
-    ]),
+/** Returns the credentials of the first cluster's context, unless the endpoints lead to that cluster too. */
+async function findWithheld({ flags, io }: CommandContext, local: FlagValues): Promise<string[]> {
+  const saved = CREDENTIAL_FLAGS.filter((name) => local.changed(name) && !flags.changed(name));
+  const { applied } = chooseContexts(flags, io.env);
+  if (applied === undefined || saved.length === 0) return [];
+  const against = flags.strings("against");
+  if (await leadsToCluster(against, applied, flags, io)) return [];
+  io.err(
+    `Warning: the credentials of context ${applied.name} are not sent to ${against.join()}; if it needs any, give --against a context\n`,
   );
+  return saved;
+}
+
+/** A context supplies its own credentials. Endpoints get those from the command's flags and variables. */
+async function openOther(command: CommandContext, local: FlagValues): Promise<Store["client"]> {
+  const { io } = command;
+  const prompt = "Password of the other cluster: ";
+  const against = local.strings("against");
+  const context = findAgainstContext(against, io.env);
+  if (context !== undefined)
+    return openClient(withContextConnectionFlags(local, context), io, prompt, context);
+  const overrides = new Map<string, string | boolean | readonly string[]>([
+    ["endpoints", against],
+    ["discovery-srv", ""],
+  ]);
+  for (const name of await findWithheld(command, local)) overrides.set(name, "");
+  // The certificate may have been the only reason for TLS.
+  if (overrides.has("cert")) overrides.set("insecure-transport", false);
+  return openClient(local.with(overrides), io, prompt);
 }
 
 async function diffClusters(context: CommandContext, prefix: string): Promise<boolean> {
-  const { flags, io, session } = context;
+  const { flags, session } = context;
   if (flags.strings("against").length === 0) {
     throw badArguments("--against is empty; specify a context name or endpoints");
   }
   const local = await session();
-  const prompt = "Password of the other cluster: ";
-  const other = await openClient(
-    otherClusterFlags(local.flags, io.env),
-    io,
-    prompt,
-    findAgainstContext(flags.strings("against"), io.env),
-  );
+  const other = await openOther(context, local.flags);
   try {
     const remote: Store = { client: other, call: local.call };
     const range = prefixRange(prefix);
