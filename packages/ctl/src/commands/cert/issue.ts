@@ -1,6 +1,7 @@
 /** `cert issue`: creates a client certificate for a user. */
 import { resolve } from "node:path";
 import { Auth, EtcdError, EtcdErrors } from "@kvorum/proto";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -41,7 +42,7 @@ async function checkUserExists({ client, call }: Session, name: string): Promise
     if (!(error instanceof EtcdError) || !error.is(EtcdErrors.userNotFound)) throw error;
     const { enabled } = await call((options) => client.call(Auth.authStatus, {}, options));
     if (!enabled) return;
-    const remedy = `kvorumctl user add ${shellQuote(name)} --no-password`;
+    const remedy = kvorumctl("user add", [name], { "no-password": true });
     throw new CtlError(ExitCode.error, `user ${name} does not exist; create it first: ${remedy}`);
   }
 }

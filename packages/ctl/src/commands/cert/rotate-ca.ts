@@ -1,5 +1,6 @@
 /** `cert rotate-ca`: moves the cluster to a new CA, and with `--finish` stops trusting the old one. */
 import { MILLISECOND } from "@kvorum/proto/go";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { shortFingerprint, unfinishedRotation } from "../../diagnosis/cluster-pki.ts";
@@ -20,9 +21,9 @@ import {
 } from "./rotation-plan.ts";
 import { readStaleClients } from "./stale-clients.ts";
 
-const NOT_CROSS_SIGNED =
+const describeNotCrossSigned = (): string =>
   "The old CA could not sign the new one, so clients need the new CA file before the members' next renewal " +
-  '(see "kvorumctl cert status").';
+  `(see "${kvorumctl("cert status")}").`;
 
 interface Step extends Omit<DriverOptions, "coordinator"> {
   readonly members: readonly MemberPki[];
@@ -55,17 +56,17 @@ async function introduceCa(step: Step, signerNames: readonly string[]): Promise<
   const names = after
     .filter(({ id, pki }) => pki?.isSigner === true || signers.includes(id))
     .map(({ name }) => name);
-  report('Earlier CA backups lack the new CA: run "kvorumctl cert save-ca".');
+  report(`Earlier CA backups lack the new CA: run "${kvorumctl("cert save-ca")}".`);
   const problem = caller.findProblem(rotation);
   const context = caller.managedContext?.name;
   const lines = [
     `All members trust the new CA ${shortFingerprint(ca)}. Signers: ${names.join(", ")}.`,
     ...(context === undefined ? [] : [`The files of context ${context} are up to date.`]),
-    ...(response.isCrossSigned ? [] : [NOT_CROSS_SIGNED]),
+    ...(response.isCrossSigned ? [] : [describeNotCrossSigned()]),
     "The old CA is still trusted. Remaining steps:",
     ...(problem === undefined ? [] : [`  Replace your own files: ${caller.issueCommand}`]),
-    "  Give each other client a new certificate and CA file: kvorumctl cert issue USER",
-    "  Stop trusting the old CA: kvorumctl cert rotate-ca --finish",
+    `  Give each other client a new certificate and CA file: ${kvorumctl("cert issue", ["USER"])}`,
+    `  Stop trusting the old CA: ${kvorumctl("cert rotate-ca", [], { finish: true })}`,
   ];
   return resultReport(lines, {
     changed: isChanged || caller.hasChangedFiles,

@@ -2,6 +2,7 @@
 import type { X509Certificate } from "node:crypto";
 import type { TlsOptions } from "@kvorum/client";
 import { Certificates } from "@kvorum/proto";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { CommandContext } from "../../command.ts";
 import { tlsOptions } from "../../connection/client-options.ts";
 import { includesCa, isIssuedBy, parseBundle } from "../../contexts/ca-bundle.ts";
@@ -10,7 +11,6 @@ import {
   type CallerCertificate,
   parseCallerCertificate,
 } from "../../diagnosis/caller-certificate.ts";
-import { shellQuote } from "../../io/shell-quote.ts";
 import type { Session } from "../../session/session.ts";
 import { appliedCredentials } from "./destinations.ts";
 import type { Rotation } from "./rotation-plan.ts";
@@ -57,10 +57,12 @@ export class RotationCaller {
 
   /** The command that gives the caller new files. */
   get issueCommand(): string {
-    const user = shellQuote(this.#certificate?.user || "root");
+    const user = this.#certificate?.user || "root";
     const context = this.#certificate === undefined ? undefined : this.#context;
-    const target = context ? `--update-context --context ${context.name}` : "--output-dir DIR";
-    return `kvorumctl cert issue ${user} ${target}`;
+    const target = context
+      ? { "update-context": true, context: context.name }
+      : { "output-dir": "DIR" };
+    return kvorumctl("cert issue", [user], target).toString();
   }
 
   /** Adopts the CAs that the member at `endpoint` trusts. */

@@ -1,5 +1,6 @@
 /** Repeats the `RotateCa` request until a step of the rotation is done. The cluster holds all the state. */
 import { Certificates, type RotateCaRequest, type RotateCaResponse } from "@kvorum/proto";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { pause, POLL_MS } from "../../io/pause.ts";
@@ -62,7 +63,7 @@ export async function driveRotation(
       blockers = `${coordinator.name} (${summarizeError(error)})`;
     }
     if (performance.now() >= deadline) {
-      const command = `kvorumctl cert rotate-ca${request.finish ? " --finish" : ""}`;
+      const command = kvorumctl("cert rotate-ca", [], { finish: request.finish });
       const text = `timed out waiting for ${blockers}; repair or remove the member, then resume: ${command}`;
       throw new CtlError(ExitCode.error, text);
     }

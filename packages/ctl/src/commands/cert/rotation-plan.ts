@@ -1,5 +1,6 @@
 /** Decides whether a step of a CA rotation may run, and which member carries it out. */
 import type { PkiDetails, RotationStatus } from "@kvorum/proto";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { currentRotation, keyHolders, unfinishedRotation } from "../../diagnosis/cluster-pki.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -46,8 +47,7 @@ export function checkNotFinishing(members: readonly MemberPki[]): void {
   if (rotation?.phase !== "retiring") return;
   const isExposed = keyHolders(views).some(({ ca, isRemoved }) => isRemoved && ca === rotation.ca);
   if (isExposed || !members.some((member) => holdsKey(member, rotation.ca))) return;
-  const text =
-    "the last CA rotation is being finished; resume it: kvorumctl cert rotate-ca --finish";
+  const text = `the last CA rotation is being finished; resume it: ${kvorumctl("cert rotate-ca", [], { finish: true })}`;
   throw new CtlError(ExitCode.error, text);
 }
 
@@ -65,7 +65,7 @@ export function rotationToFinish(members: readonly MemberPki[]): Rotation {
     rotation === undefined
       ? "there is no CA rotation to finish; start one"
       : "not all members trust the new CA yet; resume the first step";
-  throw new CtlError(ExitCode.error, `${cause}: kvorumctl cert rotate-ca`);
+  throw new CtlError(ExitCode.error, `${cause}: ${kvorumctl("cert rotate-ca")}`);
 }
 
 /** Returns the reasons against retiring the old CA that concern other clients, each with its remedy. */
