@@ -70,6 +70,8 @@ export interface MemberDetails {
   readonly autoJoin?: boolean;
   /** Absent before 0.5.0. */
   readonly security?: SecurityDetails;
+  /** Absent before 0.7.0. */
+  readonly tls?: TlsModeDetails | undefined;
   /** The peers that send Raft messages with this cluster's ID, but are neither listed nor removed. Absent before 0.5.0. */
   readonly unlistedPeers?: readonly UnlistedPeer[];
   /** The connected members that lag behind this leader. Absent if there are none, and before 0.5.0. */
@@ -140,6 +142,18 @@ export type SecuritySetting = keyof typeof SECURITY_DEFAULTS;
  * their content. No value contains a path, or depends on a secret. A setting that has no effect on the member is absent.
  */
 export type SecurityDetails = { readonly [Name in SecuritySetting]?: string };
+
+/** Set by `kvorumctl cluster tls`. With `off`, only the member's own settings apply. */
+export type TlsMode = "off" | "allowed" | "required";
+
+export interface TlsModeDetails {
+  /** The mode in which the member started. */
+  readonly mode: TlsMode;
+  /** True if the member's own settings have a TLS listener for clients or peers. */
+  readonly hasOwnTls: boolean;
+  /** The flags in which the mode overrides the operator's http:// URLs. */
+  readonly plaintextFlags: readonly string[];
+}
 
 export interface UnlistedPeer {
   /** Hexadecimal. */

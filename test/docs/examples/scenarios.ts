@@ -10,6 +10,11 @@ export const EXCEPTIONS: readonly Exception[] = [
     match: /^check (perf|datascale)/,
     reason: "It loads the cluster for up to a minute, and the verdict depends on the machine.",
   },
+  {
+    match: /^cluster tls (allow|require|off|host-step)/,
+    reason:
+      "It needs restarts in between: see securing.long.test.ts and test/ctl/cluster-tls.long.test.ts.",
+  },
   { match: /^downgrade (validate|enable)/, reason: "Only etcd can downgrade to etcd 3.6." },
   {
     match: /--drop-timeline/,
@@ -163,7 +168,7 @@ const SECURE: readonly Step[] = [
   { match: /^cert name/ },
   { match: /^snapshot save/ },
   { match: /^context add/, input: PASSWORD },
-  { match: /^member ok-to-stop|^cluster (roll|exec)/ },
+  { match: /^member ok-to-stop|^cluster (roll|exec|tls status)/ },
   { match: /^cert rotate-ca$|^cert rotate-ca --finish/, input: YES },
   {
     match: /^member replace m3$/,

@@ -154,3 +154,15 @@ destroy_cluster() {
       rm -rf /var/lib/kvorum .config .cache' || return
   done
 }
+
+# Runs application.js on m5 with these arguments, and waits for its first write.
+start_application() {
+  on m5 "echo \$\$ >pid; exec node \"\$CHECKOUT/test/docs/transcript/application.js\" ${*:-http://10.0.0.1:2379}" \
+    >>application.log 2>&1 &
+  application=$!
+  retry eval 'grep -q "^ok /app/$(on m5 "cat pid")-" application.log'
+}
+
+stop_application() { on m5 'kill $(cat pid); rm pid' && wait $application; }
+
+secure_application() { stop_application && start_application "${1:-https://10.0.0.1:2379}" "$TMPDIR/hosts/m1/home/app-tls"; }

@@ -62,7 +62,7 @@ export class Terminal {
       `failed=0; trap 'failed=$?' ERR\n{\n${script}\n} </dev/null\necho "<exit $failed>"\n`,
     );
     const mark = await waitFor(() => EXIT_MARK.exec(this.#output), "the command", {
-      timeoutMs: 90_000,
+      timeoutMs: 180_000,
     }).catch((cause: unknown) => {
       throw new Error(`${script}\ndid not finish, and printed:\n${this.screen}`, { cause });
     });

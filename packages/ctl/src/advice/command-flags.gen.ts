@@ -39,6 +39,11 @@ export interface CommandFlags {
   "cluster exec": "dry-run";
   "cluster rescue": "yes" | "dry-run" | "wal-dir" | "from" | "identity" | "skip-archive";
   "cluster roll": "dry-run" | "all-at-once" | "allow-downtime" | "start-over" | "settle" | "timeout" | "skip";
+  "cluster tls allow": "admin-context" | "cert-file" | "key-file" | "trusted-ca-file";
+  "cluster tls host-step": never;
+  "cluster tls off": never;
+  "cluster tls require": "observe" | "force";
+  "cluster tls status": never;
   "compaction": "physical";
   "completion": never;
   "config list": never;

@@ -23,17 +23,18 @@ import * as traffic from "./traffic/specs.ts";
 import { ui } from "./ui/specs.ts";
 import * as utility from "./utility/specs.ts";
 import { watch } from "./watch/specs.ts";
+import { tls } from "./cluster/tls/specs.ts";
 import { migrate } from "./migrate/specs.ts";
 
 const clusterGroup: CommandSpec = {
   name: "cluster",
   use: "cluster <subcommand>",
-  short: "Restart all members, or recover a lost quorum",
+  short: "Restart or secure all members, or recover a lost quorum",
   example: `  kvorumctl cluster roll -- ssh {host} sudo systemctl restart kvorum
   kvorumctl cluster rescue --dry-run /var/lib/kvorum/data /mnt/old-disk/m2`,
   group: "Cluster maintenance commands",
   extension: true,
-  commands: [exec, rescue.rescue, roll],
+  commands: [exec, rescue.rescue, roll, tls],
 };
 
 /** All commands, in the order in which etcdctl suggests them for a typo. */

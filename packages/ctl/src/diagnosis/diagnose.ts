@@ -26,6 +26,7 @@ import { peers, timeouts } from "./checks/latency.ts";
 import { connections, links, reads } from "./checks/network.ts";
 import { compaction, fragmentation, growth, space } from "./checks/storage.ts";
 import { streams } from "./checks/streams.ts";
+import { tlsMode } from "./checks/tls-mode.ts";
 import { splitBrain } from "./checks/split-brain.ts";
 import { withoutUnsafeAdvice } from "./unsafe-advice.ts";
 import { leases, watchers } from "./checks/workload.ts";
@@ -64,6 +65,7 @@ export const CHECKS: readonly Check[] = [
   fragmentation,
   certificates,
   securitySettings,
+  tlsMode,
   goClients,
   archive,
   backups,

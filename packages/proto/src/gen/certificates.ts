@@ -988,6 +988,11 @@ export interface TrustResponse {
   staleClients: StaleClient[];
   /** Clients whose latest connection during the rotation used another CA. Other members may still list them as stale. */
   renewedClients: StaleClient[];
+  /**
+   * In the TLS mode "allowed", the hosts that have connected without TLS since the member started. They have no name.
+   * Since 0.7.0.
+   */
+  plaintextClients: StaleClient[];
 }
 
 export const TrustResponse: MessageType<TrustResponse> = {
@@ -1002,6 +1007,7 @@ export const TrustResponse: MessageType<TrustResponse> = {
     { name: "trusted_cas", localName: "trustedCas", number: 2, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "stale_clients", localName: "staleClients", number: 3, kind: "message", repeated: true, bigint: false, oneof: undefined, messageType: StaleClient as MessageType<unknown>, enumType: undefined },
     { name: "renewed_clients", localName: "renewedClients", number: 4, kind: "message", repeated: true, bigint: false, oneof: undefined, messageType: StaleClient as MessageType<unknown>, enumType: undefined },
+    { name: "plaintext_clients", localName: "plaintextClients", number: 5, kind: "message", repeated: true, bigint: false, oneof: undefined, messageType: StaleClient as MessageType<unknown>, enumType: undefined },
   ],
 };
 
@@ -1011,6 +1017,7 @@ function emptyTrustResponse(): TrustResponse {
     trustedCas: "",
     staleClients: [],
     renewedClients: [],
+    plaintextClients: [],
   };
 }
 
@@ -1023,6 +1030,7 @@ function createTrustResponse(init?: Partial<TrustResponse>): TrustResponse {
     trustedCas: init.trustedCas ?? "",
     staleClients: init.staleClients ?? [],
     renewedClients: init.renewedClients ?? [],
+    plaintextClients: init.plaintextClients ?? [],
   };
 }
 
@@ -1051,6 +1059,13 @@ function writeTrustResponse(m: TrustResponse, w: BinaryWriter): void {
     writeStaleClient(value, w);
     w.join(mark);
   }
+  for (let i = 0; i < m.plaintextClients.length; i++) {
+    const value = m.plaintextClients[i] as StaleClient;
+    w.byte(42);
+    const mark = w.fork(0);
+    writeStaleClient(value, w);
+    w.join(mark);
+  }
 }
 
 function readTrustResponse(r: BinaryReader, end: number, target?: TrustResponse): TrustResponse {
@@ -1071,6 +1086,10 @@ function readTrustResponse(r: BinaryReader, end: number, target?: TrustResponse)
         break;
       case 34:
         m.renewedClients.push(readStaleClient(r, r.enter()));
+        r.leave();
+        break;
+      case 42:
+        m.plaintextClients.push(readStaleClient(r, r.enter()));
         r.leave();
         break;
       default:

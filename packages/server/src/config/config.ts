@@ -1,5 +1,5 @@
 /** The daemon's configuration: the value of every flag, and the settings that are parsed or combined from flags. */
-import type { StorageEngine } from "@kvorum/proto";
+import type { StorageEngine, TlsModeDetails } from "@kvorum/proto";
 import type { BackupValues } from "../backup/format/backup-values.ts";
 import type { MemberUrl } from "../lib/member-url.ts";
 import { type AuthTokenSettings, authTokenSettings } from "./auth-token.ts";
@@ -39,6 +39,8 @@ export interface Config extends JoinState {
   readonly discovery: DiscoverySettings | undefined;
   readonly clientTls: TlsSettings;
   readonly peerTls: TlsSettings;
+  /** The flags already reflect this mode. */
+  readonly tlsMode?: TlsModeDetails;
   readonly authToken: AuthTokenSettings;
   readonly backup: BackupValues;
   readonly initialRestore: InitialRestore | undefined;

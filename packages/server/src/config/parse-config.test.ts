@@ -57,7 +57,9 @@ test("a corrupt saved join file is rejected with a one-line error", () => {
     flags: { name: "m4" },
     files: ["cert-file"],
   };
-  const saved = (text: string): Partial<ConfigInput> => ({ readSaved: () => Buffer.from(text) });
+  const saved = (text: string): Partial<ConfigInput> => ({
+    readSaved: (path) => (path.endsWith("settings.json") ? Buffer.from(text) : undefined),
+  });
   assert.equal(run([], saved(JSON.stringify(record))).name, "m4");
   const { flags: _, ...withoutFlags } = record;
   const cases = [
@@ -840,7 +842,8 @@ test("--auto-join keeps the saved listeners and TLS of a member that has joined"
   const saved = (flags: Record<string, string>): Partial<ConfigInput> => {
     const files = ["cert-file", "key-file", "peer-cert-file", "peer-key-file"];
     const settings = { invitation: "", memberId: "1", clusterId: "2", flags, files };
-    return { readSaved: () => Buffer.from(JSON.stringify(settings)) };
+    const bytes = Buffer.from(JSON.stringify(settings));
+    return { readSaved: (path) => (path.endsWith("settings.json") ? bytes : undefined) };
   };
   assert.equal(autoJoinUrls([], saved({}))[0], "https://0.0.0.0:2379");
   const url = "https://10.0.0.2:3379";

@@ -25,6 +25,7 @@ import { findJoinSource, type JoinFiles, type JoinStep } from "./join-step.ts";
 import { applyLegacySettings } from "./legacy-settings.ts";
 import type { ConfigNotice } from "./notice.ts";
 import { readTextFile } from "./text-file.ts";
+import { applyTlsMode } from "./tls-mode.ts";
 import { validateConfig } from "./validate.ts";
 import { tlsWarnings } from "./validate-tls.ts";
 import type { Yaml } from "./yaml-file.ts";
@@ -168,11 +169,13 @@ function resolve(commandLine: FlagSet, input: ConfigInput): ConfigResult {
     applyLegacySettings(flags, onCommandLine);
     expandPaths(flags, input);
     applyAutoJoinName(flags, input.hostName ?? "");
+    const explicit = new Set(flags.setNames);
     const joinInput = { ...input, source, hasConfigFile };
     const { notices: joinNotices, ...joining } = input.resolveJoin(flags, joinInput);
     notices.push(...joinNotices);
     applyAutoJoinUrls(flags);
-    const config = buildConfig(flags, hasConfigFile, joining);
+    const tlsMode = applyTlsMode(flags, input.readSaved, explicit);
+    const config = { ...buildConfig(flags, hasConfigFile, joining), tlsMode };
     validateConfig(config, flags);
     return {
       kind: "run",

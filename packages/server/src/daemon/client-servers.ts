@@ -76,7 +76,7 @@ export class ClientServers {
   }
 
   /** Creates the servers. Until `serve` is called, they receive only requests for the diagnosis. */
-  prepare({ api, http, pathHandlers, audit }: ClientService): void {
+  prepare({ api, http, pathHandlers, audit, plaintextClients }: ClientService): void {
     const { "host-whitelist": hosts, cors: origins } = this.#config.flags;
     const checked = withHostAndCorsChecks(createClientHttp(http, pathHandlers), { hosts, origins });
     const onHttp1 = audit?.observeHttp(checked) ?? checked;
@@ -103,9 +103,10 @@ export class ClientServers {
           (group.traffic === "grpc" ? starting : listeners[this.#phase])(...call),
       });
       this.#servers.push(server);
-      group.ports.prepare((socket) =>
-        (getClientPurpose(socket)?.kind === "invitation" ? joiners : server).accept(socket),
-      );
+      group.ports.prepare((socket) => {
+        plaintextClients?.add(socket);
+        (getClientPurpose(socket)?.kind === "invitation" ? joiners : server).accept(socket);
+      });
     }
   }
 

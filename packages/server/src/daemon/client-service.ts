@@ -12,6 +12,8 @@ import type { ClientHttpOptions, PathHandler } from "../http/client-http.ts";
 import { HealthCounts } from "../http/health-counts.ts";
 import { Gateway } from "../json-gateway/gateway.ts";
 import type { InvariantError } from "../lib/assert.ts";
+import { createMixedApi } from "../lifecycle/secure/mixed-api.ts";
+import { PlaintextClients } from "../lifecycle/secure/plaintext-clients.ts";
 import { clientSlicer } from "../member/client-slicer.ts";
 import { MemberApi } from "../member/member-api.ts";
 import type { KvorumMember } from "../features.ts";
@@ -47,6 +49,8 @@ export interface ClientService {
   readonly http: ClientHttpOptions;
   /** Additional HTTP services, each under its own path. */
   readonly pathHandlers: readonly PathHandler[];
+  /** Present in the TLS mode `allowed`. */
+  readonly plaintextClients?: PlaintextClients | undefined;
   readonly audit?: Audit | undefined;
 }
 
@@ -59,6 +63,8 @@ export async function createClientService(
   const interceptors = [...options.interceptors, ...debugging.interceptors];
   const clientApi = MemberApi.forClients(member);
   const certificates = certificateMethods(clientApi, pki);
+  const plaintextClients =
+    config.tlsMode?.mode === "allowed" ? new PlaintextClients(env.clock) : undefined;
   const baseApi = createApi({
     member: clientApi,
     clock: env.clock,
@@ -66,7 +72,11 @@ export async function createClientService(
     slowRequestMs: config.flags["warning-unary-request-duration"],
     onInvariantViolation,
     getDetails,
-    extensions: [...member.apiExtensions(clientApi), { methods: certificates }],
+    extensions: [
+      ...member.apiExtensions(clientApi),
+      { methods: certificates },
+      ...(plaintextClients === undefined ? [] : [createMixedApi(plaintextClients)]),
+    ],
   });
   const { audit } = options;
   const unaudited = { ...baseApi, interceptors: [...interceptors, ...baseApi.interceptors] };
@@ -100,7 +110,7 @@ export async function createClientService(
     const { createV2Service } = await import("./v2-service.ts");
     pathHandlers.push(createV2Service(member, { ...options, errorToStatus: api.errorToStatus }));
   }
-  return { api, http, pathHandlers, audit };
+  return { api, http, pathHandlers, audit, plaintextClients };
 }
 
 function createGateway(

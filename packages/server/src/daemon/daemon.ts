@@ -167,6 +167,7 @@ export class Daemon {
         moves: mover.details,
         autoJoin: config.flags["auto-join"],
         security: getSecurityDetails(config, tls, this.#tokenKey),
+        tls: config.tlsMode,
         unlistedPeers: this.#peers.unlistedPeers,
       }),
       pki: tls.pki,

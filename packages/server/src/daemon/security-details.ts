@@ -52,6 +52,12 @@ export function getSecurityDetails(
   tokenKey: string | undefined,
 ): SecurityDetails {
   const { clientTls, peerTls, flags } = config;
+  const common = {
+    ...describeTokens(config, tokenKey),
+    "audit-log": flags["audit-log"] === "" ? NONE : "set",
+  };
+  // The members enter and leave this mode one at a time, and `status` reports the mode itself.
+  if (config.tlsMode?.mode === "allowed") return common;
   const client = describeTrust(clients, clientTls);
   const peer = describeTrust(peers, peerTls);
   // A CA file makes the certificate mandatory, but only the flag makes its common name a user.
@@ -76,7 +82,6 @@ export function getSecurityDetails(
       "tls-min-version": clientTls.minVersion.replace("v", ""),
       "cipher-suites": summarize(flags["cipher-suites"], "suite"),
     }),
-    ...describeTokens(config, tokenKey),
-    "audit-log": flags["audit-log"] === "" ? NONE : "set",
+    ...common,
   };
 }

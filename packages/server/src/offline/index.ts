@@ -7,6 +7,7 @@ import type { LogLevel } from "../env/env.ts";
 import { createNodeEnv } from "../env/node-env.ts";
 import { RootFileSystem } from "../env/root-file-system.ts";
 import type { MoveOptions, MoveResult } from "../lifecycle/move/record-moves.ts";
+import type { TlsHost } from "../lifecycle/secure/tls-host.ts";
 import type { IssuedClientCertificate } from "../pki/issuer.ts";
 import type { ArchiveOptions, BackupArchive, RestoredState } from "../backup/restore/api.ts";
 import type { FileDifference } from "../snapshot-file/offline/compare-files.ts";
@@ -29,6 +30,8 @@ export { dumpWal, type WalDumpItem } from "../wal/dump-wal.ts";
 export { openObject, type OpenedObject } from "./objects.ts";
 export { findGoRejection, type GoRejection } from "../tls/go-compatibility.ts";
 export type { MoveOptions, MoveResult } from "../lifecycle/move/record-moves.ts";
+export type { HostReport, TlsHost } from "../lifecycle/secure/tls-host.ts";
+export type { OwnCertificateFiles } from "../config/tls-mode.ts";
 export type { RestoreTarget } from "../backup/format/restore-plan.ts";
 export type { RetentionPolicy } from "../backup/format/retention.ts";
 export type { TimelineSummary } from "../backup/format/summary.ts";
@@ -173,6 +176,12 @@ export async function issueMemberCertificate(
 export async function moveMembers(options: MoveOptions): Promise<MoveResult> {
   const { recordMoves } = await import("../lifecycle/move/record-moves.ts");
   return recordMoves(await createDeps("error"), options);
+}
+
+/** Opens a running member's data directory for the steps of `kvorumctl cluster tls`. */
+export async function openTlsHost(dataDir: string): Promise<TlsHost> {
+  const host = await import("../lifecycle/secure/tls-host.ts");
+  return new host.TlsHost(await createDeps("error"), dataDir);
 }
 
 /** Has the running member of a data directory give root a random password, and returns that password. */

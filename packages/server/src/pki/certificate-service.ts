@@ -121,15 +121,15 @@ export class CertificateService {
     });
   }
 
-  /** Changes whenever a peer joins, leaves, reconnects or is upgraded, and with the shared names. Undefined while a peer is disconnected. */
+  /** Changes whenever a peer joins, leaves, reconnects, changes its URLs or is upgraded, and with the shared names. Undefined while a peer is disconnected. */
   #describeConnections(): string | undefined {
     const { cluster, names } = this.#options;
     const peers = cluster.members().filter(({ id }) => id !== cluster.localId);
     const times = peers.map(({ id }) => cluster.connectedSince(id));
-    const releases = cluster.members().map(({ release }) => release);
+    const entries = cluster.members().map(({ release, peerURLs }) => [release, peerURLs]);
     return times.includes(undefined)
       ? undefined
-      : [...times, ...releases, names.lists.shared].join();
+      : [...times, ...entries, names.lists.shared].join();
   }
 
   async issue({ user, csr, ttl }: CertificateIssueRequest): Promise<IssuedClientCertificate> {

@@ -98,7 +98,9 @@ function plaintextPeers(members: readonly MemberState[]): readonly Finding[] {
         severity: "warning",
         problem: `${url} accepts peers without TLS, although other peer ports require a certificate: anyone who can reach it can ${OPEN_RISKS.peer}`,
         next: [
-          step`use https: in its --listen-peer-urls, and in its peer URLs (${kvorumctl("member update")})`,
+          member.about?.tls?.mode === "allowed"
+            ? kvorumctl("cluster tls status")
+            : step`use https: in its --listen-peer-urls, and in its peer URLs (${kvorumctl("member update")})`,
         ],
       })),
   );
@@ -110,7 +112,7 @@ function exposureFindings(member: MemberState, isAuthEnabled: boolean): readonly
   return Object.keys(LISTENER_FLAGS).flatMap((kind) => {
     const ofKind = listeners.filter((listener) => listener.kind === kind);
     const listener = ofKind.find(({ url }) => url.startsWith("http:")) ?? ofKind[0];
-    const exposure = listener && describeExposure(listener, isAuthEnabled);
+    const exposure = listener && describeExposure(listener, isAuthEnabled, member);
     return exposure === undefined ? [] : [{ where: member.name, severity: "warning", ...exposure }];
   });
 }
@@ -125,6 +127,7 @@ const OPEN_RISKS: Readonly<Record<ListenerDetails["kind"], string>> = {
 function describeExposure(
   { kind, url, requiresCertificate }: ListenerDetails,
   isAuthEnabled: boolean,
+  { about }: MemberState,
 ): Pick<Finding, "problem" | "next"> | undefined {
   const hasTls = !url.startsWith("http:");
   // Users and roles protect neither the peer port nor the metrics.
@@ -143,8 +146,13 @@ function describeExposure(
   const authenticate = hasUsers
     ? step`${kvorumctl("user add", ["root"])} && ${kvorumctl("auth enable")}`
     : `${flag}client-cert-auth ${flag}trusted-ca-file=FILE`;
+  const choice = `listen on private addresses only (--${LISTENER_FLAGS[kind]}), or secure it:`;
+  if (!hasTls && kind !== "metrics" && about?.tls?.hasOwnTls === false && about.autoJoin !== true) {
+    const route = step`follow docs/secure-running-cluster.md; for the next step: ${kvorumctl("cluster tls status")}`;
+    return { problem, next: [choice, route] };
+  }
   const next = [
-    `listen on private addresses only (--${LISTENER_FLAGS[kind]}), or secure it:`,
+    choice,
     ...(hasTls ? [] : [`${flag}cert-file=FILE ${flag}key-file=FILE, and https: in its URLs`]),
     ...(isAuthenticated ? [] : [authenticate]),
   ];

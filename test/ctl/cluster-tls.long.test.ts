@@ -1,0 +1,129 @@
+/** `cluster tls` on three members: interruptions, skipped steps, the way back, and the operator's own certificates. */
+import assert from "node:assert/strict";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { ClusterCertificates } from "../harness/cluster-certificates.ts";
+import type { Member } from "../harness/member.ts";
+import { launcher } from "../harness/server-kind.ts";
+import { Writer } from "../harness/writer.ts";
+import { ALLOW, OFF, Operator, REQUIRE, startPlaintextCluster } from "./cluster-tls-fixture.ts";
+
+const hasMode = ({ dataDir }: Member): boolean => existsSync(join(dataDir, "joined/tls-mode.json"));
+const through = (script: string): string[] => [
+  "--",
+  "sh",
+  "-c",
+  script,
+  "sh",
+  ...launcher("kvorumctl"),
+];
+
+test("an interrupted run resumes, sends no key, and every step can be undone", async (t) => {
+  const { cluster, plain, admin, restart, updatePeerUrls } = await startPlaintextCluster(t, 3, {
+    "member-cert-ttl": "1h",
+  });
+  await plain.fails(/m0: exec: "no-such-ssh"/, ALLOW, "--", "no-such-ssh");
+  for (const step of ["install", "record"]) {
+    const script = `in=$(cat); case {name}$in in m1*'"${step}"'*) exit 255;; esac; printf %s "$in" | "$@"`;
+    await plain.fails(/m1: exit status 255/, ALLOW, ...through(script));
+  }
+  assert.deepEqual(cluster.members.map(hasMode), [true, false, false]);
+  await restart();
+  const resumed = await plain.out(
+    ALLOW,
+    ...through('echo Welcome; tee -a wire | "$@" | tee -a wire'),
+  );
+  assert.match(resumed, /^Issued certificates for m1, m2\.\nTLS will be allowed on m1, m2 /);
+  const wire = readFileSync(join(cluster.dir, "wire"), "utf8");
+  assert.deepEqual([wire.includes("CERTIFICATE"), wire.includes("PRIVATE KEY")], [true, false]);
+  await restart();
+  assert.match(await plain.out(`${ALLOW} -o json`), /"changed": ?false/);
+  await admin.fails(/TLS is allowed, but not yet required/, "status");
+  await updatePeerUrls("https");
+  for (const member of cluster.members.slice(1)) await member.waitForLog("a signer renewed");
+  for (const path of ["issue", "issue-member", "add-signer", "rotate-ca", "save-ca"]) {
+    const url = `${cluster.member(0).clientUrl}/v3/kvorum/cert/${path}`;
+    const response = await fetch(url, {
+      method: "POST",
+      body: "{}",
+      headers: { connection: "close" },
+    });
+    assert.match(await response.text(), /only clients that have a certificate/);
+  }
+  await plain.fails(/this command itself uses plaintext/, REQUIRE);
+  await admin.eventually(REQUIRE);
+  await restart();
+
+  await admin.fails(/TLS is required on m0, m1, m2/, OFF);
+  await admin.out(ALLOW);
+  await restart();
+  const writer = Writer.to(cluster, { intervalMs: 50, timeoutMs: 30_000, isStrict: true });
+  t.after(() => writer.stop());
+  await plain.fails(/dial each other with TLS/, OFF);
+  await updatePeerUrls("http");
+  await admin.fails(/this command itself uses TLS/, OFF);
+  await plain.eventually(OFF);
+  await restart();
+  assert.match(await plain.eventually("status"), /All is well/);
+  assert.doesNotMatch(await plain.out(ALLOW), /Created/);
+  await restart();
+  await admin.out("put again 1");
+  await writer.verify();
+  await writer.stop();
+});
+
+test("peer URLs that are updated too early, or whose handshakes fail, cost no quorum", async (t) => {
+  const { cluster, plain, admin, restart, updatePeerUrls } = await startPlaintextCluster(t, 3);
+  const writer = Writer.to(cluster, { intervalMs: 50, timeoutMs: 30_000, isStrict: true });
+  t.after(() => writer.stop());
+  await updatePeerUrls("https");
+  await writer.waitForPuts(20);
+  await plain.out(ALLOW);
+  const strict = cluster.member(2);
+  strict.flags["peer-cert-allowed-cn"] = "m2";
+  await restart();
+  await admin.fails(/still dials http:/, `${REQUIRE} --force`);
+  await strict.stop();
+  delete strict.flags["peer-cert-allowed-cn"];
+  await strict.start();
+  await admin.eventually(`${REQUIRE} --force`);
+  await writer.verify();
+  await writer.stop();
+});
+
+test("the operator's certificates are checked on all hosts first, and serve a cluster with auth", async (t) => {
+  const { cluster, plain, admin, restart, updatePeerUrls } = await startPlaintextCluster(t, 3);
+  const { dir, members } = cluster;
+  const { ca, caFile, root } = new ClusterCertificates(dir);
+  const issue = (name: string, host: string) =>
+    ca.issueFiles(dir, name, { commonName: name, hosts: [host] });
+  const { certFile, keyFile } = issue("m0", "127.0.0.1");
+  const files = `--cert-file=${certFile} --key-file=${keyFile}`.replaceAll("/m0", "/{name}");
+  const allow = `${ALLOW} ${files} --trusted-ca-file=${caFile}`;
+  await plain.fails(/must all be absolute paths/, `${ALLOW} ${files}`);
+  await plain.fails(/m1: .*no such file/, allow);
+  issue("m1", "127.0.0.1");
+  issue("m2", "other.example");
+  await plain.fails(/m2: .* is not valid for 127\.0\.0\.1/, allow);
+  assert.deepEqual(members.filter(hasMode), []);
+  issue("m2", "127.0.0.1");
+  const endpoints = members.map(({ endpoint }) => `https://${endpoint}`).join();
+  await new Operator(dir, `--endpoints=${endpoints}`).out(
+    `context add kvorum --cacert=${caFile} --cert=${root.certFile} --key=${root.keyFile}`,
+  );
+  await plain.fails(/context kvorum is already in use/, ALLOW);
+  await cluster.member(2).stop();
+  await plain.fails(/m2 cannot be checked/, allow);
+  await cluster.member(2).start();
+  await plain.out("user add root:secret");
+  await plain.out("auth enable");
+  await plain.out(`${allow} --user=root:secret`);
+  await restart();
+  await updatePeerUrls("https", admin);
+  await admin.eventually(REQUIRE);
+  await restart();
+  assert.match(await admin.eventually("status"), /All is well/);
+  assert.match(await admin.out("cluster tls status"), /(m\d +required +https:\S+\n){3}/);
+  for (const { clientUrl } of members) await assert.rejects(fetch(`${clientUrl}/version`));
+});
