@@ -43,12 +43,13 @@ async function runStep(terminal: Terminal, { line, host, command, shown }: Step)
   return printed;
 }
 
-async function follow(terminal: Terminal, path: string): Promise<void> {
-  const original = readFileSync(path, "utf8");
-  const steps = parsePage(original);
-  assert.ok(steps.some(({ shown }) => shown?.text) || isRewriting, "the page shows no output");
+/** With `rewrite`, output that differs is passed to it instead of failing the test. */
+export async function followSteps(
+  terminal: Terminal,
+  steps: readonly Step[],
+  rewrite?: (offset: number, length: number, output: string) => void,
+): Promise<void> {
   const realValues = new Map<string, string>();
-  let page = original;
   for (const step of steps) {
     const { line, shown } = step;
     let { command } = step;
@@ -61,18 +62,29 @@ async function follow(terminal: Terminal, path: string): Promise<void> {
       return values !== undefined;
     };
     if (isMatch(shown.text)) continue;
-    if (!isRewriting || shown.offset === undefined) {
+    if (rewrite === undefined || shown.offset === undefined) {
       assert.fail(`line ${line}: ${command}\nprinted:\n${printed}\nexpected:\n${shown.text}`);
     }
-    const offset = shown.offset + page.length - original.length;
     const output = printed
       .replace(/(?<=[^\n])$/, "\n")
       .replaceAll(/ +$/gm, "")
       .replaceAll(/(kvorum1_.{4})[\w-]+/g, "$1…");
     isMatch(output);
-    page = page.slice(0, offset) + output + page.slice(offset + shown.text.length);
-    writeFileSync(path, page);
+    rewrite(shown.offset, shown.text.length, output);
   }
+}
+
+async function follow(terminal: Terminal, path: string): Promise<void> {
+  const original = readFileSync(path, "utf8");
+  const steps = parsePage(original);
+  assert.ok(steps.some(({ shown }) => shown?.text) || isRewriting, "the page shows no output");
+  let page = original;
+  const rewrite = (offset: number, length: number, output: string): void => {
+    const start = offset + page.length - original.length;
+    page = page.slice(0, start) + output + page.slice(start + length);
+    writeFileSync(path, page);
+  };
+  await followSteps(terminal, steps, isRewriting ? rewrite : undefined);
 }
 
 /** `tools` are the other programs that the page's commands need. */
