@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { createPrivateKey } from "node:crypto";
 import { test } from "node:test";
+import { EtcdError, GrpcCode } from "@kvorum/proto";
 import { nodeRandom } from "../env/node-env.ts";
 import { getPurpose } from "../lib/certificate-purpose.ts";
 import { Prng } from "../lib/testing/prng.ts";
@@ -51,6 +52,19 @@ test("an invited member gets a certificate in its name and no CA key, also throu
     cluster.join(4n, 2n),
     /no signer can issue a certificate: start member "m1"/,
   );
+});
+
+test("a signer asks a member that was starting again at its next check", async () => {
+  const cluster = await PkiTestCluster.create(2);
+  cluster.clock.advance(DAY_MS);
+  cluster.member(2n).hosts.push("moved");
+  cluster.onRequest = () => {
+    throw new EtcdError(GrpcCode.Unavailable, "the member is starting");
+  };
+  await cluster.check();
+  cluster.onRequest = () => undefined;
+  await cluster.check();
+  assert.equal(leaf(cluster, 2n).checkHost("moved"), "moved");
 });
 
 test("a signer does not sign for a member that has started", async () => {

@@ -44,9 +44,9 @@ function quietInterval(observations: readonly Observation[], ttlMs: number): num
   return Math.min(...[ttlMs, ...lifetimes].map((ms) => checkInterval(ms, QUIET_INTERVAL_MS_MAX)));
 }
 
-/** A member that rejects the request, such as one of an older release, will do so again. */
+/** A member that rejects the request, such as one of an older release, will do so again, unless it was starting. */
 function hasResponded({ error }: Observation): boolean {
-  return error === undefined || error instanceof EtcdError;
+  return error === undefined || (error instanceof EtcdError && error.code !== GrpcCode.Unavailable);
 }
 
 export interface CertificateServiceOptions extends Omit<AdmissionOptions, "env"> {
