@@ -19,6 +19,8 @@ function findCalls(line: string, program: string): string[][] {
   const tokens = [...(line.match(TOKEN) ?? []), ";"];
   return tokens.flatMap((token, position) => {
     if (token !== program) return [];
+    // `cluster tls` appends the arguments of the kvorumctl that it starts.
+    if (position > 0 && line.startsWith("kvorumctl cluster tls ")) return [];
     const rest = tokens.slice(position + 1);
     const words = rest.slice(
       0,
