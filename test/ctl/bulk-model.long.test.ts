@@ -107,7 +107,7 @@ async function maybeCompactOrPurge(model: Model): Promise<void> {
   model.purges.push({ revision, covers: (key) => (isExact ? key === name : key.startsWith(name)) });
 }
 
-/** The later commands then copy, overwrite and restore keys that have leases. */
+/** Ends with the revocation of the lease, because the model lacks the rules by which `undo` skips leased keys. */
 async function putWithTtl(model: Model): Promise<void> {
   const countLeases = async () => (await client.lease.leases()).leases.length;
   const [key, before] = [model.key(), await countLeases()];
@@ -122,7 +122,12 @@ async function putWithTtl(model: Model): Promise<void> {
     value === undefined ? [1, before] : [0, before + 1],
     stderr,
   );
-  if (value !== undefined) model.keys = new Map(model.keys).set(key, value);
+  if (value !== undefined) {
+    model.keys = new Map(model.keys).set(key, value);
+    assert.deepEqual((await read()).keys, model.keys);
+    await client.lease.revoke((await client.kv.get(key))!.lease);
+    model.keys.delete(key);
+  }
   model.states.push(await read());
   assert.deepEqual(model.states.at(-1)!.keys, model.keys);
 }
