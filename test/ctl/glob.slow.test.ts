@@ -50,6 +50,8 @@ test("snapshots and the history are filtered and sorted alike", async () => {
     const flags = `${source} --sort-by VERSION --order DESCEND -o raw`;
     assert.equal(await out(`get --glob /h/*/x ${flags}`), "12");
     assert.equal(await out(`get --prefix /h/ ${flags}`), "123");
+    assert.equal(await out(`get --glob /h/*/y --limit 1 ${flags}`), "3");
+    assert.equal(await out(`get --prefix /h/ --limit 1 --order DESCEND ${source} -o raw`), "3");
   }
 });
 

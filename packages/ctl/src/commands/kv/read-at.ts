@@ -30,8 +30,11 @@ export async function readAt(
     if (!(error instanceof EtcdError) || !error.is(EtcdErrors.compacted)) throw error;
   }
   const incomplete = new IncompleteRanges(revision);
+  // The history would apply the request's limit before the keys are filtered, sorted and counted.
+  const { key, rangeEnd } = request;
   async function* pages(): AsyncGenerator<readonly KeyValue[]> {
-    for await (const { kvs } of incomplete.track(history.pages(request, { revision }))) yield kvs;
+    for await (const { kvs } of incomplete.track(history.pages({ key, rangeEnd }, { revision })))
+      yield kvs;
   }
   const response = await select(pages());
   if (incomplete.warning !== undefined) {
@@ -40,7 +43,6 @@ export async function readAt(
       io.err(`Warning: ${incomplete.warning}, so keys may be missing\n`);
     }
   }
-  const { key } = request;
   const { header } = await store.call((options) =>
     store.client.kv.range({ key, keysOnly: true }, options),
   );
