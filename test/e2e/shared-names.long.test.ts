@@ -29,7 +29,7 @@ test("names reach a member that was down, and survive a rotation, a restore and 
   await host.ctl("cert", "status");
 
   await host.ctl("snapshot", "save", "saved.db");
-  for (const member of members.values()) await member.stop("SIGKILL");
+  for (const member of members.values()) await member.kill();
   await host.ctl("cluster", "rescue", host.dataDir, "--yes");
   await cluster.restart("m1");
   assert.ok(await cluster.serves((await cluster.invite("m4")).client, "store.test"));

@@ -37,8 +37,7 @@ export class InitCluster {
   ): Promise<InitCluster> {
     const cluster = new InitCluster(await InitHost.create());
     t.after(async () => {
-      for (const member of cluster.members.values())
-        if (member.running) await member.stop("SIGKILL");
+      for (const member of cluster.members.values()) if (member.running) await member.kill();
     });
     cluster.host.bin = bin;
     const { code, stderr } = await cluster.host.init(...initArgs);
