@@ -62,6 +62,7 @@ test("bad input changes nothing", async () => {
   const cases = [
     [["m2"], /MEMBER=ADDRESS/],
     [["m2=127.0.2.2", "m9=127.0.2.9"], /no member has the name or ID "m9"/],
+    [["m2=http://127.0.2.2:2380"], /would turn off peer TLS for m2/],
     [["m2=0.0.0.0"], /invalid address/],
     [[`m2=${cluster.peerUrls.get("m3")}`], /m2 and m3 would both have/],
     [["m2=127.0.2.2", "--listen-client-urls=http://127.0.2.2:2379"], /must use https/],
@@ -132,4 +133,36 @@ test("running members exchange their peer URLs", async () => {
   for (const name of NAMES) await move(name, `m2=${third}`, `m3=${second}`);
   await restart("m2", "m3");
   await assertMoved(["127.0.3.1", "127.0.3.3", "127.0.3.2"]);
+});
+
+test("running members are renumbered one at a time", async () => {
+  const hosts = ["127.0.4.1", "127.0.4.2", "127.0.4.3"];
+  const pairs = NAMES.map((name, index) => `${name}=${hosts[index]}`);
+  for (const name of NAMES) await move(name, ...pairs);
+  for (const name of NAMES) {
+    await cluster.out("member", "ok-to-stop", name, "--wait");
+    await restart(name);
+    await cluster.out("member", "wait", name);
+  }
+  await assertMoved(hosts);
+});
+
+test("after `member update`, the CA can be rotated, and the advice completes the change", async () => {
+  for (const [id, , , url] of await listMembers()) {
+    await cluster.out("member", "update", id!, `--peer-urls=${url!.replace(".4.", ".5.")}`);
+  }
+  await cluster.out("cert", "rotate-ca");
+  await cluster.out("cert", "rotate-ca", "--finish", "--force");
+  for (const name of NAMES.toReversed()) {
+    const advice = new RegExp(`restart it: kvorumctl member move (${name}=\\S+)`);
+    const [, pair] = await waitFor(
+      async () => advice.exec(await cluster.advice("status")),
+      "the advice",
+    );
+    await move(name, pair!);
+    await cluster.out("member", "ok-to-stop", name, "--wait");
+    await restart(name);
+    await cluster.out("member", "wait", name);
+  }
+  await assertMoved(["127.0.5.1", "127.0.5.2", "127.0.5.3"]);
 });

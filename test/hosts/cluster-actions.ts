@@ -7,6 +7,7 @@ import { addAndRemove } from "./add-and-remove.ts";
 import { TRIAL_KEY, waitUntilArchived } from "./archive-checks.ts";
 import { tryCommand } from "./data-actions.ts";
 import { type Host, LONG_WAIT, succeeded } from "./network.ts";
+import { peerUrlUpdate } from "./peer-url-update.ts";
 import { rejoin, replaceInPlace, rescueFrom, rotateCa, tokenOf } from "./repairs.ts";
 import { okToStop, roll } from "./roll-actions.ts";
 import type { Action, Prepare, Round } from "./round.ts";
@@ -242,6 +243,7 @@ export const MEMBER_ACTIONS: Readonly<Record<string, Prepare>> = {
   move,
   "add-and-remove": addAndRemove,
   "address-change": addressChange,
+  "peer-url-update": peerUrlUpdate,
   upgrade,
   roll,
   "ok-to-stop": okToStop,
