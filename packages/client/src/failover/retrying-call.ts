@@ -106,11 +106,18 @@ export class RetryingCall<Result> {
     const { options, check } = this.#spec;
     for (let count = 1; ; count++) {
       const route = await this.#router.route(scope, options, this.#demand(scope));
-      if (check !== undefined && !(await this.#passes(check, route, scope, count))) continue;
+      const passed = check && (await this.#passes(check, route, scope, count));
+      if (passed === false) continue;
       scope.throwIfDone();
       const sentAt = performance.now();
       try {
-        const result = await this.#attempt(route, scope, sentAt, hedging);
+        const attempt = this.#attempt(route, scope, sentAt, hedging);
+        if (passed) {
+          // The check's error explains a failed attempt, so it takes precedence.
+          await Promise.allSettled([attempt]);
+          await scope.race(passed.pending);
+        }
+        const result = await attempt;
         this.#spec.onResult?.(result, route.connection.endpoint.text);
         return result;
       } catch (thrown) {
@@ -135,12 +142,15 @@ export class RetryingCall<Result> {
     route: Route,
     scope: CallScope,
     count: number,
-  ): Promise<boolean> {
+  ): Promise<false | Awaited<ReturnType<EndpointCheck>>> {
     const { connection } = route;
     const hasChoice = this.#router.hasChoice(this.#spec.options);
     try {
-      await scope.pauseDeadlineDuring(() => check(connection.endpoint.text, hasChoice));
-      return true;
+      const passed = await scope.pauseDeadlineDuring(() =>
+        check(connection.endpoint.text, hasChoice),
+      );
+      // A check in JavaScript may resolve to anything.
+      return passed && passed.pending instanceof Promise ? passed : undefined;
     } catch (error) {
       const canMove = hasChoice && count < ATTEMPTS_MAX;
       if (!canMove || !(error instanceof EtcdError && isEndpointFailure(error))) throw error;

@@ -80,10 +80,11 @@ export class CallScope {
   }
 
   /** Extends the deadline by the duration of `work`. Nothing else may wait on this scope meanwhile. */
-  async pauseDeadlineDuring(work: () => Promise<void>): Promise<void> {
+  async pauseDeadlineDuring<T>(work: () => Promise<T>): Promise<T> {
     const start = performance.now();
-    await work();
+    const result = await work();
     this.#expiresAt += performance.now() - start;
+    return result;
   }
 
   /** Calls `listener` on abort. Returns a function that removes the listener. */

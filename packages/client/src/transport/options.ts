@@ -84,9 +84,13 @@ export interface TransportOptions {
  * Called with the target endpoint before each attempt. If it rejects, the call fails, except that it moves to another
  * endpoint after an error that is specific to this one, such as `clusterIdMismatch`. Its duration does not
  * count toward the call's timeout, so it needs its own timeout. `hasChoice` is false if the call can go nowhere else,
- * in which case the client neither sends nor checks a cluster ID.
+ * in which case the client neither sends nor checks a cluster ID. If it resolves to `pending`, the request is sent at
+ * once, and the call fails if that promise rejects.
  */
-export type EndpointCheck = (endpoint: string, hasChoice?: boolean) => Promise<void>;
+export type EndpointCheck = (
+  endpoint: string,
+  hasChoice?: boolean,
+) => Promise<void | { readonly pending: Promise<void> }>;
 
 export type ClientLog = (
   level: "debug" | "warn",

@@ -26,8 +26,15 @@ function createVerifiedClient(options: ClientOptions, verify: Verify | undefined
     guard: (method, request) => {
       const check = options.guard?.(method, request);
       return async (endpoint, hasChoice = false) => {
-        await verify(client, endpoint, { isWrite: isMutation(method, request), hasChoice });
-        await check?.(endpoint);
+        const isWrite = isMutation(method, request);
+        const pending = verify(client, endpoint, { isWrite, hasChoice });
+        // A read without a login reveals no secret, so only its result waits for the check.
+        if (!isWrite && !hasChoice && options.authToken === undefined && check === undefined) {
+          pending.catch(() => undefined);
+          return { pending };
+        }
+        await pending;
+        return check?.(endpoint);
       };
     },
   });
