@@ -17,6 +17,7 @@ export class RemovalNotice {
   /** The member behind each endpoint of the command. No member advertises the address of a tunnel. */
   readonly #responders = new Map<string, bigint>();
   readonly #removed = new Set<bigint>();
+  #quiet: Client | undefined;
   #previous: (Listing & { readonly clusterId: string }) | undefined;
 
   constructor(contexts: readonly Context[], flags: FlagValues, io: Io) {
@@ -25,12 +26,20 @@ export class RemovalNotice {
     this.#io = io;
   }
 
-  /** Reads the members before the change. The command itself reports a failure. */
-  start(client: Client, timeoutMs: number): void {
+  /** Reads the members before the change. `quiet` asks the other endpoints, and must not report one that is down. */
+  start(client: Client, quiet: Client, timeoutMs: number): void {
     const options = { linearizable: false, hasLeader: true, timeoutMs };
-    for (const endpoint of client.endpoints) {
-      client.cluster.memberList({ ...options, endpoint }).catch(() => undefined);
-    }
+    this.#quiet = quiet;
+    void Promise.allSettled([
+      client.cluster.memberList(options),
+      ...client.endpoints
+        .slice(1)
+        .map((endpoint) => quiet.cluster.memberList({ ...options, endpoint })),
+    ]);
+  }
+
+  close(): void {
+    this.#quiet?.close();
   }
 
   readonly onMembers: NonNullable<ClientOptions["onMembers"]> = ({ header, members }, endpoint) => {

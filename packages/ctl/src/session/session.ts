@@ -329,13 +329,14 @@ async function connect(
     },
   ).catch((error: unknown) => explainLoginFailure(error, commandName, io));
   route?.start(client);
-  notice?.start(client, commandTimeoutMs(flags));
+  notice?.start(client, createExtra({ onWait: undefined }), commandTimeoutMs(flags));
   if (context?.isReadOnly === true && !hasEndpointOverride) {
     await recordClusterId(context, client, io);
   }
   const checkWritable = (): Promise<void> => writeGuard.checkWritable(client);
   const close = (): void => {
     route?.close();
+    notice?.close();
     writeGuard.close();
     client.close();
   };
