@@ -4,7 +4,9 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { ClusterCertificates } from "../harness/cluster-certificates.ts";
+import { startLinkRelay } from "../harness/link-relay.ts";
 import type { Member } from "../harness/member.ts";
+import { startRestartService } from "../harness/restart-service.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { Writer } from "../harness/writer.ts";
 import { ALLOW, OFF, Operator, REQUIRE, startPlaintextCluster } from "./cluster-tls-fixture.ts";
@@ -126,4 +128,60 @@ test("the operator's certificates are checked on all hosts first, and serve a cl
   assert.match(await admin.eventually("status"), /All is well/);
   assert.match(await admin.out("cluster tls status"), /(m\d +required +https:\S+\n){3}/);
   for (const { clientUrl } of members) await assert.rejects(fetch(`${clientUrl}/version`));
+});
+
+test("members behind proxies on slow links are secured", async (t) => {
+  const { cluster, plain, admin, restart } = await startPlaintextCluster(t, 3);
+  const updates: string[] = [];
+  for (const { name, peerPort, flags } of cluster.members) {
+    const relay = await startLinkRelay({ host: "127.0.0.1", port: peerPort }, { roundTripMs: 300 });
+    t.after(() => relay.close());
+    const url = `http://127.0.0.1:${relay.port}`;
+    flags["initial-advertise-peer-urls"] = url;
+    updates.push(`member update ${name} --peer-urls=${url}`);
+  }
+  for (const update of updates) await plain.out(update);
+  await plain.out(ALLOW);
+  await restart();
+  for (const update of updates) await admin.out(update.replace("http:", "https:"));
+  await admin.eventually(REQUIRE);
+  await restart();
+  await admin.out("cert add-signer m1");
+  assert.match(await admin.eventually("status"), /All is well/);
+});
+
+test("members with --auto-join take the same route through their flags", async (t) => {
+  const { cluster, plain, admin, restart, updatePeerUrls } = await startPlaintextCluster(t, 3);
+  const { dir, members } = cluster;
+  for (const { flags } of members) flags["auto-join"] = "true";
+  await restart();
+  await plain.fails(/m0 uses --auto-join/, ALLOW);
+  const certificates = new ClusterCertificates(dir);
+  const { ca, caFile, root } = certificates;
+  const service = await startRestartService(async (wanted) => {
+    const member = members.find(({ name }) => name === wanted)!;
+    await member.stop();
+    member.spawn();
+  });
+  t.after(service.close);
+  for (const { name, flags } of members) {
+    const files = ca.issueFiles(dir, name, { commonName: name, hosts: ["127.0.0.1"] });
+    Object.assign(flags, certificates.memberFlags(files), { "auto-join": "false" });
+    for (const flag of ["listen-client-urls", "listen-peer-urls"]) {
+      flags[flag] += `,${flags[flag]!.replace("http:", "https:")}`;
+    }
+  }
+  await plain.out("cluster roll --settle=0 --timeout=40 --skip=security", ...service.command);
+  await updatePeerUrls("https");
+  const endpoints = members.map(({ endpoint }) => `https://${endpoint}`).join();
+  await new Operator(dir, `--endpoints=${endpoints}`).out(
+    `context add kvorum --cacert=${caFile} --cert=${root.certFile} --key=${root.keyFile}`,
+  );
+  for (const { flags } of members) {
+    flags["auto-join"] = "true";
+    for (const [flag, value] of Object.entries(flags))
+      flags[flag] = value.replaceAll("http:", "https:");
+  }
+  await admin.out("cluster roll --settle=0 --timeout=40", ...service.command);
+  assert.match(await admin.eventually("status"), /All is well/);
 });
