@@ -15,14 +15,13 @@ const MEASUREMENTS = [
   /(?<![\d.])0\.\d+\.\d+/,
   /(?<=^m\d )(?:leader|follower)/,
 ];
+const WAIT_REPORT = /^Waiting(?: for|:) |: connection refused; retrying$/;
 const NUMBER = /<?\d[\d.,]*k?/;
 
 /** Drops blank lines, column padding, and the reports of a command that happens to wait. */
 function normalize(text: string): string {
   const lines = text.split("\n").map((line) => line.trim().replaceAll(/[ \t]+/g, " "));
-  return lines
-    .map((line) => (line === "" || line.startsWith("Waiting for ") ? "" : `${line}\n`))
-    .join("");
+  return lines.map((line) => (line === "" || WAIT_REPORT.test(line) ? "" : `${line}\n`)).join("");
 }
 
 /**
