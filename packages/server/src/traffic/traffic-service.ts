@@ -37,6 +37,7 @@ const REJECTING_MS = 60_000;
 export interface TrafficServiceOptions extends ServiceOptions, Pick<Env, "clock" | "log"> {
   /** Throws an `EtcdError` for invalid credentials. */
   readonly resolveCaller: (credentials: Credentials) => Caller;
+  readonly ready: Promise<void>;
   readonly hasLeader: () => boolean;
   readonly readBusyMs: (() => number) | undefined;
 }
@@ -50,7 +51,10 @@ export class TrafficService {
     this.#options = options;
     const getRules = () => state.settings.rules;
     this.control = new TrafficControl({ ...options, accounts: createAccounts(options), getRules });
-    state.scheduler.onUsage = (requester, ms) => this.control.worked(requester, ms);
+    // A starting member applies old writes at full speed, which would look like an overload by their clients.
+    void options.ready.then(() => {
+      state.scheduler.onUsage = (requester, ms) => this.control.worked(requester, ms);
+    });
   }
 
   top(request: TopRequest, caller: Caller): TopResponse {
