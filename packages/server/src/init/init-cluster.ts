@@ -53,7 +53,7 @@ import {
   writeJournal,
 } from "../startup/init-journal.ts";
 import type { InitOptions, RestoreRequest } from "./init-options.ts";
-import { certificateHosts, checkCanListen, chooseMemberUrls, isLocalHost } from "./member-urls.ts";
+import { certificateHosts, checkCanListen, chooseMemberUrls } from "./member-urls.ts";
 import { RESTORE_WORK_DIR, restoreData, type RestoredRevision } from "./restore-data.ts";
 
 const LOCK = "init.lock";
@@ -267,7 +267,8 @@ class Initializer {
     const { flags } = this.#config;
     const memberCertTtlMs = flags.get("member-cert-ttl", "duration");
     const memberId = restored?.self.id ?? computeMemberId(peerUrls, token);
-    const hosts = await certificateHosts(urls, options.sans.filter(isLocalHost));
+    // Peers may see this member under one of these names, as behind NAT.
+    const hosts = await certificateHosts(urls, options.sans);
     const subject = { name, memberId, hosts, memberCertTtlMs, adminUser: ADMIN_USER };
     const { files, admin } =
       ca === undefined

@@ -1,13 +1,12 @@
 /** Chooses the URLs of the first member, and the hosts in its certificate. */
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
-import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
-import { canonicalHost, isLoopbackHost, isUnspecifiedHost } from "@kvorum/proto";
+import type { NetworkInterfaceInfo } from "node:os";
+import { isLoopbackHost, isUnspecifiedHost } from "@kvorum/proto";
 import type { FlagSet } from "../config/flags/flag-set.ts";
 import { findLoopbackAddress, isPortFree } from "../env/free-ports.ts";
 import { isSocketUrl, joinHostPort, type MemberUrl, parseUrl } from "../lib/member-url.ts";
 import { ValueError } from "../lib/value-error.ts";
-import { LOCAL_HOSTS } from "../pki/member-hosts.ts";
 import type { InitOptions, URL_FLAGS } from "./init-options.ts";
 
 export type MemberUrls = Readonly<Record<(typeof URL_FLAGS)[number], readonly MemberUrl[]>>;
@@ -159,12 +158,4 @@ export async function certificateHosts(
     .filter(hasHost)
     .map(({ hostname }) => hostname);
   return [...new Set([...hosts, ...sans, await findLoopbackAddress(), "localhost"])];
-}
-
-/** The member may dial its peers from any address of its host, so a `--san` with one also applies to the peer port. */
-export function isLocalHost(host: string): boolean {
-  const addresses = Object.values(networkInterfaces()).flatMap((list) => list ?? []);
-  return (
-    LOCAL_HOSTS.includes(host) || addresses.some(({ address }) => canonicalHost(address) === host)
-  );
 }
