@@ -227,6 +227,14 @@ const inCtlExcept =
 
 const BANS: readonly Ban[] = [
   {
+    pattern: /(?:["'`:] *|\b(?:run|see|use|with) )kvorumctl (?!and |--decode)[a-z$-]/,
+    message: "suggest a command through advice/suggested-command.ts, so that it names its cluster",
+    appliesTo: (file) =>
+      /^packages\/ctl\/src\/(?!.*(?:specs?|examples|root|completion-script)\.ts)/.test(
+        relativePath(file),
+      ) && !isTesting(file),
+  },
+  {
     pattern: /(?<!\{ setImmediate \} from )"node:timers\/promises"|\bsetTimeout\(resolve\b/,
     message: "wait with io/pause.ts, so that the shell can cancel the command",
     appliesTo: inCtlExcept(/^io\/(?:pause|run-until-aborted)\.ts$/),

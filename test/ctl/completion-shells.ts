@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { after, test } from "node:test";
-import { shellQuote } from "../../packages/ctl/src/io/shell-quote.ts";
+import { shellQuote } from "@kvorum/proto/text";
 import { connect, startCluster } from "../client/connect.ts";
 import { runInProcess } from "../golden/programs.ts";
 import { makeTempDir } from "../harness/cleanup.ts";

@@ -124,7 +124,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       const cause = "Error: no leader: 1 of 3 members reachable (missing: m1, m2)";
       const outcome =
         "Error: the outcome is unknown: the change may have been applied, or may still be; check with kvorumctl get";
-      assert.equal(stderr, `${cause}\n${outcome}\n${LAST_LINE}\n`);
+      assert.equal(stderr, `${cause}\n${outcome} ${target}\n${LAST_LINE}\n`);
       assert.equal(code, 1);
     });
   });

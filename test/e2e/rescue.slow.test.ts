@@ -92,7 +92,7 @@ test("two of three are lost: one command restores a cluster that accepts writes 
   );
 
   // The suggested next command, run as printed, adds a new member.
-  const invite = / kvorumctl (\S+ member invite)$/m.exec(stdout)?.[1]?.split(" ") ?? [];
+  const invite = / kvorumctl (member invite \S+)$/m.exec(stdout)?.[1]?.split(" ") ?? [];
   const invitation = await runCommand(node, [program, ...invite, "--name=joined"]);
   const joined = memberFromCommand(invitation.stdout, makeTempDir("rescued"));
   t.after(async () => joined.running && joined.kill());

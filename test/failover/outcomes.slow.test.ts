@@ -140,7 +140,9 @@ test("after a lost response, put says that the outcome is unknown, and member ad
   assert.equal(code, 1);
   assert.match(
     stderr,
-    new RegExp(`^Error: ${endpoint}: .*\nError: the outcome is unknown.* get\n`),
+    new RegExp(
+      `^Error: ${endpoint}: .*\nError: the outcome is unknown.* get --endpoints=${endpoint}\n`,
+    ),
   );
   assert.equal((await waitFor(() => connect(t, cluster).kv.get("k"), "the put")).version, 1);
   const added = await ctl.out("member", "add", "new", "--learner", "--peer-urls=unix://lost:2380");

@@ -37,7 +37,10 @@ async function runRoundTrip(mixed: MixedCluster, log: (stage: string) => void): 
     await mixed.removeShadow(shadow);
     await convertAll();
     const early = await mixed.ctl().run(["config", "set", "history-retention", "1h"]);
-    assert.match(early.stderr, /migrating from etcd: run "kvorumctl migrate finalize"/);
+    assert.match(
+      early.stderr,
+      /migrating from etcd: run "kvorumctl --endpoints=.* migrate finalize"/,
+    );
     for (const member of members) {
       await mixed.replace(member, "etcd");
       await check(`${member.name} back on etcd`, member === members.at(-1) ? "etcd" : "mixed");

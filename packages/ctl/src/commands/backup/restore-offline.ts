@@ -1,6 +1,7 @@
 /** `backup restore --data-dir` and `--output`, which need only the archive. */
 import { dirname } from "node:path";
 import { defaultRestoreRevision } from "@kvorum/proto";
+import { shellQuote } from "@kvorum/proto/text";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { CommandContext } from "../../command.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
@@ -8,7 +9,6 @@ import { AtomicFile } from "../../io/atomic-file.ts";
 import { deriveIo } from "../../io/io.ts";
 import { type Destination, openOutputStream, type OutputStream } from "../../io/output-stream.ts";
 import { withProgressBar } from "../../io/progress.ts";
-import { shellQuote } from "../../io/shell-quote.ts";
 import { withWorkDirectory } from "../../io/work-directory.ts";
 import type { Listing } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";

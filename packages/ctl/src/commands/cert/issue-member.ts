@@ -1,8 +1,8 @@
 /** `cert issue-member`: creates a member's certificate that outlives its data directory. */
 import { resolve } from "node:path";
 import { Certificates } from "@kvorum/proto";
+import { shellQuote } from "@kvorum/proto/text";
 import type { Command, CommandContext } from "../../command.ts";
-import { shellQuote } from "../../io/shell-quote.ts";
 import { withOffline } from "../../offline.ts";
 import { formatZonedTime } from "../../printers/wall-time.ts";
 import { badArguments } from "../shared/arguments.ts";

@@ -1,11 +1,11 @@
 /** `cert issue`: creates a client certificate for a user. */
 import { resolve } from "node:path";
 import { Auth, EtcdError, EtcdErrors } from "@kvorum/proto";
+import { shellQuote } from "@kvorum/proto/text";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { shellQuote } from "../../io/shell-quote.ts";
 import { withOffline } from "../../offline.ts";
 import { formatZonedTime } from "../../printers/wall-time.ts";
 import type { Listing } from "../../report.ts";

@@ -1,12 +1,12 @@
 /** `cert save-ca`: writes the CA backup that `kvorum init --restore` takes. */
 import { Certificates } from "@kvorum/proto";
+import { shellQuote } from "@kvorum/proto/text";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { shortFingerprint } from "../../diagnosis/cluster-pki.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
 import { tryStat } from "../../io/file-identity.ts";
-import { shellQuote } from "../../io/shell-quote.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { checkOutputFormat, resultReport } from "../shared/result.ts";
 import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";

@@ -1,5 +1,6 @@
 /** `migrate check`: reports whether Kvorum can take over a running etcd cluster. */
 import { getConvertibleMinor, getEtcdMinor, SECURITY_DEFAULTS } from "@kvorum/proto";
+import { shellQuote } from "@kvorum/proto/text";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
 import { CtlError, SilentExit } from "../../ctl-error.ts";
@@ -33,7 +34,6 @@ import {
   valueOf,
 } from "../../diagnosis/observations.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { shellQuote } from "../../io/shell-quote.ts";
 import type { Style } from "../../io/style.ts";
 import { resultReport } from "../shared/result.ts";
 import { chooseRoute, routeSteps } from "./route.ts";

@@ -1,8 +1,8 @@
 /** Describes which member is most up to date, which writes may be missing, and what to do next. */
 import type { ArchiveComparison } from "@kvorum/server/offline";
+import { shellQuote } from "@kvorum/proto/text";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
-import { shellQuote } from "../../io/shell-quote.ts";
 import { describeArchive, losesWrites } from "./archive.ts";
 
 /** "m1", "m1 and m2", "m1, m2 and m3". */

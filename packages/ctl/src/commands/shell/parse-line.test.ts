@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { shellQuote } from "../../io/shell-quote.ts";
+import { shellQuote } from "@kvorum/proto/text";
 import { parseLine } from "./parse-line.ts";
 
 test("quotes group words, and nothing is expanded", () => {

@@ -115,7 +115,7 @@ function examineState(
     }
     default:
       return warning(
-        `continuous backup is in a state that this kvorumctl does not know (${status.state})`,
+        `continuous backup is in a state that this release does not know (${status.state})`,
         "upgrade kvorumctl",
       );
   }

@@ -1,5 +1,6 @@
 /** Checks of quorum, and of the role and progress of each member. */
 import { quorumSize, type RejectedMember } from "@kvorum/proto";
+import { shellQuote } from "@kvorum/proto/text";
 import { type Step, step, withEffect } from "../../advice/step.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import {
@@ -12,7 +13,6 @@ import {
   valueOf,
 } from "../observations.ts";
 import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
-import { shellQuote } from "../../io/shell-quote.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { compareSteps, isAutoJoinCluster, rebuildStep } from "../data-advice.ts";
 import {

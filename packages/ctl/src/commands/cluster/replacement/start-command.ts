@@ -1,6 +1,6 @@
 /** Builds the command that starts the new member: a join line, or else the flags that etcd also supports. */
 import { EtcdError, GrpcCode, type InvitationInfo, sharesUrl } from "@kvorum/proto";
-import { shellQuote } from "../../../io/shell-quote.ts";
+import { shellQuote } from "@kvorum/proto/text";
 import { summarizeError } from "../../../session/error-summary.ts";
 import type { Session } from "../../../session/session.ts";
 import { formatNeededFlag } from "../join/member-invite.ts";

@@ -2,6 +2,7 @@
 import { readFile, stat } from "node:fs/promises";
 import { parseEndpoint } from "@kvorum/client";
 import { canonicalHost, isLoopbackHost } from "@kvorum/proto";
+import { shellQuote } from "@kvorum/proto/text";
 import type { CommandContext } from "../../../command.ts";
 import { CtlError } from "../../../ctl-error.ts";
 import type { ClusterState, MemberState } from "../../../diagnosis/observations.ts";
@@ -9,7 +10,6 @@ import { ExitCode } from "../../../exit-codes.ts";
 import type { Io } from "../../../io/io.ts";
 import { type ProgramFailure, startProgram, waitForExit } from "../../../io/run-program.ts";
 import { runUntilAborted } from "../../../io/run-until-aborted.ts";
-import { shellQuote } from "../../../io/shell-quote.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import { badArguments } from "../../shared/arguments.ts";
 
