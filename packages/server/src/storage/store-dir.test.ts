@@ -354,10 +354,7 @@ test("without hard links, the verified store is opened directly", async () => {
   const env = createNodeEnv({ logLevel: "fatal" });
   const link = (): Promise<void> =>
     Promise.reject(Object.assign(new Error("no"), { code: "EPERM" }));
-  const fs: FileSystem = new Proxy<FileSystem>(env.fs, {
-    get: (target, name) =>
-      name === "link" ? link : (Reflect.get(target, name, target) as unknown),
-  });
+  const fs: FileSystem = Object.assign(env.fs, { link });
   const options = {
     env: { ...env, fs },
     dataDir: root,
