@@ -86,6 +86,7 @@ test("peer URLs that are updated too early, or whose handshakes fail, cost no qu
   strict.flags["peer-cert-allowed-cn"] = "m2";
   await restart();
   await admin.fails(/still dials http:/, `${REQUIRE} --force`);
+  assert.match(await admin.out("cluster tls status"), /still dial each other in plaintext/);
   await strict.stop();
   delete strict.flags["peer-cert-allowed-cn"];
   await strict.start();

@@ -16,6 +16,12 @@ test("a member moves to mTLS only in order, and its CA serves no plaintext clien
   assert.match(await admin.out("member list"), /, https:\S+, false/);
   await admin.fails(/dial each other in plaintext/, REQUIRE);
   await updatePeerUrls("https");
+  await admin.fails(
+    /cannot replace m0.*nothing was changed/,
+    "member replace m0 --name m1 --peer-urls https://127.0.0.1:1",
+  );
+  assert.doesNotMatch(await plain.out("cluster tls status"), /tls require/);
+  assert.match(await admin.out("cluster tls status"), /tls require[^]*roll --allow-downtime/);
   const writer = Writer.to(cluster, { intervalMs: 50 });
   t.after(() => writer.stop());
   await writer.waitForPuts(1);

@@ -76,7 +76,7 @@ export class NoLeaderError extends Error {
   override readonly name: string = "NoLeaderError";
   /** The number of voting members. */
   readonly memberCount: number;
-  /** Names of the voting members that do not respond. An unnamed member is listed by its client URLs. */
+  /** Names of the voting members that do not respond. An unnamed member is listed by its URLs. */
   readonly missing: readonly string[];
 
   constructor(memberCount: number, missing: readonly string[], remedy?: string) {

@@ -137,7 +137,9 @@ async function diagnoseLeaderLoss(
     others.map(({ clientURLs }) => fetchStatuses(clientURLs, invoke)),
   );
   const missing = others.filter((_, index) => found[index]?.length === 0);
-  const names = missing.map(({ name, clientURLs }) => name || clientURLs.join(" "));
+  const names = missing.map(
+    ({ name, clientURLs, peerURLs }) => name || clientURLs.join(" ") || peerURLs.join(" "),
+  );
   const led = others.filter((_, index) => found[index]?.some(({ leader }) => leader !== 0n));
   const urls = led.flatMap(({ clientURLs }) => clientURLs).toSorted();
   const targetOf = (endpoint: string): string => parseEndpoint(endpoint, false).target;

@@ -148,3 +148,11 @@ test("a member that lags far behind the others is reported", () => {
   const members = [member(1, { status: ahead }), member(2, { status })];
   assert.match(listFindings(cluster(members)).join(), /^m2, .*: lagging 9,000 log entries/);
 });
+
+test("does not advise removing an unstarted voter that the quorum needs", () => {
+  const added = { ...down(2), hasStarted: false };
+  const { findings } = diagnose(cluster([member(1), added]), CHECKS);
+  const steps = findings.find(({ check }) => check === "down")!.next.join();
+  assert.match(steps, /start it with/);
+  assert.doesNotMatch(steps, /member remove/);
+});

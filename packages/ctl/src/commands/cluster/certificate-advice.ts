@@ -14,7 +14,13 @@ import { readDetails } from "./read-details.ts";
 /** Prints nothing unless the cluster issues its members' certificates, and the new member has yet to start. */
 export async function adviseCertificate(session: Session, io: Io, wanted: Addition): Promise<void> {
   if (![...wanted.peerURLs, ...session.endpoints].some((url) => url.startsWith("https:"))) return;
-  const pki = valueOf(await readDetails(session))?.pki;
+  const { pki, tls } = valueOf(await readDetails(session)) ?? {};
+  if (tls?.mode === "allowed") {
+    const problem = `${sanitize(wanted.name)} cannot be invited while the cluster accepts both TLS and plaintext`;
+    return io.err(
+      `Warning: ${problem}; first finish securing it: ${kvorumctl("cluster tls status")}\n`,
+    );
+  }
   if (pki === undefined || (!pki.isManaged && pki.keyHolders.length === 0)) return;
   const list = await new Prober(session).probe(undefined, (client, options) =>
     client.cluster.memberList({ ...options, linearizable: false }),

@@ -106,6 +106,16 @@ function checkPeerTls(members: readonly MemberInfo[], { peerUrls }: Replacement)
   );
 }
 
+/** The cluster would refuse the invitation, but only after the old member may have been removed. */
+function checkAdmitsMembers(members: readonly MemberInfo[], { old }: Replacement): void {
+  if (!members.some(({ response }) => response?.details?.tls?.mode === "allowed")) return;
+  throw new CtlError(
+    ExitCode.error,
+    `cannot replace ${sanitize(old)}, because no member can join while the cluster accepts both TLS and plaintext; ` +
+      `nothing was changed; remove it if it is lost, and finish securing the cluster: ${kvorumctl("cluster tls status")}`,
+  );
+}
+
 const needsStart = ({ steps }: Plan): boolean => steps.some(({ step }) => step.kind === "start");
 
 /** Throws if the plan would stop halfway for lack of the CA key. */
@@ -163,6 +173,7 @@ export const memberReplace: Command = explainingRefusal("replace", async (contex
   const replacement = resolveReplacement(members, requested);
   checkPeerTls(members, replacement);
   const plan = planReplacement(members, replacement);
+  if (needsStart(plan)) checkAdmitsMembers(members, replacement);
   checkSigners(members, replacement, plan, isForced);
   const holder = findOldHolder(members, replacement);
   const rotateCa = holder && adviseRotation(members, holder);

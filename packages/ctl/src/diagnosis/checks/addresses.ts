@@ -134,7 +134,11 @@ function findPendingUpdate(member: MemberState, state: ClusterState): Finding[] 
   if (!usesTls(url) && peerUrls.some(usesTls)) {
     next.push("make sure that every member runs with its peer certificate and CA");
   }
-  if (areSameUrls(about?.advertisedPeerURLs ?? [], peerUrls)) {
+  if (about?.tls?.mode === "allowed" && sharesUrl([url.replace(/^http:/, "https:")], peerUrls)) {
+    next.push(
+      "it accepts TLS there, so its log says why it rejects a peer; a peer must connect from an address in its certificate",
+    );
+  } else if (areSameUrls(about?.advertisedPeerURLs ?? [], peerUrls)) {
     next.push(`check its --listen-peer-urls, its certificate, and the network to ${listed}`);
   } else if (about?.pki?.isManaged === true) {
     next.push(

@@ -200,6 +200,17 @@ function describeUnstarted(
   if (isLearner) {
     return { severity: "warning", problem, next: [...shadow, checkLog, start, ...abandon] };
   }
+  // A removal needs a quorum. The `leader` check gives the advice for a member that will never start.
+  if (failureTolerance(state) < 0) {
+    const issue = kvorumctl("cert issue-member", ["NAME"], {
+      hosts: "HOST",
+      "data-dir": "DATA_DIR",
+    });
+    const certificate = state.members.some(({ about }) => about?.pki?.isManaged)
+      ? [step`if it has no certificate, on a signer's host: ${issue}`]
+      : [];
+    return { problem, next: [checkLog, start, ...certificate] };
+  }
   return {
     problem,
     next: [checkLog, `${start}, or remove it:`, kvorumctl("member remove", [hexId(id)])],

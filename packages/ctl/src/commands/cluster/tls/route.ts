@@ -30,7 +30,10 @@ export function findUnsupported(member: MemberState): string | undefined {
 
 export function rollCommand(members: readonly MemberState[]): SuggestedCommand {
   const service = /^\w[\w.@-]*$/.exec(members[0]?.about?.service ?? "")?.[0] ?? "kvorum";
-  return kvorumctl("cluster roll").running(`ssh {host} sudo systemctl restart ${service}`);
+  const hasDowntime = members.filter(({ isLearner }) => !isLearner).length < 3;
+  return kvorumctl("cluster roll", [], { "allow-downtime": hasDowntime }).running(
+    `ssh {host} sudo systemctl restart ${service}`,
+  );
 }
 
 export function modeCommand(verb: "allow" | "require"): SuggestedCommand {

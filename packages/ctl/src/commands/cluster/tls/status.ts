@@ -12,16 +12,14 @@ import { alignLines } from "../../../printers/columns.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import type { Session } from "../../../session/session.ts";
 import { badArguments } from "../../shared/arguments.ts";
-import { observe } from "./mode-change.ts";
+import { listSecureEndpoints, observe } from "./mode-change.ts";
 import { readPlaintextClients } from "./plaintext-clients.ts";
 import { findUnsupported, getMode, listUpdates, modeCommand, rollCommand } from "./route.ts";
 
 const HEADER = ["member", "tls", "peer urls"];
 
-async function listNextSteps(
-  { client, call }: Session,
-  members: readonly MemberState[],
-): Promise<Step[]> {
+async function listNextSteps(session: Session, members: readonly MemberState[]): Promise<Step[]> {
+  const { client, call } = session;
   const modes = members.map(getMode);
   if (!modes.every((mode) => mode === "required" || mode === "configured")) {
     const reasons = members.flatMap((member) => findUnsupported(member) ?? []);
@@ -29,6 +27,17 @@ async function listNextSteps(
     if (modes.includes("off")) return [modeCommand("allow"), rollCommand(members)];
     const updates = listUpdates(members, "https");
     if (updates.length > 0) return updates;
+    const links = members.flatMap(({ about }) => about?.peers ?? []);
+    if (links.some(({ unlistedURL }) => unlistedURL?.startsWith("http:"))) {
+      return [
+        step`some members still dial each other in plaintext; if that lasts, see ${kvorumctl("status")}`,
+      ];
+    }
+    if ((await listSecureEndpoints(session)).length < session.endpoints.length) {
+      return [
+        "move every client to TLS, and repeat this command with the admin's context or certificate",
+      ];
+    }
     return ["move every client to TLS", modeCommand("require"), rollCommand(members)];
   }
   const { enabled } = await call((options) => client.call(Auth.authStatus, {}, options));
