@@ -4,6 +4,7 @@ import { after, test } from "node:test";
 import { startCluster } from "../client/connect.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { type Ctl, kvorumctl } from "../harness/ctl.ts";
+import { ContextRunner } from "./context-runner.ts";
 
 const cluster = await startCluster({ after }, { size: 1 });
 const ctl = kvorumctl(cluster.endpoints);
@@ -57,6 +58,23 @@ test("mirroring to another cluster with the same ID is allowed", async (t) => {
   assert.equal(await getClusterId(destination), await getClusterId(ctl));
   await ctl.out("make-mirror", "--once", "--prefix=a/key", sameIdCluster.endpoints);
   assert.equal(await destination.out("get", "a/key", "--print-value-only"), "value\n");
+});
+
+test("the advice in a destination's refusal names the destination", async (t) => {
+  const { endpoints } = await startCluster(t, { size: 1 });
+  const source = new ContextRunner();
+  await source.use("source", `--endpoints=${cluster.endpoints}`);
+  const start = (await cluster.statusOf(cluster.member(0))).revision + 1;
+  for (const key of [1, 2, 3]) await source.out(`put p/${key} v`);
+  await source.out("del p/ --prefix");
+  await source.run(`protect set p/ --max-deletes=2 --endpoints=${endpoints}`);
+  // The member refuses one transaction, and kvorumctl a revision that needs several.
+  for (const ops of [128, 2]) {
+    const flags = `--context=source --prefix=p/ --dest-prefix=p/ --rev=${start} --max-txn-ops=${ops}`;
+    const { stderr } = await source.run(`make-mirror ${flags} ${endpoints}`);
+    assert.match(stderr, new RegExp(`kvorumctl .*--endpoints=${endpoints}`));
+    assert.doesNotMatch(stderr, /--context/);
+  }
 });
 
 test("a backlog is replayed in few transactions, up to the revision that a protection rejects", async () => {

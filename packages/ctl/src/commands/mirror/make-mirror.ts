@@ -33,6 +33,7 @@ import { withDestination } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { checkDeletions } from "../../bulk/protections.ts";
 import { backOff, withBackoff } from "../../keyspace/back-off.ts";
+import { DestinationAdvice } from "./destination-advice.ts";
 import { replayRevisions } from "./replay-revisions.ts";
 import type { Change } from "./revision-backlog.ts";
 
@@ -48,6 +49,7 @@ const persist = <T>(send: () => Promise<T>): Promise<T> => backOff(send, { patie
 interface Clusters {
   readonly source: Client;
   readonly destination: Client;
+  readonly advice: DestinationAdvice;
 }
 
 interface MirrorRoute extends Clusters {
@@ -69,18 +71,18 @@ async function rejectLoop(route: MirrorRoute): Promise<void> {
  * Clusters bootstrapped with the same flags, such as the defaults, have the same cluster ID. A probe lease
  * distinguishes them, because it exists only in the cluster that granted it.
  */
-async function isSameCluster({ source, destination }: Clusters): Promise<boolean> {
+async function isSameCluster({ source, destination, advice }: Clusters): Promise<boolean> {
   const ID = BigInt.asUintN(63, randomBytes(8).readBigUInt64BE());
   const [sourceLease, destinationLease] = await Promise.all([
     source.lease.timeToLive({ ID }),
-    destination.lease.timeToLive({ ID }),
+    advice.track(destination.lease.timeToLive({ ID })),
   ]);
   if (sourceLease.header?.clusterId !== destinationLease.header?.clusterId) return false;
-  await destination.lease.grant({ ID, TTL: PROBE_TTL_SECONDS });
+  await advice.track(destination.lease.grant({ ID, TTL: PROBE_TTL_SECONDS }));
   try {
     return (await source.lease.timeToLive({ ID })).TTL > 0;
   } finally {
-    await destination.lease.revoke(ID);
+    await advice.track(destination.lease.revoke(ID));
   }
 }
 
@@ -114,7 +116,7 @@ class Mirror {
 
   /** Copies all keys. Returns the revision at which they were read. */
   async copy(): Promise<number> {
-    const { source, destination } = this.#clusters;
+    const { source, destination, advice } = this.#clusters;
     const { header } = await persist(() =>
       source.kv.range({ key: toBytes(this.#prefix || "foo") }),
     );
@@ -127,7 +129,7 @@ class Mirror {
       for (const { key, value } of kvs) {
         const put = PutRequest.create({ key: this.#destinationKey(key), value });
         await window.start(key.length + value.length, async () => {
-          await persist(() => destination.kv.put(put));
+          await advice.track(persist(() => destination.kv.put(put)));
           this.total++;
         });
       }
@@ -140,10 +142,10 @@ class Mirror {
 
   /** Copies all keys in batched transactions. The operation is idempotent. */
   async copyOnce(call: Store["call"]): Promise<Report> {
-    const { source, destination } = this.#clusters;
+    const { source, destination, advice } = this.#clusters;
     let written = 0;
     const writer = new GuardedWriter<Step>(
-      withBackoff({ client: destination, call }),
+      withBackoff({ client: destination, call: (send) => advice.track(call(send)) }),
       (steps) => void (written += steps.length),
     );
     let [keys, revision] = [0, 0];
@@ -175,6 +177,7 @@ class Mirror {
 
   async #write(changes: readonly Change[]): Promise<void> {
     await this.#checkProtections(changes.flatMap(({ kv, isDeletion }) => (isDeletion ? kv : [])));
+    const { destination, advice } = this.#clusters;
     const operations = changes.map(({ kv, isDeletion }) => {
       const key = this.#destinationKey(kv.key);
       return isDeletion
@@ -183,7 +186,7 @@ class Mirror {
     });
     for (let start = 0; start < operations.length; start += this.#maxTxnOps) {
       const success = operations.slice(start, start + this.#maxTxnOps);
-      await persist(() => this.#clusters.destination.kv.txn(TxnRequest.create({ success })));
+      await advice.track(persist(() => destination.kv.txn(TxnRequest.create({ success }))));
       this.total += success.length;
     }
   }
@@ -194,7 +197,9 @@ class Mirror {
     if (first === undefined || deletions.length <= this.#maxTxnOps) return;
     const store: Store = { client: this.#clusters.destination, call: (send) => send({}) };
     const keys = deletions.map(({ key }) => this.#destinationKey(key));
-    await checkDeletions(store, [keys], `the mirror stopped before revision ${first.modRevision}`);
+    await this.#clusters.advice.during(() =>
+      checkDeletions(store, [keys], `the mirror stopped before revision ${first.modRevision}`),
+    );
   }
 }
 
@@ -212,7 +217,11 @@ function destinationFlags(flags: FlagValues, endpoint: string): FlagValues {
   );
 }
 
-async function run(context: CommandContext, destination: Client): Promise<Report | undefined> {
+async function run(
+  context: CommandContext,
+  destination: Client,
+  advice: DestinationAdvice,
+): Promise<Report | undefined> {
   const { flags, io, session } = context;
   const { client: source, call } = await session();
   if (flags.bool("no-dest-prefix") && flags.string("dest-prefix") !== "") {
@@ -220,7 +229,7 @@ async function run(context: CommandContext, destination: Client): Promise<Report
       "`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one",
     );
   }
-  const mirror = new Mirror({ source, destination }, flags);
+  const mirror = new Mirror({ source, destination, advice }, flags);
   if (flags.bool("once")) {
     if (flags.changed("rev")) throw badArguments("--once and --rev are mutually exclusive");
     return retryOnCompaction(() => mirror.copyOnce(call));
@@ -246,7 +255,12 @@ export const makeMirror: Command = async (context) => {
     throw badArguments("make-mirror takes one destination argument");
   }
   const prompt = "Destination Password: ";
-  return withDestination(destinationFlags(flags, endpoint), io, prompt, (destination) =>
-    run(context, destination),
-  );
+  const target = destinationFlags(flags, endpoint);
+  const advice = new DestinationAdvice(flags, target);
+  return withDestination(target, io, prompt, (destination) =>
+    run(context, destination, advice),
+  ).catch((error: unknown) => {
+    advice.selectFor(error);
+    throw error;
+  });
 };
