@@ -6,7 +6,7 @@ import type { MemberRecord } from "./member-record.ts";
 
 type ReportedIds = ReadonlyMap<string, bigint>;
 
-/** For this long after a record was written, its first address is assumed to still run a server that checks cluster IDs. */
+/** For this long after a record was written, a learned address is assumed to still run a server that checks cluster IDs. */
 export const RECORD_VALID_MS: number = 10 * 60_000;
 
 export interface CallKind {
@@ -26,8 +26,8 @@ export function isRestored(
   const named = reporters.filter((endpoint) => given.includes(endpoint));
   const majority = quorumSize(endpoints.length);
   if ([...reported.values()].includes(BigInt(`0x${clusterId}`))) return named.length >= majority;
-  // A restore often starts with a single member.
-  return named.length > 0 || reporters.length >= majority;
+  // A restore often starts with a single member. The user never chose a learned address, so it proves nothing.
+  return named.length > 0;
 }
 
 export interface CheckOptions {
@@ -98,7 +98,10 @@ export class ClusterCheck {
     if (id === this.#id) return true;
     const { given, warn } = this.#settings;
     const clusterId = this.#id.toString(16);
-    if (!isRestored(given, { ...this.record, clusterId }, id, reported)) return false;
+    if (!isRestored(given, { ...this.record, clusterId }, id, reported)) {
+      this.#warnIfReplaced(id, reported);
+      return false;
+    }
     warn(`the cluster ID has changed from ${clusterId} to ${id.toString(16)}, as after a restore`);
     this.#id = id;
     return true;
@@ -112,7 +115,9 @@ export class ClusterCheck {
     if (!hasChoice || !isWrite) return hasChoice;
     const { checksClusterId, learnedAt } = this.record;
     const isRecent = Math.abs(Date.now() - learnedAt) < RECORD_VALID_MS;
-    return checksClusterId === true && isRecent;
+    const isOwn =
+      this.#settings.given.includes(endpoint) && this.record.endpoints.includes(endpoint);
+    return checksClusterId === true && (isOwn || isRecent);
   }
 
   #identify(client: Client, endpoint: string): Promise<void> {
@@ -144,6 +149,19 @@ export class ClusterCheck {
       for (const other of irrelevant) other.close();
     };
     await Promise.allSettled(probes.map(ask));
+  }
+
+  /** A context whose own members have all been removed cannot follow a restore. */
+  #warnIfReplaced(id: bigint, reported: ReportedIds): void {
+    const { name, given, warn } = this.#settings;
+    const { endpoints } = this.record;
+    if (endpoints.some((url) => given.includes(url) || reported.get(url) === this.#id)) return;
+    const reporters = endpoints.filter((url) => reported.get(url) === id);
+    if (reporters.length < quorumSize(endpoints.length)) return;
+    warn(
+      `the addresses that context ${name} has learned now belong to cluster ${id.toString(16)}; ` +
+        "if that is your cluster after a restore, add the context again with its endpoints",
+    );
   }
 
   #warnOf(endpoint: string, id: bigint): void {

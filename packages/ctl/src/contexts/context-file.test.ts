@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { type Contexts, readContexts } from "./context-file.ts";
+import { type Contexts, contextsPath, readContexts } from "./context-file.ts";
 
 function read(t: TestContext, content: string | Buffer): Contexts {
   const directory = mkdtempSync(join(tmpdir(), "contexts-"));
@@ -13,6 +13,12 @@ function read(t: TestContext, content: string | Buffer): Contexts {
 }
 
 const withFields = (fields: string): string => `{"contexts": {\n  "a": {\n    ${fields}\n}}}\n`;
+
+test("a tilde that no shell has expanded never names a new directory", () => {
+  const env = { KVORUMCTL_CONTEXTS: "~/c.json" };
+  assert.equal(contextsPath({ ...env, HOME: "/home/a" }), "/home/a/c.json");
+  assert.equal(contextsPath(env), undefined);
+});
 
 test("the contexts file may have a BOM or be in UTF-16", (t) => {
   const text = `\ufeff${withFields('"user": "é"')}`;

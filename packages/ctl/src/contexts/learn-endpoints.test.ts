@@ -83,11 +83,12 @@ test("an endpoint that no member advertises is kept only while a member responds
   assert.deepEqual(learn([A], [B, C], { hasLearned: true, endpoint: B }), [B, C]);
 });
 
-test("a new cluster ID counts as a restore only where the recorded members were", () => {
+test("a new cluster ID counts as a restore only at the context's own members", () => {
   const follows = (given: string[], ids: Record<string, bigint>, endpoints = [A, B, C]): boolean =>
     isRestored(given, { clusterId: "1", endpoints }, 2n, new Map(Object.entries(ids)));
   assert.ok(follows([A], { [A]: 2n }));
-  assert.ok(follows([A], { [B]: 2n, [C]: 2n }));
+  assert.ok(!follows([A], { [B]: 2n, [C]: 2n }), "most learned addresses");
+  assert.ok(!follows([A], { [A]: 2n, [B]: 2n }, [B]), "the only learned address");
   assert.ok(follows([A, B, C], { [A]: 2n, [B]: 2n, [C]: 1n }));
   assert.ok(!follows([A], { [A]: 2n, [B]: 2n, [C]: 1n }), "the cluster still responds");
   assert.ok(!follows([A], { [B]: 2n }), "one learned address");
