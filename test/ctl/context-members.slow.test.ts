@@ -26,6 +26,19 @@ test("a command for one member reaches only that one", async () => {
   }
 });
 
+test("a snapshot comes from the context's own member, even if that leads", async () => {
+  for (const { endpoint } of cluster.members) {
+    const own = new ContextRunner();
+    await own.use("own", `--endpoints=${endpoint}`);
+    await own.out("get a");
+    const { code, stderr } = await own.run(
+      `snapshot save ${makeTempDir("snapshots")}/ --require-quorum`,
+    );
+    assert.equal(code, 0, stderr);
+    assert.deepEqual([...new Set(stderr.match(/127.0.0.1:\d+/g))], [endpoint]);
+  }
+});
+
 test("a removal updates the contexts that can learn, and names the others", async (t) => {
   const other = new ContextRunner();
   const tunnel = await startRecordingRelay(t, first.clientPort);

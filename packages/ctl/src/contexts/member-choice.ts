@@ -1,8 +1,8 @@
 /** Decides whether a command may use the members that its context has learned. */
 import type { FlagValues } from "../grammar/flag-values.ts";
 
-/** `given`: the endpoints select the members that the command acts on. `prefersGiven`: others serve only if those do not respond. */
-export type MemberChoice = "any" | "given" | "prefersGiven";
+/** `given`: the endpoints select the members that the command acts on. */
+export type MemberChoice = "any" | "given";
 
 const PER_ENDPOINT_COMMANDS = [
   "defrag",
@@ -17,6 +17,5 @@ export function chooseMembers(commandName: string, flags: FlagValues): MemberCho
   const isSet = (name: string): boolean => flags.has(name) && flags.bool(name);
   if (PER_ENDPOINT_COMMANDS.includes(commandName)) return isSet("cluster") ? "any" : "given";
   if (flags.has("consistency") && flags.string("consistency") === "s") return "given";
-  if (commandName === "snapshot save") return isSet("require-quorum") ? "any" : "prefersGiven";
   return "any";
 }

@@ -21,7 +21,11 @@ export async function findLongestHistory(
     client,
     call,
     endpoints = client.endpoints,
-  }: Store & { readonly endpoints?: readonly string[] },
+    own,
+  }: Store & {
+    readonly endpoints?: readonly string[];
+    readonly own?: { readonly endpoints: readonly string[] } | undefined;
+  },
   key: Uint8Array,
 ): Promise<HistorySource> {
   const probe = async (
@@ -34,21 +38,30 @@ export async function findLongestHistory(
     );
     return { reach: reach ?? { revision: 0, time: 0 }, endpoint };
   };
+  const controller = new AbortController();
+  const ask = async (endpoint: string): Promise<HistorySource[]> => {
+    const response = await probe(endpoint, controller.signal).catch(() => undefined);
+    if (response?.reach.revision === 0) controller.abort();
+    return response ? [response] : [];
+  };
+  // A context's own endpoints suffice, so a learned member that this host cannot reach causes no delay.
+  const early = new Map(own?.endpoints.map((endpoint) => [endpoint, ask(endpoint)]));
+  void Promise.all(early.values()).then((found) =>
+    found.flat().length === own?.endpoints.length ? controller.abort() : undefined,
+  );
   let startMs = 0;
   const first = await backOff(() => {
     startMs = performance.now();
     return probe(undefined);
+  }).catch((error: unknown) => {
+    controller.abort();
+    throw error;
   });
   if (endpoints.length === 1) return first;
-  const controller = new AbortController();
   const timeoutMs = PROBE_TIMEOUT_MS + 2 * (performance.now() - startMs);
   const timer = setTimeout(() => controller.abort(), timeoutMs);
   const responses = await Promise.all(
-    endpoints.map(async (endpoint) => {
-      const response = await probe(endpoint, controller.signal).catch(() => undefined);
-      if (response?.reach.revision === 0) controller.abort();
-      return response ?? [];
-    }),
+    endpoints.map((endpoint) => early.get(endpoint) ?? ask(endpoint)),
   );
   clearTimeout(timer);
   return responses.flat().toSorted((a, b) => a.reach.revision - b.reach.revision)[0] ?? first;

@@ -4,11 +4,13 @@ import { readAuthentication } from "../connection/client-options.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import { CONTEXT_FLAGS } from "../grammar/global-flags.ts";
 import type { Io } from "../io/io.ts";
+import type { ContextRoute } from "./context-route.ts";
 
 type Authentication = Awaited<ReturnType<typeof readAuthentication>>;
 
 /** The part of a session that can outlive a command. */
 export interface Connection extends Pick<Authentication, "login"> {
+  readonly getOwn?: ContextRoute["getOwn"] | undefined;
   readonly getEndpoints: () => readonly string[];
   /** Returns false once a command has redirected the client. */
   readonly isIntact: () => boolean;

@@ -8,7 +8,16 @@ import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
 import type { Verify } from "./authenticated-client.ts";
 
+/** A context's own endpoints. A command that surveys its endpoints starts with these, so that learned ones cannot delay it. */
+export interface OwnEndpoints {
+  readonly endpoints: readonly string[];
+  /** Reports whether the context's cluster responds at one of them. */
+  readonly responds: () => Promise<boolean>;
+}
+
 export interface ContextRoute {
+  /** Returns undefined unless all of them lead to members, and the command may also use others. */
+  readonly getOwn: () => OwnEndpoints | undefined;
   /** The endpoints for `Session.endpoints`. */
   readonly getEndpoints: () => readonly string[];
   readonly options: Partial<ClientOptions>;
@@ -44,16 +53,17 @@ async function responds({ options, flags }: RouteRequest, clusterId: bigint): Pr
   return result;
 }
 
-async function usesLearned(request: RouteRequest, follower: MemberFollower): Promise<boolean> {
-  const { choice, options } = request;
-  const { check, endpoints } = follower;
-  if (choice !== "prefersGiven" || check === undefined) return choice === "any";
-  const isIntact = options.endpoints.every((endpoint) => endpoints.includes(endpoint));
-  if (!isIntact || endpoints.length === options.endpoints.length) return true;
-  return !(await responds(request, check.id));
+function findOwn(
+  request: RouteRequest,
+  { check, endpoints }: MemberFollower,
+): OwnEndpoints | undefined {
+  const own = request.options.endpoints;
+  const isIntact = own.every((endpoint) => endpoints.includes(endpoint));
+  if (check === undefined || !isIntact || endpoints.length === own.length) return undefined;
+  return { endpoints: own, responds: () => responds(request, check.id) };
 }
 
-export async function routeContext(request: RouteRequest, io: Io): Promise<ContextRoute> {
+export function routeContext(request: RouteRequest, io: Io): ContextRoute {
   const { context, choice, options, flags } = request;
   const warned = new Set<string>();
   const warn = (text: string): void => {
@@ -62,7 +72,7 @@ export async function routeContext(request: RouteRequest, io: Io): Promise<Conte
   };
   const timeoutMs = flags.number("command-timeout") / MILLISECOND;
   const follower = new MemberFollower(context, io.env, { options, timeoutMs, warn });
-  const follows = await usesLearned(request, follower);
+  const follows = choice === "any";
   const former = options.endpoints.filter((endpoint) => !follower.endpoints.includes(endpoint));
   if (choice === "given" && former.length > 0) {
     warn(
@@ -73,6 +83,7 @@ export async function routeContext(request: RouteRequest, io: Io): Promise<Conte
   const endpoints = follows ? follower.candidates : options.endpoints;
   const isExplicit = choice === "explicit";
   return {
+    getOwn: () => (follows ? findOwn(request, follower) : undefined),
     getEndpoints: () => (follows ? follower.endpoints : endpoints),
     getCandidates: () => (follows ? follower.candidates : endpoints),
     options: {

@@ -36,7 +36,7 @@ import type { Io } from "../io/io.ts";
 import { logLine, logWarning } from "../io/log.ts";
 import type { Printer } from "../printers/printer.ts";
 import { createAuthenticatedClient } from "./authenticated-client.ts";
-import { type ContextRoute, routeContext } from "./context-route.ts";
+import { type ContextRoute, type OwnEndpoints, routeContext } from "./context-route.ts";
 import type { Connection, ConnectionCache } from "./connection-cache.ts";
 import { choosePrinter } from "./choose-printer.ts";
 import {
@@ -86,6 +86,8 @@ export interface Session {
   readonly checkWritable: () => Promise<void>;
   readonly printer: Printer;
   readonly endpoints: readonly string[];
+  /** Set if `endpoints` also has members that a context has learned. */
+  readonly own?: OwnEndpoints | undefined;
   /** The password or token, for requests that cannot use the client. */
   readonly login?: Login | undefined;
   /** Reports whether a call to the endpoint fails with `clusterIdMismatch` if that belongs to another cluster. */
@@ -191,7 +193,7 @@ export async function openClient(
   const options = await clientOptions(flags, io, await authTokenSource(flags, io, prompt));
   const route =
     context !== undefined && flags.string("discovery-srv") === ""
-      ? await routeContext({ context, choice: "any", options, flags }, io)
+      ? routeContext({ context, choice: "any", options, flags }, io)
       : undefined;
   return (
     await createAuthenticatedClient(
@@ -251,7 +253,7 @@ function chooseRoute(
   { commandName, contexts: { applied: context, named }, flagsWithEnv, flags }: Target,
   options: ClientOptions,
   io: Io,
-): Promise<ContextRoute> | undefined {
+): ContextRoute | undefined {
   if (context === undefined || flags.string("discovery-srv") !== "") return undefined;
   if (!flagsWithEnv.changed("endpoints")) {
     return routeContext({ context, choice: chooseMembers(commandName, flags), options, flags }, io);
@@ -275,9 +277,10 @@ function describeEndpoints(
   client: Client,
   { endpoints, authToken }: ClientOptions,
   route: ContextRoute | undefined,
-): Pick<Connection, "getEndpoints" | "isIntact" | "verifies"> {
+): Pick<Connection, "getEndpoints" | "getOwn" | "isIntact" | "verifies"> {
   return {
     getEndpoints: route?.getEndpoints ?? (() => endpoints),
+    getOwn: route?.getOwn,
     isIntact: route?.isIntact ?? (() => client.endpoints.join() === [...new Set(endpoints)].join()),
     verifies: (endpoint) =>
       route?.isVerified() === true || (authToken !== undefined && !endpoints.includes(endpoint)),
@@ -312,7 +315,7 @@ async function connect(
     isDiagnostic || endpoints.length === 1
       ? {}
       : expectedCluster(hasEndpointOverride ? undefined : context, endpoints, io);
-  const route = await chooseRoute(target, baseOptions, io);
+  const route = chooseRoute(target, baseOptions, io);
   const notice = await createRemovalNotice(target, io);
   const onMembers: ClientOptions["onMembers"] = (...list) => {
     notice?.onMembers(...list);
@@ -387,6 +390,7 @@ function toSession(
     checkWritable,
     printer,
     endpoints: connection.getEndpoints(),
+    own: connection.getOwn?.(),
     login,
     verifies: connection.verifies,
     client,

@@ -14,7 +14,8 @@ import { openProgress } from "../../io/progress.ts";
 import type { Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { elapsedSince, printResult } from "../shared/print-result.ts";
-import { type DownloadedSnapshot, downloadSnapshot } from "../shared/snapshot/download-snapshot.ts";
+import type { DownloadedSnapshot } from "../shared/snapshot/download-snapshot.ts";
+import { downloadPreferringOwn } from "./prefer-own.ts";
 import { protectNewer } from "./protect-newer.ts";
 import { openTarget, type SaveTarget } from "./save-target.ts";
 import { pruneDirectory } from "./snapshot-directory.ts";
@@ -31,14 +32,15 @@ import { withQuiet } from "./with-quiet.ts";
 
 /** The log lines are etcdctl's. */
 async function download(session: Session, io: Io, target: SaveTarget): Promise<DownloadedSnapshot> {
-  const { flags, endpoints } = session;
+  const { flags } = session;
+  const { endpoints } = session.own ?? session;
   const progress = await openProgress(io, `saving snapshot of ${endpoints.join(",")}`);
   const start = process.hrtime.bigint();
   // A large database takes longer than the default timeout, so only an explicit --command-timeout applies.
   const timeout = flags.changed("command-timeout") ? flags.number("command-timeout") : 0;
   try {
     if (target.prepare) progress.log("created temporary db file", { path: await target.prepare() });
-    const snapshot = await downloadSnapshot(session, {
+    const snapshot = await downloadPreferringOwn(session, {
       open: (provenance, endpoint) => {
         progress.log("opened snapshot stream; downloading", {});
         progress.log("fetching snapshot", { endpoint });

@@ -58,7 +58,7 @@ export class SourceError extends Error {
   override readonly name = "SourceError";
 }
 
-function isSourceFailure(error: unknown): boolean {
+export function isSourceFailure(error: unknown): boolean {
   if (error instanceof EtcdError) return !CALLER_ERRORS.includes(error.code);
   return error instanceof SourceError || error instanceof DigestError;
 }
