@@ -64,14 +64,21 @@ async function updateContext(
   return context.name;
 }
 
-function issueCommand({ name, peerURLs }: MoveResult["moves"][number]): string {
+function issueCommand({ name, peerURLs }: MoveResult["moves"][number], context?: string): string {
   const hosts = new Set(peerURLs.map((url) => canonicalHost(new URL(url).hostname)));
   return String(
-    kvorumctl("cert issue-member", [name], { hosts: [...hosts].join(","), "output-dir": "DIR" }),
+    kvorumctl("cert issue-member", [name], {
+      hosts: [...hosts].join(","),
+      "output-dir": "DIR",
+      context,
+    }),
   );
 }
 
-function nextSteps({ moves, issuer, signers, hasSavedSettings, changed }: MoveResult): string[] {
+function nextSteps(
+  { moves, issuer, signers, hasSavedSettings, changed }: MoveResult,
+  context?: string,
+): string[] {
   const unfinished = moves.filter(({ isListed, isLocal }) => !isListed || (isLocal && changed));
   const local = unfinished.find(({ isLocal }) => isLocal);
   const others = unfinished.filter(({ isLocal }) => !isLocal).map(({ name }) => name);
@@ -95,11 +102,11 @@ function nextSteps({ moves, issuer, signers, hasSavedSettings, changed }: MoveRe
     // The data directory does not record whether its member has the flag.
     local &&
       (issuer === "local" || issuer === "signer") &&
-      `if ${local.name} uses --auto-join, no signer renews its certificate; replace it: ${issueCommand(local)}`,
+      `if ${local.name} uses --auto-join, no signer renews its certificate; replace it: ${issueCommand(local, context)}`,
     entries.length > 0 &&
       `if the members use --auto-join, put this in every member's --initial-cluster: ${entries.join(",")}`,
     local && `restart ${local.name} once this host has the new address`,
-    unfinished.length > 0 && `check the result: ${kvorumctl("status")}`,
+    unfinished.length > 0 && `check the result: ${kvorumctl("status", [], { context })}`,
   ];
   return steps.filter((step) => typeof step === "string");
 }
@@ -116,7 +123,7 @@ export const memberMove: Command = async (command) => {
   const empty = given.find((name) => flags.string(name) === "");
   if (empty !== undefined) throw badArguments(`--${empty} must not be empty`);
   await checkOutputFormat(command);
-  const { applied } = chooseContexts(withEnvironment(path, flags, io), io.env);
+  const { applied, named, all = [] } = chooseContexts(withEnvironment(path, flags, io), io.env);
   const urlFlags = URL_FLAGS.filter((name) => flags.changed(name));
   const result = await withOffline((offline) =>
     offline.moveMembers({
@@ -128,7 +135,9 @@ export const memberMove: Command = async (command) => {
     }),
   );
   const context = await updateContext(command, applied, result);
-  const next = nextSteps(result);
+  // The directory selects the cluster, so the current context is its own only if it had a moved endpoint.
+  const isAmbiguous = all.length > 1 && applied !== undefined && named === undefined;
+  const next = nextSteps(result, isAmbiguous ? (context ?? "CONTEXT") : undefined);
   const members = result.moves.map(({ id, name, peerURLs, isListed }) => ({
     id,
     name,
