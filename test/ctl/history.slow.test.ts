@@ -83,7 +83,7 @@ test("purging a prefix's history requires confirmation on a terminal", {
   const beforeCompaction = await ctl(["history", "purge", "secret/"]);
   assert.match(
     beforeCompaction,
-    new RegExp(`can still be read.*:\n {2}kvorumctl compaction ${revision}\n`),
+    new RegExp(`can still be read.*:\n {2}kvorumctl compaction ${revision} --endpoints=.*\n`),
   );
   await store.client.kv.compact({ revision, physical: true });
   const shell = [
