@@ -4,8 +4,9 @@
  */
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, rmSync } from "node:fs";
-import { dirname, isAbsolute, join } from "node:path";
+import { dirname, join } from "node:path";
 import { AtomicFile } from "../io/atomic-file.ts";
+import { getStateHome } from "../io/state-home.ts";
 import { type Context, contextsPath } from "./context-file.ts";
 
 export interface MemberRecord {
@@ -32,10 +33,7 @@ function recordPaths(env: NodeJS.ProcessEnv, context: Context): string[] {
   const file = contextsPath(env);
   if (file === undefined) return [];
   const key = recordKey(context);
-  // The XDG specification ignores a relative path, such as one with an unexpanded `~`.
-  const state = [env["XDG_STATE_HOME"], join(env["HOME"] ?? "", ".local", "state")].find(
-    (path) => path && isAbsolute(path),
-  );
+  const state = getStateHome(env);
   const fallback = state ? [join(state, "kvorumctl", `members-${digest([file, key])}`)] : [];
   return [`${file}.members-${key}`, ...fallback];
 }

@@ -6,6 +6,7 @@ import { countExtraArguments } from "../../grammar/extra-arguments.ts";
 import { findCommand } from "../../grammar/find-command.ts";
 import { scanArguments } from "../../grammar/scan-arguments.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
+import { getStateHome } from "../../io/state-home.ts";
 
 export const HISTORY_LINES = 1000;
 
@@ -42,8 +43,8 @@ export class History {
   readonly #root: CommandSpec;
   readonly #path: string | undefined;
 
-  constructor(root: CommandSpec, { XDG_STATE_HOME: state, HOME: home }: NodeJS.ProcessEnv) {
-    const directory = state || (home && join(home, ".local/state"));
+  constructor(root: CommandSpec, env: NodeJS.ProcessEnv) {
+    const directory = getStateHome(env);
     this.#root = root;
     this.#path = directory ? join(directory, "kvorumctl/history") : undefined;
     this.#withFile((path) => {

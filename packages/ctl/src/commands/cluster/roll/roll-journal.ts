@@ -9,6 +9,7 @@ import type { Io } from "../../../io/io.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import type { MemberProcess } from "./member-process.ts";
 import { AtomicFile } from "../../../io/atomic-file.ts";
+import { getStateHome } from "../../../io/state-home.ts";
 
 export interface Attempt {
   /** The process that the command is to replace; absent if the member was down. */
@@ -48,8 +49,8 @@ export interface Contents {
 /** The same command is more likely a new roll than a resumed one after this time. Restarting too many members is safe. */
 const RESUMABLE_MS = 3_600_000;
 
-function getDirectory({ XDG_STATE_HOME, HOME }: Io["env"]): string {
-  return join(XDG_STATE_HOME || join(HOME || homedir(), ".local", "state"), "kvorum");
+function getDirectory(env: Io["env"]): string {
+  return join(getStateHome(env) ?? join(homedir(), ".local", "state"), "kvorum");
 }
 
 const readContents = (path: string): Promise<Contents | null> =>
