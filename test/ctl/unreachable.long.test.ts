@@ -174,7 +174,10 @@ test("on a terminal, server errors come with a hint", async () => {
   const cluster = await Cluster.start({ size: 1 });
   after(() => cluster.dispose());
   const { stdout } = await runOnTerminal(`--endpoints=${cluster.endpoints}`, "auth", "enable");
-  assert.equal(stdout, "Error: etcdserver: root user does not exist; create it: user add root\r\n");
+  assert.equal(
+    stdout,
+    `Error: etcdserver: root user does not exist; create it: kvorumctl user add root --endpoints=${cluster.endpoints}\r\n`,
+  );
 });
 
 test("a command without a timeout prints the reason, and continues when a member comes up", async () => {
