@@ -26,7 +26,7 @@ export const EXAMPLES: Readonly<Record<string, string>> = {
   put: `  kvorumctl put /app/name shop
 
   # Store a key that expires in 30 seconds
-  kvorumctl put /app/maintenance on --ttl 30s
+  kvorumctl put /maintenance on --ttl 30s
 
   # Store the contents of a file
   kvorumctl put /app/config < config.yaml
