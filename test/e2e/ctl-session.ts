@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { after, describe, test } from "node:test";
 import { createClient } from "@kvorum/client";
 import { Cluster } from "../harness/cluster.ts";
-import { type Ctl, type CtlName, openCtl } from "../harness/ctl.ts";
+import { CAUSE_LINES, type Ctl, type CtlName, openCtl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
 import { minimalEnv, startCommand } from "../harness/run-command.ts";
 import { serverKind } from "../harness/server-kind.ts";
@@ -219,7 +219,7 @@ async function leadership(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<vo
   const rejected = await ctl.withEndpoints(leader.endpoint).run(["move-leader", await id(leader)]);
   assert.equal(rejected.code, 128);
   t.append(
-    `$ move-leader without the leader\n${rejected.stderr.replaceAll(leader.endpoint, "<follower>")}`,
+    `$ move-leader without the leader\n${rejected.stderr.replace(CAUSE_LINES, "").replaceAll(leader.endpoint, "<follower>")}`,
   );
 }
 

@@ -4,7 +4,7 @@
  * any other varying number.
  */
 import type { Cluster } from "../harness/cluster.ts";
-import type { Ctl } from "../harness/ctl.ts";
+import { CAUSE_LINES, type Ctl } from "../harness/ctl.ts";
 import type { RunOptions, RunResult } from "../harness/run-command.ts";
 
 const PATTERNS: readonly (readonly [RegExp, string])[] = [
@@ -84,7 +84,10 @@ export class Transcript {
   /** Runs and records a command. Only the `Error:` lines of stderr are recorded, because the rest is logging. */
   async run(args: readonly string[], options: RunOptions = {}): Promise<RunResult> {
     const result = await this.#ctl.run(args, options);
-    const errors = result.stderr.split("\n").filter((line) => line.startsWith("Error:"));
+    const errors = result.stderr
+      .replace(CAUSE_LINES, "")
+      .split("\n")
+      .filter((line) => line.startsWith("Error:"));
     this.append(
       `$ ${args.join(" ")}\n${result.stdout}${errors.map((line) => `${line}\n`).join("")}` +
         (result.code === 0 ? "" : `exit ${result.code ?? result.signal}\n`),
