@@ -10,7 +10,7 @@ import type { ServerKind } from "../harness/server-kind.ts";
 import { ContextRunner } from "./context-runner.ts";
 import { startRecordingRelay } from "./recording-relay.ts";
 
-const PATIENT = "--command-timeout=20s";
+const LONG_TIMEOUT = "--command-timeout=20s";
 
 async function start(t: TestContext, size: number, kind: ServerKind = "kvorum"): Promise<Cluster> {
   const cluster = await Cluster.start({ size, kind, flags: { "bcrypt-cost": "4" } });
@@ -26,7 +26,7 @@ async function learn(cluster: Cluster, flags = ""): Promise<ContextRunner> {
 }
 
 async function succeeds(ctl: ContextRunner, line: string): Promise<string> {
-  const { code, stdout, stderr } = await ctl.run(`${line} ${PATIENT}`);
+  const { code, stdout, stderr } = await ctl.run(`${line} ${LONG_TIMEOUT}`);
   assert.equal(code, 0, `${line}: ${stderr}`);
   return stdout + stderr;
 }
@@ -46,7 +46,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       assert.match(await succeeds(ctl, "put a 3"), /belongs to cluster/);
       assert.match(await succeeds(ctl, "get a"), /^a\n3\n/);
       await succeeds(ctl, `snapshot save ${makeTempDir("snapshots")}/`);
-      const status = await ctl.run(`status ${PATIENT}`);
+      const status = await ctl.run(`status ${LONG_TIMEOUT}`);
       assert.ok(status.stdout.includes(cluster.member(2).name), JSON.stringify(status));
       await ctl.assertRejects("defrag", /belongs to cluster/);
       for (const line of ctl === plain
@@ -104,5 +104,5 @@ test("a context whose record cannot be written uses the state directory, or work
   const env = { XDG_STATE_HOME: makeTempDir("state") };
   await ctl.out("put a 4", env);
   await cluster.member(0).stop();
-  await ctl.out(`put a 5 ${PATIENT}`, env);
+  await ctl.out(`put a 5 ${LONG_TIMEOUT}`, env);
 });

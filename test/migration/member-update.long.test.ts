@@ -8,7 +8,7 @@ import { findSkipReason, withCluster } from "./mixed-cluster.ts";
 
 const skip = await findSkipReason("3.7");
 
-test("links to etcd and its lease requests outlast the updates", { skip }, () =>
+test("links to etcd and its lease requests survive the updates", { skip }, () =>
   withCluster({}, async (mixed) => {
     const [first, etcd, last] = mixed.members as [Member, Member, Member];
     const writeEverywhere = async (): Promise<void> => {

@@ -16,7 +16,7 @@ export interface MemberRecord {
   readonly endpoints: readonly string[];
   /** When the cluster reported these members, in milliseconds since the epoch. */
   readonly learnedAt: number;
-  /** Whether the members refuse a request that names another cluster, which etcd does not. Absent until that is known. */
+  /** Records whether the members refuse a request for another cluster, which etcd does not. Absent until known. */
   readonly checksClusterId?: boolean | undefined;
 }
 
