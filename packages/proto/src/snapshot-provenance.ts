@@ -20,6 +20,8 @@ export interface SnapshotProvenance {
   readonly isConfirmed: boolean;
   /** True if corrupt records were omitted. */
   readonly isPartial: boolean;
+  /** True if kvorumctl compressed the file. It tells `--keep` that an operator did not compress or unpack it. */
+  readonly isCompressed?: boolean;
   /** The file holds at least this revision and this Raft index. */
   readonly revision: number;
   readonly index: number;

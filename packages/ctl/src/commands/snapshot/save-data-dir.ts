@@ -1,5 +1,6 @@
 /** `snapshot save --data-dir`: reads a stopped member, for example one whose history differs from the cluster's. */
 import { dirname, join, resolve } from "node:path";
+import type { SnapshotProvenance } from "@kvorum/proto";
 import type { StoppedMemberState } from "@kvorum/server/offline";
 import type { CommandContext } from "../../command.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
@@ -26,8 +27,12 @@ export function checkDataDirFlags(flags: FlagValues, path: string): void {
   }
 }
 
-async function writeState(io: Io, state: StoppedMemberState, target: SaveTarget): Promise<void> {
-  const { provenance } = state;
+async function writeState(
+  io: Io,
+  state: StoppedMemberState,
+  target: SaveTarget,
+  provenance: SnapshotProvenance,
+): Promise<void> {
   const { chunks, totalBytes } = await state.snapshot(0);
   const destination = await target.open(provenance);
   try {
@@ -54,8 +59,9 @@ export async function saveDataDirectory(
       offline.loadDataDirectory({ dataDir, walDir }, workDirectory),
     );
     try {
-      await writeState(io, state, target);
-      return state.provenance;
+      const record = { ...state.provenance, ...(flags.bool("compress") && { isCompressed: true }) };
+      await writeState(io, state, target, record);
+      return record;
     } finally {
       await state.close();
     }

@@ -103,7 +103,10 @@ export async function openTarget({ flags, io }: CommandContext, path: string): P
   const isDirectory = isObjectUrl(path)
     ? /^[^?]*\/(\?|$)/.test(path)
     : path.endsWith("/") || (hasKeep && (await tryStat(path))?.isDirectory() === true);
-  if (isDirectory) return directoryTarget(path, io.env);
+  if (flags.bool("directory") && (path === "" || path === "-")) {
+    throw badArguments("--directory needs the name of a directory, or an S3 prefix");
+  }
+  if (isDirectory || flags.bool("directory")) return directoryTarget(path, io.env);
   if (hasKeep) throw badArguments("--keep needs a directory; end its name with /");
   if (isObjectUrl(path)) return objectTarget(path, io.env);
   const stream = await openOutputStream(path);

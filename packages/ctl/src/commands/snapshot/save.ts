@@ -54,6 +54,7 @@ async function download(session: Session, io: Io, target: SaveTarget): Promise<D
       },
       canRestart: target.stream === undefined,
       requiresQuorum: flags.bool("require-quorum"),
+      compresses: flags.bool("compress"),
       skipsCorrupt: flags.bool("skip-corrupt") || flags.bool("skip-damaged"),
       timeoutMs: timeout / MILLISECOND || undefined,
       onProgress: (bytes, totalBytes) => progress.advance(bytes, totalBytes),
@@ -114,9 +115,15 @@ async function save(context: CommandContext, target: SaveTarget): Promise<void> 
       ...provenanceRows(provenance, endpoint),
       ["revision", String(provenance.revision)],
       ["size", humanizeBytes(bytes)],
+      ...(provenance.isCompressed
+        ? [["compressed", humanizeBytes(snapshot.storedBytes)] as const]
+        : []),
       ...deleted.map((path) => ["deleted", path] as const),
     ];
     return printSummary(context, title, rows, [
+      ...(/\.gz(\?|$)/.test(file) && !provenance.isCompressed
+        ? ["The file is not compressed despite its name; add --compress to compress it."]
+        : []),
       "Keep a copy away from the members' hosts, and verify it there:",
       `  ${kvorumctl("snapshot status", [target.stream ? "FILE" : file]).standalone()}`,
     ]);

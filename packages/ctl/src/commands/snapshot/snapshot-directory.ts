@@ -1,6 +1,8 @@
 /** Names the snapshots in a directory or under an S3 prefix, and deletes the old ones. */
 import { createReadStream } from "node:fs";
 import { mkdir, readdir, rm } from "node:fs/promises";
+import { pipeline } from "node:stream";
+import { createGunzip } from "node:zlib";
 import {
   hasOtherOrigin,
   PROVENANCE_END,
@@ -56,7 +58,7 @@ export async function openObjectPrefix(
   url: string,
   env: NodeJS.ProcessEnv,
 ): Promise<SnapshotDirectory> {
-  const pathOf = (name: string): string => url.replace(/\?|$/, (query) => name + query);
+  const pathOf = (name: string): string => url.replace(/\/?(\?|$)/, `/${name}$1`);
   // Every object under the prefix has the same store.
   const { store } = await openObjectUrl(pathOf("snapshot.db"), env);
   return {
@@ -77,7 +79,7 @@ export function snapshotName(provenance: SnapshotProvenance): string {
   const { clusterId, timeMs, isConfirmed, isPartial } = provenance;
   const time = new Date(timeMs).toISOString().replaceAll(/[-:]/g, "");
   const marks = (isConfirmed ? "" : "-unconfirmed") + (isPartial ? "-partial" : "");
-  return `kvorum-${clusterId}-${time}${marks}.db`;
+  return `kvorum-${clusterId}-${time}${marks}.db${provenance.isCompressed === true ? ".gz" : ""}`;
 }
 
 async function readRecord(
@@ -92,7 +94,7 @@ async function readRecord(
   } catch (error) {
     // An overlapping run may have deleted the file.
     const { code, kind } = error as { code?: string; kind?: string };
-    if (code !== "ENOENT" && kind !== "not-found") throw error;
+    if (code !== "ENOENT" && kind !== "not-found" && !code?.startsWith("Z_")) throw error;
   }
   return readProvenance(head);
 }
@@ -112,15 +114,21 @@ export async function pruneDirectory(
   keep: number,
 ): Promise<PruneResult> {
   if (!isBackup(saved)) return { deleted: [], ahead: [] };
-  const ownName = new RegExp(`^kvorum-${saved.clusterId}-\\d{8}T\\d{6}\\.\\d{3}Z\\.db(\\.part)?$`);
+  const ownName = new RegExp(
+    `^kvorum-${saved.clusterId}-\\d{8}T\\d{6}\\.\\d{3}Z\\.db(\\.gz)?(\\.part)?$`,
+  );
   const backups: SnapshotProvenance[] = [];
   for (const { name, bytes } of await directory.list()) {
     if (!ownName.test(name)) continue;
     if (name.endsWith(".part")) {
       // A killed run left it. A run that is still writing it recovers the data from its descriptor.
       if (name < snapshotName(saved)) await directory.remove(name);
-    } else if (hasDigest(bytes)) {
-      const provenance = await readRecord(directory.read(name));
+    } else if (name.endsWith(".gz") || hasDigest(bytes)) {
+      const provenance = await readRecord(
+        name.endsWith(".gz")
+          ? pipeline(directory.read(name), createGunzip(), () => undefined)
+          : directory.read(name),
+      );
       if (provenance === undefined || snapshotName(provenance) !== name) continue;
       if (!hasOtherOrigin(provenance, saved)) backups.push(provenance);
     }

@@ -89,7 +89,10 @@ an S3 prefix, which ends with /, the file is named by its cluster and time.
 
 The snapshot holds every write that was acknowledged before the command began. It comes from a
 healthy member, preferably a follower, or from another if that one fails. If no endpoint has a
-quorum, it is marked as unconfirmed, and never replaces a newer snapshot of the same cluster.`,
+quorum, it is marked as unconfirmed, and never replaces a newer snapshot of the same cluster.
+
+The command fails rather than take the disk space that a member on this host needs.
+KVORUM_MIN_FREE_BYTES=0 turns that check off.`,
       flags: [
         {
           name: "keep",
@@ -97,6 +100,18 @@ quorum, it is marked as unconfirmed, and never replaces a newer snapshot of the 
           kind: "uint",
           usage:
             "keep this many of the cluster's snapshots in the directory, and delete older ones",
+        },
+        {
+          name: "directory",
+          extension: true,
+          kind: "bool",
+          usage: "treat the destination as a directory or an S3 prefix, even without a final /",
+        },
+        {
+          name: "compress",
+          extension: true,
+          kind: "bool",
+          usage: "compress the snapshot with gzip; etcdutl reads it only after gunzip",
         },
         {
           name: "require-quorum",

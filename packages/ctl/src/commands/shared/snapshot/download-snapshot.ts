@@ -18,6 +18,8 @@ export interface DownloadedSnapshot {
   readonly endpoint: string;
   readonly provenance: SnapshotProvenance;
   readonly bytes: number;
+  /** The size after any compression. */
+  readonly storedBytes: number;
   /** The storage version. */
   readonly version: string;
   /** The corrupt records omitted from the snapshot; empty if it is complete. */
@@ -32,6 +34,7 @@ export interface DownloadOptions {
   /** False for a stream, which cannot take back what it has sent. */
   readonly canRestart: boolean;
   readonly requiresQuorum: boolean;
+  readonly compresses?: boolean;
   readonly skipsCorrupt?: boolean;
   /** Limits the whole download. */
   readonly timeoutMs?: number | undefined;
@@ -175,7 +178,11 @@ class Download {
       let next = await parts.next();
       if (next.done === true) throw new SourceError("the member sent an empty snapshot");
       const { blob, version } = next.value;
-      const provenance = { ...findProvenance(blob, source.provenance), isPartial: skipped !== "" };
+      const provenance = {
+        ...findProvenance(blob, source.provenance),
+        isPartial: skipped !== "",
+        ...(this.#options.compresses === true && { isCompressed: true }),
+      };
       if (this.#requiresQuorum && !provenance.isConfirmed) {
         // This was the best member, so the others have no quorum either.
         this.#canRestart &&= source.provenance.isConfirmed;
@@ -192,7 +199,14 @@ class Download {
         onProgress(writer.size, totalBytes);
       }
       await writer.finish();
-      const snapshot = { endpoint, provenance, bytes: writer.size, version, skipped };
+      const snapshot = {
+        endpoint,
+        provenance,
+        bytes: writer.size,
+        storedBytes: writer.storedBytes,
+        version,
+        skipped,
+      };
       await beforeCommit(snapshot);
       await destination.commit();
       return snapshot;

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { readProvenance, type SnapshotProvenance, toBuffer, writeProvenance } from "@kvorum/proto";
 import type { Destination } from "../../../io/output-stream.ts";
 import { DigestVerifier } from "../snapshot-digest.ts";
+import { GzipEncoder } from "./gzip-encoder.ts";
 
 export interface SnapshotDestination extends Destination {
   append(data: Uint8Array, totalBytes?: number): Promise<void>;
@@ -16,6 +17,7 @@ const BATCH_BYTES = 1024 * 1024;
 export class SnapshotWriter {
   readonly #destination: SnapshotDestination;
   readonly #provenance: SnapshotProvenance;
+  readonly #encoder: GzipEncoder | undefined;
   readonly #verifier = new DigestVerifier();
   /** Hashes the output if it differs from the input, as it does for etcd, which writes no provenance. */
   #outputHash: Hash | undefined;
@@ -23,15 +25,22 @@ export class SnapshotWriter {
   #writing: Promise<void> = Promise.resolve();
   readonly #batch: Uint8Array[] = [];
   #flushedSize = 0;
+  #storedBytes = 0;
   #totalBytes = 0;
 
   constructor(destination: SnapshotDestination, provenance: SnapshotProvenance) {
     this.#destination = destination;
     this.#provenance = provenance;
+    this.#encoder = provenance.isCompressed === true ? new GzipEncoder() : undefined;
   }
 
   get size(): number {
     return this.#verifier.size;
+  }
+
+  /** The size after any compression. */
+  get storedBytes(): number {
+    return this.#storedBytes;
   }
 
   /** The first chunk must hold the first page. The writer takes ownership of the chunks. */
@@ -45,24 +54,32 @@ export class SnapshotWriter {
     for (const part of parts) this.#outputHash?.update(part);
     this.#batch.push(...parts);
     this.#totalBytes = totalBytes;
-    if (this.size - this.#flushedSize >= BATCH_BYTES) await this.#flush();
+    if (this.size - this.#flushedSize >= BATCH_BYTES) await this.#flush(false);
   }
 
   /** Writes the digest only once the input is verified, so that a stream never carries a valid digest of corrupt data. */
   async finish(): Promise<void> {
     const digest = this.#verifier.verify();
     this.#batch.push(this.#outputHash?.digest() ?? digest);
-    await this.#flush();
+    await this.#flush(true);
     await this.#writing;
   }
 
-  async #flush(): Promise<void> {
-    const [destination, parts] = [this.#destination, this.#batch.splice(0)];
+  async #flush(isLast: boolean): Promise<void> {
+    const parts = this.#batch.splice(0);
     this.#flushedSize = this.size;
     await this.#writing;
-    this.#writing =
-      destination.appendAll?.(parts) ?? destination.append(Buffer.concat(parts), this.#totalBytes);
+    this.#writing = this.#store(parts, isLast);
     // The next call reports the error.
     this.#writing.catch(() => undefined);
+  }
+
+  async #store(input: readonly Uint8Array[], isLast: boolean): Promise<void> {
+    const destination = this.#destination;
+    const parts = this.#encoder ? await this.#encoder.encode(Buffer.concat(input), isLast) : input;
+    if (parts.length === 0) return;
+    for (const { length } of parts) this.#storedBytes += length;
+    await (destination.appendAll?.(parts) ??
+      destination.append(Buffer.concat(parts), this.#totalBytes));
   }
 }
