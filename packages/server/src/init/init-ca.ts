@@ -21,7 +21,7 @@ const INPUT_BYTES_MAX = 64 * 1024 * 1024;
 
 export async function readCaFiles(
   fs: FileSystem,
-  { ca }: InitOptions,
+  { ca }: Pick<InitOptions, "ca">,
 ): Promise<ClusterPkiOptions["ca"]> {
   if (ca === undefined) return undefined;
   const read = async (flag: string, path: string): Promise<string> => {
@@ -59,7 +59,7 @@ export async function readIdentity({ identity }: RestoreRequest): Promise<Decryp
 
 /** Returns undefined if the cluster gets a new CA. `--ca-file` counts as a backup that is older than any data. */
 export async function readCaBackup(
-  options: InitOptions,
+  options: Pick<InitOptions, "ca" | "restore">,
   decryptor: Decryptor | undefined,
   env: Env,
 ): Promise<{ readonly path: string; readonly backup: CaBackup } | undefined> {

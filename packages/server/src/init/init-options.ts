@@ -42,7 +42,7 @@ export const MEMBER_FLAGS: readonly string[] = [
 const text = (name: string, help: string) => supported(name, "string", "", help);
 
 /** These flags need `--restore`. */
-const RESTORE_FLAGS = [
+export const RESTORE_FLAGS: Subcommand["flags"] = [
   text("ca-backup", "File from `kvorumctl cert save-ca`. Default: create a new CA."),
   text("identity", "File with the age keys for --ca-backup and --restore, or - for stdin."),
   supported(
@@ -52,6 +52,7 @@ const RESTORE_FLAGS = [
     "Use the CA even if the restored data names another.",
   ),
   text("timeline", "Timeline of the continuous backup. Default: the current one."),
+  text("to", "Revision or time of the continuous backup, such as '2h ago'. Default: the latest."),
   text("bump-revision", "Amount to raise the restored revision by. Default: more than a billion."),
   supported("skip-hash-check", "bool", "false", "Accept a snapshot file without a valid digest."),
 ];
@@ -87,7 +88,7 @@ export const COMMAND: Subcommand = {
     text("ca-key-file", "Private key of --ca-file. It is copied to the data directory."),
     text(
       "restore",
-      "Snapshot file or continuous backup to restore: a path, or a file:// or s3:// URL.",
+      "Snapshot file or continuous backup to restore: a path, a file:// or s3:// URL, or - for stdin.",
     ),
     ...RESTORE_FLAGS,
     supported("start", "bool", "false", "Run the member afterward, instead of exiting."),
@@ -104,6 +105,7 @@ export interface RestoreRequest {
   readonly identity: string | undefined;
   readonly allowsOtherCa: boolean;
   readonly timeline: string | undefined;
+  readonly to: string | undefined;
   readonly bump: number | undefined;
   readonly skipsHashCheck: boolean;
   /** Holds the credentials and settings for S3. */
@@ -207,7 +209,7 @@ function parseCaFiles(flags: FlagSet): InitOptions["ca"] {
   throw new ValueError("--ca-file and --ca-key-file must be given together");
 }
 
-function parseRestore(flags: FlagSet, environment: Environment): RestoreRequest | undefined {
+export function parseRestore(flags: FlagSet, environment: Environment): RestoreRequest | undefined {
   const location = flags.getRaw("restore");
   if (location === undefined) {
     const stray = RESTORE_FLAGS.find(({ name }) => flags.isSet(name));
@@ -236,6 +238,7 @@ function parseRestore(flags: FlagSet, environment: Environment): RestoreRequest 
     identity,
     allowsOtherCa: flags.get("allow-other-ca", "bool"),
     timeline,
+    to: flags.getRaw("to"),
     bump: bump === undefined ? undefined : Number(bump),
     skipsHashCheck: flags.get("skip-hash-check", "bool"),
     environment,
