@@ -154,12 +154,28 @@ test("restore --data-dir gives a member that starts at a bumped revision", async
   const { dataDir, peerUrl } = restored.member(0);
   const membership = `--name m0 --initial-cluster m0=${peerUrl} --initial-advertise-peer-urls ${peerUrl}`;
   const line = `backup restore ${FROM} --to ${early} --data-dir ${dataDir} ${membership}`;
-  assert.match(await out(line, {}), /New revision: 2000000000.*member invite/s);
+  const [, revision] = /New revision: (\d{13,}).*member invite/s.exec(await out(line, {}))!;
   await rejects(`${line} --dry-run`, /not empty/);
   await restored.startAll();
   const env = { ETCDCTL_ENDPOINTS: restored.endpoints };
   assert.equal(await contents(env), EARLY);
-  assert.equal((await restored.statusOf(restored.member(0))).revision, 2e9);
+  assert.equal((await restored.statusOf(restored.member(0))).revision, Number(revision));
+});
+
+test("members that restore the archive separately agree on a revision above earlier restores", async (t) => {
+  const restored = await Cluster.create({ size: 2 });
+  t.after(() => restored.dispose());
+  const line = `backup restore ${FROM} --to ${early}`;
+  const earlier = JSON.parse(await out(`${line} --output unused.db --dry-run -w json`, {}));
+  for (const { name, dataDir, peerUrl, flags } of restored.members) {
+    const membership = `--initial-cluster ${flags["initial-cluster"]} --initial-advertise-peer-urls ${peerUrl}`;
+    await out(`${line} --data-dir ${dataDir} --name ${name} ${membership}`, {});
+  }
+  await restored.startAll();
+  const [first, second] = await Promise.all(restored.members.map((m) => restored.statusOf(m)));
+  assert.equal(first!.revision, second!.revision);
+  assert.ok(first!.revision > earlier.newRevision);
+  assert.equal(await contents({ ETCDCTL_ENDPOINTS: restored.endpoints }), EARLY);
 });
 
 test("a cluster without backup says so, and takes another cluster's archive only while empty or on request", async (t) => {

@@ -32,15 +32,26 @@ async function createCluster(t: TestContext, size: number): Promise<Cluster> {
   return cluster;
 }
 
-function restore(file: string, member: Member): Promise<string> {
+function restore(file: string, member: Member, ...extra: string[]): Promise<string> {
   const flags = Object.entries(member.flags).filter(([name]) => FLAGS.test(name));
   const args = flags.map(([name, value]) => `--${name}=${value}`);
-  return kvorumctl("").out("snapshot", "restore", join(dir, file), ...engineFlags(), ...args);
+  return kvorumctl("").out(
+    "snapshot",
+    "restore",
+    join(dir, file),
+    ...engineFlags(),
+    ...args,
+    ...extra,
+  );
 }
 
-async function restoreAndStart(file: string, members: readonly Member[]): Promise<void> {
+async function restoreAndStart(
+  file: string,
+  members: readonly Member[],
+  ...extra: string[]
+): Promise<void> {
   for (const member of members) member.wipe();
-  await Promise.all(members.map((member) => restore(file, member)));
+  await Promise.all(members.map((member) => restore(file, member, ...extra)));
   await Promise.all(members.map((member) => member.start()));
 }
 
@@ -62,6 +73,28 @@ test("a member restored from another snapshot is rejected, and receives the data
   mismatched.flags["initial-cluster-state"] = "existing";
   await mismatched.start();
   assert.equal(await cluster.clientOf(mismatched).get("a").string(), "late");
+});
+
+test("with --auto-bump, each restore compacts the revisions of the one before, on a late member too", async (t) => {
+  const cluster = await createCluster(t, 3);
+  const ctl = kvorumctl(cluster.member(0).endpoint);
+  const quorum = cluster.members.slice(0, 2);
+  const write = async () => Number((await cluster.clientOf(quorum[0]!).put("b")).header.revision);
+  const assertCompacted = (seen: number) =>
+    assert.rejects(ctl.out("get", "a", `--rev=${seen + 1}`), /has been compacted/);
+  await restoreAndStart("late", quorum, "--auto-bump");
+  let seen = await write();
+  await ctl.out("snapshot", "restore", join(dir, "late"), "--live", "--yes", "--no-save-previous");
+  await assertCompacted(seen);
+  seen = await write();
+  await Promise.all(quorum.map((member) => member.kill()));
+
+  await restoreAndStart("early", quorum, "--auto-bump");
+  await assertCompacted(seen);
+  await restoreAndStart("early", [cluster.member(2)], "--auto-bump");
+  const hashes = JSON.parse(await ctl.out("endpoint", "hashkv", "--cluster", "-w", "json"));
+  const states = hashes.map(({ HashKV }) => `${HashKV.header.revision} ${HashKV.hash}`);
+  assert.deepEqual(states, Array(3).fill(states[0]));
 });
 
 test("a second restore of a snapshot has a higher term, and rejects members of the first", async (t) => {

@@ -34,7 +34,7 @@ const offlineRestore: CommandSpec = {
   short: restoreSummary,
   long: restoreSummary,
   flags: (snapshot.restore.flags ?? [])
-    .filter((flag) => !LIVE_FLAGS.includes(flag))
+    .filter((flag) => !LIVE_FLAGS.includes(flag) && flag.name !== "auto-bump")
     .map((flag) => ({ ...flag, usage: flag.usage.replace(/; with --live[^)]*/, "") })),
 };
 

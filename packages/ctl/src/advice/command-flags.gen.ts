@@ -134,7 +134,7 @@ export interface CommandFlags {
   "rwlock write": "ttl" | "grace";
   "semaphore": "ttl" | "grace";
   "shell": never;
-  "snapshot restore": "data-dir" | "wal-dir" | "storage-engine" | "initial-cluster" | "initial-cluster-token" | "initial-advertise-peer-urls" | "name" | "initial-memory-map-size" | "skip-hash-check" | "bump-revision" | "mark-compacted" | "quiet" | "live" | "keep-users" | "save-previous" | "no-save-previous" | "prefix" | "only-deleted" | "include-leased" | "without-lease" | "dry-run" | "diff" | "decode" | "show-secrets" | "show-managed-fields" | "yes";
+  "snapshot restore": "data-dir" | "wal-dir" | "storage-engine" | "initial-cluster" | "initial-cluster-token" | "initial-advertise-peer-urls" | "name" | "initial-memory-map-size" | "skip-hash-check" | "bump-revision" | "mark-compacted" | "auto-bump" | "quiet" | "live" | "keep-users" | "save-previous" | "no-save-previous" | "prefix" | "only-deleted" | "include-leased" | "without-lease" | "dry-run" | "diff" | "decode" | "show-secrets" | "show-managed-fields" | "yes";
   "snapshot save": "keep" | "directory" | "compress" | "require-quorum" | "quiet" | "skip-corrupt" | "skip-damaged" | "data-dir" | "wal-dir";
   "snapshot status": "quiet";
   "status": "watch" | "skip";

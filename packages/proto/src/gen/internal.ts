@@ -182,6 +182,8 @@ export interface InternalRaftRequest {
   noop: EmptyResponse | undefined;
   /** Accompanies `compaction` if it is an early one: "quota" or "memory". Ignored before release 0.7.0. */
   earlyCompactionCause: string;
+  /** Not in etcd, and unknown before release 0.7.0. */
+  revisionBump: RevisionBump | undefined;
   downgradeVersionTest: DowngradeVersionTestRequest | undefined;
 }
 
@@ -231,6 +233,7 @@ export const InternalRaftRequest: MessageType<InternalRaftRequest> = {
     { name: "live_restore", localName: "liveRestore", number: 2004, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: RestoreRequest as MessageType<unknown>, enumType: undefined },
     { name: "noop", localName: "noop", number: 2006, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: EmptyResponse as MessageType<unknown>, enumType: undefined },
     { name: "early_compaction_cause", localName: "earlyCompactionCause", number: 2007, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "revision_bump", localName: "revisionBump", number: 2008, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: RevisionBump as MessageType<unknown>, enumType: undefined },
     { name: "downgrade_version_test", localName: "downgradeVersionTest", number: 9900, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: DowngradeVersionTestRequest as MessageType<unknown>, enumType: undefined },
   ],
 };
@@ -275,6 +278,7 @@ function emptyInternalRaftRequest(): InternalRaftRequest {
     liveRestore: undefined,
     noop: undefined,
     earlyCompactionCause: "",
+    revisionBump: undefined,
     downgradeVersionTest: undefined,
   };
 }
@@ -322,6 +326,7 @@ function createInternalRaftRequest(init?: Partial<InternalRaftRequest>): Interna
     liveRestore: init.liveRestore,
     noop: init.noop,
     earlyCompactionCause: init.earlyCompactionCause ?? "",
+    revisionBump: init.revisionBump,
     downgradeVersionTest: init.downgradeVersionTest,
   };
 }
@@ -551,6 +556,12 @@ function writeInternalRaftRequest(m: InternalRaftRequest, w: BinaryWriter): void
     w.uint32(16058);
     w.string(m.earlyCompactionCause);
   }
+  if (m.revisionBump !== undefined) {
+    w.uint32(16066);
+    const mark = w.fork(0);
+    writeRevisionBump(m.revisionBump, w);
+    w.join(mark);
+  }
   if (m.downgradeVersionTest !== undefined) {
     w.uint32(79202);
     const mark = w.fork(0);
@@ -714,9 +725,80 @@ function readInternalRaftRequest(r: BinaryReader, end: number, target?: Internal
       case 16058:
         m.earlyCompactionCause = r.string();
         break;
+      case 16066:
+        m.revisionBump = readRevisionBump(r, r.enter(), m.revisionBump);
+        r.leave();
+        break;
       case 79202:
         m.downgradeVersionTest = readDowngradeVersionTestRequest(r, r.enter(), m.downgradeVersionTest);
         r.leave();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+/** Raises the revision of a restored cluster and marks it compacted. */
+export interface RevisionBump {
+  /** The request has no effect unless this is the compacted revision. */
+  provisionalRevision: number;
+  revision: number;
+}
+
+export const RevisionBump: MessageType<RevisionBump> = {
+  typeName: "etcdserverpb.RevisionBump",
+  create: createRevisionBump,
+  write: writeRevisionBump,
+  read: readRevisionBump,
+  encode: (message) => encodeWith(message, writeRevisionBump),
+  decode: (bytes) => decodeWith(bytes, readRevisionBump),
+  fields: () => [
+    { name: "provisional_revision", localName: "provisionalRevision", number: 1, kind: "int64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "revision", localName: "revision", number: 2, kind: "int64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyRevisionBump(): RevisionBump {
+  return {
+    provisionalRevision: 0,
+    revision: 0,
+  };
+}
+
+function createRevisionBump(init?: Partial<RevisionBump>): RevisionBump {
+  if (init === undefined) {
+    return emptyRevisionBump();
+  }
+  return {
+    provisionalRevision: init.provisionalRevision ?? 0,
+    revision: init.revision ?? 0,
+  };
+}
+
+function writeRevisionBump(m: RevisionBump, w: BinaryWriter): void {
+  if (m.provisionalRevision !== 0) {
+    w.byte(8);
+    w.int64Number(m.provisionalRevision);
+  }
+  if (m.revision !== 0) {
+    w.byte(16);
+    w.int64Number(m.revision);
+  }
+}
+
+function readRevisionBump(r: BinaryReader, end: number, target?: RevisionBump): RevisionBump {
+  const m = target ?? emptyRevisionBump();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8:
+        m.provisionalRevision = r.int64Number();
+        break;
+      case 16:
+        m.revision = r.int64Number();
         break;
       default:
         r.skip(tag);

@@ -1,6 +1,6 @@
 /** Connects `--auto-join` to the configuration, the peer port and the backup archive. */
 import { resolve } from "node:path";
-import { defaultRestoreRevision, RESTORE_BUMP_DEFAULT } from "@kvorum/proto";
+import { chooseRestoreRevision } from "@kvorum/proto";
 import { shellQuote } from "@kvorum/proto/text";
 import {
   AutoJoin,
@@ -173,7 +173,7 @@ async function restore(
     log: (message: string, fields: Readonly<Record<string, string>>) => log.info(message, fields),
   };
   if (source.kind === "file") {
-    const bump = { bumpRevision: BigInt(RESTORE_BUMP_DEFAULT), markCompacted: true };
+    const bump = { bumpRevision: 0n, markCompacted: false, autoBump: true };
     const file = { snapshotPath: source.path, skipHashCheck: false, storageEngine };
     return offline.restoreSnapshot({ ...member, ...bump, ...file });
   }
@@ -181,13 +181,14 @@ async function restore(
   try {
     const plan = await archive.plan(source.target);
     const { timeline } = plan;
+    const warn = (message: string): void => log.warn(message);
     if (plan.isSuspect) log.warn("the last verification of this timeline failed", { timeline });
     const { revision, timeMs } = await archive.restoreDataDir(plan, {
       ...member,
       workDirectory,
-      newRevision: defaultRestoreRevision(plan.highestRevision),
+      newRevision: chooseRestoreRevision(plan.highestRevision, env.clock.wallMs(), warn),
       advance: () => {},
-      warn: (message) => log.warn(message),
+      warn,
     });
     log.info("restored the archive", { timeline, revision, time: formatTimestamp(timeMs) });
   } finally {

@@ -53,7 +53,7 @@ export const RESTORE_FLAGS: Subcommand["flags"] = [
   ),
   text("timeline", "Timeline of the continuous backup. Default: the current one."),
   text("to", "Revision or time of the continuous backup, such as '2h ago'. Default: the latest."),
-  text("bump-revision", "Amount to raise the restored revision by. Default: more than a billion."),
+  text("bump-revision", "Amount to raise the restored revision by. Default: derived from the clock."),
   supported("skip-hash-check", "bool", "false", "Accept a snapshot file without a valid digest."),
 ];
 

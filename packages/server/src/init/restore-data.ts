@@ -1,6 +1,6 @@
 /** Builds the `member` directory for `kvorum init --restore`. The caller's journal covers the removal of what it writes. */
 import { join } from "node:path";
-import { defaultRestoreRevision } from "@kvorum/proto";
+import { chooseRestoreRevision } from "@kvorum/proto";
 import { formatTime } from "../backup/format/branches.ts";
 import type { Decryptor } from "../backup/format/cipher.ts";
 import type { RestoredPoint } from "../backup/restore/api.ts";
@@ -100,8 +100,9 @@ function stageMember(target: RestoreTarget, staging: string): MemberOptions {
   };
 }
 
-function chooseRevision({ bump }: RestoreRequest, highest: number): number {
-  return bump === undefined ? defaultRestoreRevision(highest) : highest + bump;
+function chooseRevision({ deps, request: { bump }, warn }: Job, highest: number): number {
+  if (bump !== undefined) return highest + bump;
+  return chooseRestoreRevision(highest, deps.env.clock.wallMs(), warn);
 }
 
 async function replayArchive(job: Job, url: string): Promise<RestoredRevision> {
@@ -111,7 +112,7 @@ async function replayArchive(job: Job, url: string): Promise<RestoredRevision> {
   try {
     const plan = await archive.plan({ timeline: request.timeline });
     if (plan.isSuspect) warn(`the last "backup verify" of timeline ${plan.timeline} failed`);
-    const newRevision = chooseRevision(request, plan.highestRevision);
+    const newRevision = chooseRevision(job, plan.highestRevision);
     const options = { ...member, workDirectory, newRevision, warn, advance: () => undefined };
     const { revision, keys, timeMs, timeline } = await archive.restoreDataDir(plan, options);
     return { revision, keys, newRevision, time: formatTime(timeMs), timeline };
@@ -121,9 +122,10 @@ async function replayArchive(job: Job, url: string): Promise<RestoredRevision> {
 }
 
 async function loadFile(
-  { deps, request, member, warn }: Job,
+  job: Job,
   { name, path }: { readonly name: string; readonly path: string },
 ): Promise<RestoredRevision> {
+  const { deps, request, member, warn } = job;
   if (request.timeline !== undefined) {
     throw new ValueError(`${name} is a snapshot file, which has no timelines: omit --timeline`);
   }
@@ -144,7 +146,7 @@ async function loadFile(
     } finally {
       await store.close();
     }
-    point = { revision, keys, newRevision: chooseRevision(request, revision) };
+    point = { revision, keys, newRevision: chooseRevision(job, revision) };
     // The random token already makes the cluster ID unique.
     return { digest: new Uint8Array(), revision, bump: BigInt(point.newRevision - revision) };
   });

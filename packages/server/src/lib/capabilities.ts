@@ -20,6 +20,7 @@ export const CAPABILITY_SINCE = {
   "read-replicas": "0.4.0",
   "traffic-rules": "0.4.0",
   "early-compaction": "0.6.0",
+  "revision-bump": "0.7.0",
 } as const;
 
 export type Capability = keyof typeof CAPABILITY_SINCE;

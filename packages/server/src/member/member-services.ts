@@ -19,6 +19,7 @@ import { type HeaderFields } from "./interfaces.ts";
 import { WatchableStore } from "../mvcc/watch/watchable-store.ts";
 import { NONE } from "../raft/messages.ts";
 import { DivergenceMonitor } from "./divergence/divergence-monitor.ts";
+import { bumpRestoredRevision } from "./routines/bump-restored-revision.ts";
 import { Publisher } from "./routines/publisher.ts";
 import { ReleaseTracker } from "./routines/release-tracker.ts";
 import { measureData } from "./space/measure-data.ts";
@@ -207,7 +208,7 @@ export function createReleases(parts: MemberParts): ReleaseTracker {
   });
 }
 
-export function createPublisher(parts: MemberParts): Publisher {
+export function createPublisher(parts: MemberParts, releases: ReleaseTracker): Publisher {
   const { settings, deps, opened, core } = parts;
   return new Publisher({
     ...parts,
@@ -216,5 +217,6 @@ export function createPublisher(parts: MemberParts): Publisher {
     name: settings.name,
     clientURLs: settings.clientURLs,
     isLeader: () => core.driver.isLeader,
+    prepare: () => bumpRestoredRevision({ ...parts, ...deps.env, releases }),
   });
 }

@@ -173,7 +173,7 @@ export class Member<F extends Features = Features> {
       hasLeader: () => this.leaderId !== NONE,
     });
     this.leaderTransfer = createLeaderTransfer(parts, this.maintenance);
-    this.#publisher = createPublisher(parts);
+    this.#publisher = createPublisher(parts, this.releases);
     this.divergence = createDivergenceMonitor(parts, () => this.#halt(DIVERGED));
     this.#corruptionCheck = createCorruptionCheck(parts, this.maintenance);
     this.features = this.#attach(features, parts);

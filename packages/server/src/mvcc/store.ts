@@ -15,6 +15,7 @@ import type { ReadMemory } from "../lib/read-memory.ts";
 import type { Backend, FrozenView } from "../storage/backend.ts";
 import type { ChangeSet } from "./txn/change-set.ts";
 import {
+  bumpRevision,
   finishedCompactKey,
   readCompactRevision,
   scheduledCompactKey,
@@ -190,7 +191,7 @@ export class Store {
     this.#txnOwner.capturesRecords = capturesRecords;
   }
 
-  /** Sets the single listener that is called after `restore` has replaced the contents. */
+  /** Sets the single listener that is called after `restore` has replaced the contents, and after `bumpRevision`. */
   setRestoreListener(listener: () => void): void {
     this.#onRestore = listener;
   }
@@ -255,6 +256,17 @@ export class Store {
     state.compactRevision = revision;
     const isHashed = finished === scheduled;
     return this.#enqueueCompaction({ revision, previousRevision, isHashed });
+  }
+
+  /** Skips to a higher revision and compacts all earlier ones. Open watches end as compacted. */
+  bumpRevision(revision: number): void {
+    const state = this.#state;
+    const previousRevision = state.compactRevision;
+    bumpRevision(state.backend, revision);
+    state.currentRevision = revision;
+    state.compactRevision = revision;
+    void this.#enqueueCompaction({ revision, previousRevision, isHashed: false });
+    this.#onRestore?.();
   }
 
   /**

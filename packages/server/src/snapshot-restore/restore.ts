@@ -7,7 +7,7 @@
  * The cluster id depends on the restored data, so a member with different data, or none, is rejected as
  * belonging to another cluster.
  */
-import type { StorageEngine } from "@kvorum/proto";
+import { provisionalRestoreRevision, type StorageEngine } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
 import { FileSource } from "../env/random-access-source.ts";
 import type { Env } from "../env/env.ts";
@@ -17,6 +17,7 @@ import { ContentDigest } from "../snapshot-file/digest.ts";
 import { parseInitialCluster } from "../lib/initial-cluster.ts";
 import { parseUrlList } from "../lib/member-url.ts";
 import { encodeApplied } from "../state/applied.ts";
+import { writeProvisionalRevision } from "../state/revision-bump.ts";
 import { bootstrap, type BootstrapState } from "../member/bootstrap/bootstrap.ts";
 import {
   type ImportResult,
@@ -27,7 +28,11 @@ import {
 import { Cluster } from "../membership/cluster.ts";
 import { decodeMemberChange, type MemberChange } from "../membership/member-change.ts";
 import { computeRestoredClusterId, formatId } from "../membership/member.ts";
-import { bumpRevision } from "../mvcc/compaction/compact-marks.ts";
+import {
+  bumpRevision,
+  readCompactRevision,
+  scheduledCompactKey,
+} from "../mvcc/compaction/compact-marks.ts";
 import { decodeConfChangeV1 } from "../raft/codec.ts";
 import { createConfState, type SnapshotMetadata } from "../raft/messages.ts";
 import type { Backend } from "../storage/backend.ts";
@@ -63,6 +68,8 @@ export interface RestoreOptions {
   readonly bumpRevision: bigint;
   /** Must be true if and only if the revision is bumped. All revisions up to the new one then read as compacted. */
   readonly markCompacted: boolean;
+  /** Replaces the two options above: the cluster takes its revision from the clock when it first starts. */
+  readonly autoBump?: boolean | undefined;
   readonly log: (message: string, fields: Readonly<Record<string, string>>) => void;
   readonly onProgress?: ProgressListener | undefined;
 }
@@ -75,6 +82,7 @@ export type MemberOptions = Omit<
   | "skipHashCheck"
   | "bumpRevision"
   | "markCompacted"
+  | "autoBump"
   | "onProgress"
 >;
 
@@ -91,6 +99,8 @@ export interface StoreContents {
   readonly revision: number;
   /** Added to the revision, which is then marked compacted, unless this is 0. */
   readonly bump: bigint;
+  /** If set, `bump` is ignored. The revision is provisional, and the cluster raises it above this one at its first start. */
+  readonly autoBumpAbove?: number | undefined;
 }
 
 export function restoreInto(deps: RestoreDeps, options: RestoreOptions): Promise<void> {
@@ -102,7 +112,12 @@ export function restoreInto(deps: RestoreDeps, options: RestoreOptions): Promise
       const digest = new ContentDigest(hash);
       const target = createImport(deps.engines, directory, digest);
       const { revision } = await importSource(source, target, skipHashCheck, onProgress);
-      return { revision, digest: await digest.finish(), bump: markCompacted ? bump : 0n };
+      return {
+        revision,
+        digest: await digest.finish(),
+        bump: markCompacted ? bump : 0n,
+        autoBumpAbove: options.autoBump === true ? revision : undefined,
+      };
     } finally {
       hash.close();
       await source.close();
@@ -186,11 +201,13 @@ async function writeStore(
   const memberDir = `${options.dataDir}/member`;
   const directory = `${memberDir}/${storeName(1)}`;
   await createPrivateDirectory(env.fs, directory);
-  const contents = await fill(directory);
-  const clusterId = computeRestoredClusterId(bootstrap.clusterId, contents.digest, contents.bump);
-  const restored = { ...bootstrap, clusterId };
+  const filled = await fill(directory);
   const backend = await openBackend(await engines.open(directory));
+  let restored: BootstrapState;
   try {
+    const contents = withProvisionalBump(backend, filled);
+    const clusterId = computeRestoredClusterId(bootstrap.clusterId, contents.digest, contents.bump);
+    restored = { ...bootstrap, clusterId };
     await writeBootstrapState(backend, options, restored, contents);
   } finally {
     await backend.close();
@@ -230,8 +247,21 @@ function toAppliedState(
   return { index: hardState.commit, term: hardState.term, confState };
 }
 
+/** Returns the contents with the bump to their provisional revision, if they need one. */
+function withProvisionalBump(backend: Backend, contents: StoreContents): StoreContents {
+  if (contents.autoBumpAbove === undefined) return contents;
+  // A compaction may have removed the last write, if that was a deletion.
+  const latest = Math.max(
+    contents.revision,
+    readCompactRevision(backend, scheduledCompactKey) ?? 0,
+  );
+  const autoBumpAbove = Math.max(latest, contents.autoBumpAbove);
+  const bump = BigInt(provisionalRestoreRevision(latest, autoBumpAbove) - contents.revision);
+  return { ...contents, bump, autoBumpAbove };
+}
+
 function applyBump(backend: Backend, options: MemberOptions, contents: StoreContents): void {
-  const { revision: latest, bump } = contents;
+  const { revision: latest, bump, autoBumpAbove: highestRevision } = contents;
   if (bump === 0n) return;
   const bumped = BigInt(latest) + bump;
   if (bumped > BigInt(Number.MAX_SAFE_INTEGER)) {
@@ -243,7 +273,11 @@ function applyBump(backend: Backend, options: MemberOptions, contents: StoreCont
     "new-latest-revision": String(bumped),
   });
   options.log("marking revision compacted", { revision: String(bumped) });
-  bumpRevision(backend, Number(bumped));
+  const revision = Number(bumped);
+  bumpRevision(backend, revision);
+  if (highestRevision !== undefined) {
+    writeProvisionalRevision(backend, { revision, highestRevision });
+  }
 }
 
 function logAddedMember(

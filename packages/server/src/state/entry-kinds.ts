@@ -32,6 +32,7 @@ import {
   type PutResponse,
   type RestoreRequest,
   type RestoreResponse,
+  type RevisionBump,
   type SettingsChangeRequest,
   type TxnRequest,
   EtcdError,
@@ -62,6 +63,7 @@ import {
 } from "./apply.ts";
 import { type CompactionEntry, recordIfEarly } from "./early-compaction.ts";
 import type { AcceptedCommit } from "./restore-store.ts";
+import { applyRevisionBump } from "./revision-bump.ts";
 import type { StateMachine } from "./state-machine.ts";
 import {
   asEtcdClient,
@@ -109,6 +111,7 @@ export interface RaftRequestKinds extends AuthChanges {
   settingsChange: { message: SettingsChangeRequest; response: EmptyResponse };
   backup: { message: BackupChange; response: BackupChangeResult };
   liveRestore: { message: RestoreRequest; response: RestoreResponse };
+  revisionBump: { message: RevisionBump; response: undefined };
   noop: { message: object; response: undefined };
 }
 
@@ -314,6 +317,14 @@ export const ENTRY_KINDS: { readonly [K in RaftRequestKind]: EntryKind<K> } = {
     authorize: requireRoot,
     isArchived: false,
     apply: ({ restores }, { message }) => restores.step(message),
+  },
+  revisionBump: {
+    // Its proposer checks the members' builds. Requiring the capability would rule out a rollback for good, although
+    // earlier releases read the resulting state, and a member that joins a restored cluster starts from a snapshot.
+    capability: undefined,
+    authorize: requireRoot,
+    isArchived: true,
+    apply: (state, { message }) => applyRevisionBump(state, message),
   },
   noop: {
     capability: undefined,

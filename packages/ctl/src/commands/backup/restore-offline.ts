@@ -1,10 +1,8 @@
 /** `backup restore --data-dir` and `--output`, which need only the archive. */
 import { dirname } from "node:path";
-import { defaultRestoreRevision } from "@kvorum/proto";
 import { shellQuote } from "@kvorum/proto/text";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { CommandContext } from "../../command.ts";
-import type { FlagValues } from "../../grammar/flag-values.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
 import { deriveIo } from "../../io/io.ts";
 import { type Destination, openOutputStream, type OutputStream } from "../../io/output-stream.ts";
@@ -12,9 +10,15 @@ import { withProgressBar } from "../../io/progress.ts";
 import { withWorkDirectory } from "../../io/work-directory.ts";
 import type { Listing } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { type DataDirTarget, readBump } from "../shared/restore/restore-options.ts";
+import type { DataDirTarget } from "../shared/restore/restore-options.ts";
 import { resultListing } from "../shared/result-listing.ts";
 import { checkDataDir, checkOutputFile } from "./check-destination.ts";
+import {
+  chooseNewRevision,
+  formatNewRevision,
+  type NewRevision,
+  newRevisionFields,
+} from "./new-revision.ts";
 import {
   formatDownload,
   formatPlanned,
@@ -25,36 +29,20 @@ import {
 } from "./planned-source.ts";
 import { withReplayProgress } from "./with-archive.ts";
 
-/** Returns 0 to keep the restored revision. */
-function chooseNewRevision(
-  flags: FlagValues,
-  { plan: { highestRevision } }: PlannedSource,
-): number {
-  const bump = readBump(flags);
-  if (bump === undefined) return defaultRestoreRevision(highestRevision);
-  return bump === 0 ? 0 : highestRevision + bump;
-}
-
-function formatNewRevision(newRevision: number): string {
-  return newRevision === 0
-    ? "Without a revision bump, clients that saw a later revision must be restarted."
-    : `New revision: ${newRevision}, marked compacted so that watchers list again.`;
-}
-
 function dryRunReport(
   source: PlannedSource,
-  newRevision: number,
+  bump: NewRevision,
   destination: { readonly dataDir: string } | { readonly file: string },
 ): Listing {
   const path = "file" in destination ? destination.file : destination.dataDir;
   const lines = [
     `Would restore ${formatPlanned(source)} to ${path}`,
     formatDownload(source),
-    formatNewRevision(newRevision),
+    formatNewRevision(bump),
   ];
   return resultListing(lines, {
     ...sourceFields(source),
-    newRevision: newRevision || null,
+    ...newRevisionFields(bump),
     ...destination,
   });
 }
@@ -89,24 +77,24 @@ export async function restoreToDataDir(
 ): Promise<Listing> {
   const { archive, plan } = source;
   const { dataDir } = target;
-  const newRevision = chooseNewRevision(flags, source);
+  const bump = chooseNewRevision({ flags, io }, plan, target);
   if (flags.bool("dry-run")) {
     await checkDataDir(target);
-    return dryRunReport(source, newRevision, { dataDir });
+    return dryRunReport(source, bump, { dataDir });
   }
   const point = await withWorkDirectory([dirname(dataDir)], (workDirectory) =>
     withReplayProgress(io, `restoring from ${archive.url}`, (progress) =>
-      archive.restoreDataDir(plan, { ...target, ...progress, workDirectory, newRevision }),
+      archive.restoreDataDir(plan, { ...target, ...progress, workDirectory, ...bump }),
     ),
   );
   const lines = [
     `Restored ${formatRestored(point)}, to ${dataDir}`,
-    formatNewRevision(newRevision),
+    formatNewRevision(bump),
     ...nextSteps(target),
   ];
   return resultListing(lines, {
     ...sourceFields(source, point),
-    newRevision: newRevision || null,
+    ...newRevisionFields(bump),
     dataDir,
   });
 }
@@ -142,13 +130,13 @@ export async function restoreToFile(
 ): Promise<Listing | undefined> {
   const { flags } = context;
   const file = flags.string("output");
-  const newRevision = chooseNewRevision(flags, source);
-  if (flags.bool("dry-run")) return dryRunReport(source, newRevision, { file });
+  const bump = chooseNewRevision(context, source.plan);
+  if (flags.bool("dry-run")) return dryRunReport(source, bump, { file });
   // Messages must not end up in the snapshot if stderr is redirected to it.
   const silenced = { err: () => undefined, stderrIsTTY: false };
   const io = stream?.isStderr === true ? deriveIo(context.io, silenced) : context.io;
   const point = await withRestoredState(io, source, async (state) => {
-    const { totalBytes, chunks } = await state.snapshot(newRevision);
+    const { totalBytes, chunks } = await state.snapshot(bump.newRevision);
     const write = (destination: Destination): Promise<void> =>
       withProgressBar(io, { title: "Writing", unit: "bytes" }, async (bar) => {
         let written = 0;
@@ -163,12 +151,12 @@ export async function restoreToFile(
   });
   const lines = [
     `Restored ${formatRestored(point)}, to ${stream?.isStdout === true ? "stdout" : file}`,
-    formatNewRevision(newRevision),
+    formatNewRevision(bump),
   ];
   if (stream?.isStdout !== true) {
     return resultListing(lines, {
       ...sourceFields(source, point),
-      newRevision: newRevision || null,
+      ...newRevisionFields(bump),
       file,
     });
   }

@@ -9,7 +9,12 @@ import { hasDigest } from "../shared/snapshot-digest.ts";
 import { withSnapshotFile } from "../../input/snapshot-input.ts";
 import { withOffline } from "../../offline.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { checkLiveFlags, readDataDirFlags } from "../shared/restore/restore-options.ts";
+import {
+  checkLiveFlags,
+  memberNames,
+  readDataDirFlags,
+  rejectFlags,
+} from "../shared/restore/restore-options.ts";
 import { withFileProgress } from "./file-progress.ts";
 import {
   descriptionRows,
@@ -36,13 +41,22 @@ async function dataDirectoryWarning(path: string): Promise<string | undefined> {
   return `recent writes may be missing: etcd's WAL (${hasWal ? walDir : "its --wal-dir"}) is not replayed; to include them, start etcd on that data directory and use "snapshot save"`;
 }
 
+function describeBump(options: Pick<RestoreOptions, "autoBump" | "bumpRevision">): string {
+  if (options.autoBump === true)
+    return "raised when the cluster starts, so that watchers list again";
+  return options.bumpRevision > 0n
+    ? `raised by ${options.bumpRevision}`
+    : "not raised, so restart the clients that watch or cache keys, or restore with --auto-bump";
+}
+
 function printRestored(
   context: CommandContext,
-  { name, dataDir, walDir, initialCluster, bumpRevision }: Omit<RestoreOptions, "snapshotPath">,
+  { name, dataDir, walDir, initialCluster, ...bump }: Omit<RestoreOptions, "snapshotPath">,
   description: SnapshotDescription,
 ): void {
-  const names = new Set(initialCluster.split(",").map((member) => member.split("=")[0]));
-  const others = [...names].filter((other) => other !== name).join(", ");
+  const others = memberNames({ initialCluster })
+    .filter((other) => other !== name)
+    .join(", ");
   const start = [
     "kvorum",
     "--name",
@@ -51,15 +65,11 @@ function printRestored(
     dataDir,
     ...(walDir ? ["--wal-dir", walDir] : []),
   ];
-  const revision =
-    bumpRevision > 0n
-      ? `raised by ${bumpRevision}`
-      : "not raised, so restart the clients that watch or cache keys";
   const title = `Restored member ${name} of a new cluster into ${dataDir}, from this snapshot:`;
   printSummary(
     context,
     title,
-    [...descriptionRows(description), ["revision", revision]],
+    [...descriptionRows(description), ["revision", describeBump(bump)]],
     [
       ...(others
         ? [`Restore the same file for ${others}, changing only the name and peer URL.`]
@@ -77,14 +87,18 @@ export const snapshotRestore: Command = withQuiet(async (context) => {
   if (path === undefined || args.length !== 1) {
     throw badArguments("snapshot restore requires exactly one argument");
   }
-  // etcdutl has no --live.
+  // etcdutl has neither --auto-bump nor --live.
+  const autoBump = flags.has("auto-bump") && flags.bool("auto-bump");
+  if (autoBump) {
+    rejectFlags(flags, ["bump-revision", "prefix"], "cannot be combined with --auto-bump");
+  }
   if (flags.has("live")) {
     checkLiveFlags(flags, ["dry-run"]);
     if (flags.bool("live")) return (await import("./restore-live.ts")).restoreFile(context, path);
   }
   const bumpRevision = flags.bigint("bump-revision");
   const markCompacted = flags.bool("mark-compacted");
-  if (bumpRevision > 0n !== markCompacted) {
+  if (!autoBump && bumpRevision > 0n !== markCompacted) {
     throw badArguments("--mark-compacted required if --revision-bump > 0");
   }
   const target = readDataDirFlags(flags);
@@ -94,6 +108,7 @@ export const snapshotRestore: Command = withQuiet(async (context) => {
     skipHashCheck: flags.bool("skip-hash-check"),
     bumpRevision,
     markCompacted,
+    autoBump,
     // Log the path that the user passed instead of its temporary copy.
     log: (message, fields) => {
       if (io.stderrIsTTY) return;

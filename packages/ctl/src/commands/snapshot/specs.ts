@@ -46,12 +46,18 @@ ${LIVE_HELP}`,
       name: "bump-revision",
       kind: "uint",
       usage:
-        "add this amount to the restored revision (requires --mark-compacted; with --live, default: 1000000000)",
+        "add this amount to the restored revision (requires --mark-compacted; with --live, default: derived from the clock)",
     },
     {
       name: "mark-compacted",
       kind: "bool",
       usage: "mark the bumped revision as compacted (requires --bump-revision)",
+    },
+    {
+      name: "auto-bump",
+      kind: "bool",
+      usage:
+        "raise the revision above those of the lost cluster and of earlier restores, so that watchers list again",
     },
     QUIET,
     ...LIVE_FLAGS,

@@ -1,5 +1,6 @@
 /** Validates the steps of a live restore and proposes them. */
 import {
+  RESTORE_BUMP_MIN,
   EtcdError,
   GrpcCode,
   RestoreRequest,
@@ -29,8 +30,6 @@ export interface RestoreServiceOptions extends ServiceOptions {
 const ID = /^[0-9a-f]{16}$/;
 const CHUNK_BYTES_MAX = 256 * 1024;
 const CHUNKS_MAX = 2 ** 22;
-/** A synced watcher waits for the revision after the current one. The compacted revision must exceed that. */
-const BUMP_MIN = 2;
 /** Leaves room for the cluster's own revision and later restores within the safe integers. */
 const REVISION_MAX = 2 ** 50;
 
@@ -92,7 +91,8 @@ export class RestoreService {
   }
 
   #checkBump(revisionMin: number, bump: number): void {
-    if (bump < BUMP_MIN) throw invalidArgument(`the revision bump must be at least ${BUMP_MIN}`);
+    if (bump < RESTORE_BUMP_MIN)
+      throw invalidArgument(`the revision bump must be at least ${RESTORE_BUMP_MIN}`);
     if (Math.max(revisionMin, this.#options.state.store.currentRevision) + bump > REVISION_MAX) {
       throw invalidArgument(`the bumped revision must not exceed ${REVISION_MAX}`);
     }

@@ -81,6 +81,8 @@ export interface RestoredState {
 export interface DataDirOptions extends ReplayOptions, MemberOptions {
   /** As for `RestoredState.snapshot`. */
   readonly newRevision: number;
+  /** Replaces `newRevision`: the cluster takes its revision from the clock when it first starts. */
+  readonly autoBump?: boolean | undefined;
 }
 
 export interface VerifyOptions extends ReplayOptions {

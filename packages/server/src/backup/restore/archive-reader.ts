@@ -98,7 +98,9 @@ export class ArchiveReader implements BackupArchive {
     };
   }
 
-  restoreDataDir({ target }: PlannedRestore, options: DataDirOptions): Promise<RestoredPoint> {
+  restoreDataDir(planned: PlannedRestore, options: DataDirOptions): Promise<RestoredPoint> {
+    const { target, highestRevision } = planned;
+    const autoBumpAbove = options.autoBump === true ? highestRevision : undefined;
     return this.#withFallback(target, options, async (plan, excluded) => {
       let restored!: RestoredPoint;
       await createDataDir(this.#source.deps, options, this.url, async (directory) => {
@@ -111,7 +113,7 @@ export class ArchiveReader implements BackupArchive {
         restored = point;
         const digest = createHash("sha256").update(`${point.timeline} ${index}`).digest();
         const bump = BigInt(Math.max(0, options.newRevision - point.revision));
-        return { digest, revision: point.revision, bump };
+        return { digest, revision: point.revision, bump, autoBumpAbove };
       });
       return restored;
     });

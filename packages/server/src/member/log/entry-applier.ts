@@ -242,7 +242,7 @@ function recordAuthor(
   if (kind === "clusterMemberAttrSet" && revisionBefore > 1) {
     revisionMeta.observe(revisionBefore, timeMs);
   }
-  if (store.currentRevision === revisionBefore) return;
+  if (store.currentRevision === revisionBefore || kind === "revisionBump") return;
   const isInternal = isMember(caller);
   const { address = "", name = "" } = caller.client ?? {};
   revisionMeta.record(store.currentRevision, timeMs, {

@@ -23,6 +23,8 @@ export interface PublisherOptions {
   readonly clock: Clock;
   readonly log: Log;
   readonly rules: ClusterRules;
+  /** Starts any work that must finish before the member serves clients. A failure is retried. */
+  readonly prepare?: () => Promise<void> | undefined;
 }
 
 const RETRY_MS = 500;
@@ -58,7 +60,9 @@ export class Publisher {
     const restartsLogHash = !state.logHash.covers(state.applied.index);
     const build = { release, capabilities: [...capabilities] };
     const request = { memberID, memberAttributes, ...build, restartsLogHash, finalizedMembers: [] };
-    proposals.submit("clusterMemberAttrSet", request, MEMBER).then(
+    const publish = (): PromiseLike<undefined> =>
+      proposals.submit("clusterMemberAttrSet", request, MEMBER);
+    (this.#options.prepare?.()?.then(publish) ?? publish()).then(
       () => {
         this.#isPublished = true;
         // Propose the cluster version first. That request assigns the cluster's origin ID, which should precede any

@@ -32,7 +32,7 @@ export function writeCompactRevision(
   backend.put(buckets.meta, key, encodeRevision(revision, 0));
 }
 
-/** Raises the revision of a store that is not open, and marks all earlier revisions compacted. */
+/** Raises the stored revision, and marks all earlier ones compacted. An open store needs `Store.bumpRevision`. */
 export function bumpRevision(backend: Pick<Backend, "put">, revision: number): void {
   // The store derives its revision from the latest record or the compaction mark, whichever is higher.
   writeCompactRevision(backend, scheduledCompactKey, revision);

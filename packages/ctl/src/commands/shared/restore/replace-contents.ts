@@ -1,5 +1,12 @@
 /** The flow of a live restore: check, confirm, stage on the members, save the previous state, commit. */
-import { EtcdError, GrpcCode, type RestorePurge, RESTORE_BUMP_DEFAULT } from "@kvorum/proto";
+import {
+  chooseRestoreRevision,
+  EtcdError,
+  GrpcCode,
+  RESTORE_BUMP_MIN,
+  type RestoreCommit,
+  type RestorePurge,
+} from "@kvorum/proto";
 import type { SnapshotContents } from "@kvorum/server/offline";
 import { kvorumctl } from "../../../advice/suggested-command.ts";
 import type { CommandContext } from "../../../command.ts";
@@ -9,7 +16,7 @@ import { formatError } from "../../../format-error.ts";
 import { humanizeBytes } from "../../../go/humanize.ts";
 import { promptYesNo, requireInteractive } from "../../../io/confirm.ts";
 import type { Io } from "../../../io/io.ts";
-import { logLine } from "../../../io/log.ts";
+import { logLine, logWarning } from "../../../io/log.ts";
 import { openSpinner } from "../../../io/progress.ts";
 import { trapSignals } from "../../../io/signals.ts";
 import { pluralize } from "../../../printers/format-key.ts";
@@ -37,7 +44,8 @@ export interface LiveRestore {
   readonly memberNames: ReadonlyMap<bigint, string>;
   readonly previousFile: string | undefined;
   readonly keepUsers: boolean;
-  readonly bump: number;
+  /** Undefined to derive the new revision from the clock. */
+  readonly bump: number | undefined;
 }
 
 export interface LiveSource {
@@ -107,7 +115,7 @@ export async function checkLiveRestore(context: CommandContext): Promise<LiveRes
     memberNames: new Map(members.map(({ ID, name }) => [ID, name || ID.toString(16)])),
     previousFile: await choosePreviousFile(flags),
     keepUsers: flags.bool("keep-users"),
-    bump: readBump(flags) ?? RESTORE_BUMP_DEFAULT,
+    bump: readBump(flags),
   };
 }
 
@@ -187,6 +195,7 @@ interface Run {
   readonly signal: AbortSignal;
   /** Names the current stage. Only a terminal shows `detail`. */
   readonly show: (stage: string, detail: string) => void;
+  readonly warn: (message: string) => void;
 }
 
 const formatTransfer = (bytes: number, total: number): string =>
@@ -212,6 +221,17 @@ async function stage(live: LiveRestore, source: LiveSource, run: Run): Promise<n
   });
 }
 
+function planCommit(
+  { bump, keepUsers }: LiveRestore,
+  { revisionMin }: LiveSource,
+  { steps, warn }: Run,
+): RestoreCommit {
+  if (bump !== undefined) return { revisionMin, bump, keepUsers };
+  const highest = Math.max(revisionMin, steps.clusterRevision);
+  const revision = chooseRestoreRevision(highest, Date.now(), warn);
+  return { revisionMin: revision - RESTORE_BUMP_MIN, bump: RESTORE_BUMP_MIN, keepUsers };
+}
+
 async function stageAndCommit(
   live: LiveRestore,
   source: LiveSource,
@@ -228,12 +248,7 @@ async function stageAndCommit(
     throw error;
   }
   show("committing", "waiting for the cluster");
-  const { bump, keepUsers } = live;
-  const { previousRevision, revision } = await steps.commit({
-    revisionMin: source.revisionMin,
-    bump,
-    keepUsers,
-  });
+  const { previousRevision, revision } = await steps.commit(planCommit(live, source, run));
   return { previousRevision, revision, savedRevision };
 }
 
@@ -288,13 +303,16 @@ export async function replaceContents(
     if (!io.stderrIsTTY && name !== lastStage) logLine(io, "info", name);
     lastStage = name;
   };
+  const warnings: string[] = [];
+  const warn = (message: string): void => void warnings.push(message);
   try {
-    return await stageAndCommit(live, plan, { steps, signal, show });
+    return await stageAndCommit(live, plan, { steps, signal, show, warn });
   } catch (error) {
     throw explainFailure(error, live, signal);
   } finally {
     trap.release();
     spinner.end();
+    for (const message of warnings) logWarning(io, message);
   }
 }
 

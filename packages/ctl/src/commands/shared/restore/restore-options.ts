@@ -1,5 +1,5 @@
 /** Reads and validates the flags that `snapshot restore` and `backup restore` share. */
-import { STORAGE_ENGINES, type StorageEngine, RESTORE_BUMP_DEFAULT } from "@kvorum/proto";
+import { STORAGE_ENGINES, type StorageEngine, RESTORE_BUMP_MIN } from "@kvorum/proto";
 import type { RestoreOptions } from "@kvorum/server/offline";
 import type { FlagValues } from "../../../grammar/flag-values.ts";
 import { badArguments } from "../arguments.ts";
@@ -15,10 +15,8 @@ export const DATA_DIR_FLAG_NAMES: readonly string[] = DATA_DIR_FLAGS.map(({ name
 const WHOLE_STORE_FLAG_NAMES = ["keep-users", "save-previous", "no-save-previous"];
 const PREFIX_FLAG_NAMES = ["diff", ...WRITE_BACK_FLAGS.map(({ name }) => name)];
 
-/** Leaves room for revisions that clients saw and the backup lacks. */
 /** Keeps revisions well within the safe integers. */
 const BUMP_MAX = 2 ** 50;
-const LIVE_BUMP_MIN = 2;
 
 export function readDataDirFlags(flags: FlagValues): DataDirTarget {
   const name = flags.string("name");
@@ -31,6 +29,10 @@ export function readDataDirFlags(flags: FlagValues): DataDirTarget {
     initialClusterToken: flags.string("initial-cluster-token"),
     initialAdvertisePeerUrls: flags.string("initial-advertise-peer-urls").split(","),
   };
+}
+
+export function memberNames({ initialCluster }: Pick<DataDirTarget, "initialCluster">): string[] {
+  return [...new Set(initialCluster.split(",").map((member) => member.split("=")[0]!))];
 }
 
 export function readStorageEngine(flags: FlagValues): StorageEngine {
@@ -84,9 +86,9 @@ export function checkLiveFlags(flags: FlagValues, liveOnly: readonly string[]): 
   if (flags.bool("no-save-previous")) {
     rejectFlags(flags, ["save-previous"], "cannot be combined with --no-save-previous");
   }
-  if ((readBump(flags) ?? RESTORE_BUMP_DEFAULT) < LIVE_BUMP_MIN) {
+  if ((readBump(flags) ?? RESTORE_BUMP_MIN) < RESTORE_BUMP_MIN) {
     throw badArguments(
-      `with --live, --bump-revision must be at least ${LIVE_BUMP_MIN}, or watchers would miss the restore`,
+      `with --live, --bump-revision must be at least ${RESTORE_BUMP_MIN}, or watchers would miss the restore`,
     );
   }
 }

@@ -74,6 +74,10 @@ export class RestoreSteps {
     this.#signal = signal;
   }
 
+  get clusterRevision(): number {
+    return this.#revision;
+  }
+
   async upload({ totalBytes, chunks }: Upload, onProgress: (bytes: number) => void): Promise<void> {
     const { chunkBytes, space } = await this.#step({ begin: { totalBytes, chunkBytes: 0 } });
     const isPaced = space === undefined || space.unmeasuredMemberIds.length > 0;

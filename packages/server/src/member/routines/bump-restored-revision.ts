@@ -1,0 +1,48 @@
+/** Proposes the final revision of a cluster whose members were restored separately: see `state/revision-bump.ts`. */
+import { chooseRestoreRevision } from "@kvorum/proto";
+import { MEMBER } from "../../auth/caller.ts";
+import type { Clock, Log } from "../../env/env.ts";
+import { type ProvisionalRevision, readProvisionalRevision } from "../../state/revision-bump.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
+import { hasStarted } from "../bootstrap/bootstrap.ts";
+import type { LinearizableReads } from "../log/linearizable-reads.ts";
+import type { Proposals } from "../log/proposals.ts";
+import type { ReleaseTracker } from "./release-tracker.ts";
+
+export interface BumpOptions {
+  readonly state: StateMachine;
+  readonly proposals: Pick<Proposals, "submit">;
+  readonly reads: Pick<LinearizableReads, "wait">;
+  readonly releases: Pick<ReleaseTracker, "lacking">;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+/** Returns undefined if no bump is due. Otherwise the member must not serve clients until the promise resolves. */
+export function bumpRestoredRevision(options: BumpOptions): Promise<void> | undefined {
+  return findDue(options.state) && propose(options);
+}
+
+/** A cluster that first ran an earlier release still has the record, and its clients use the provisional revision. */
+function findDue({ backend, cluster }: StateMachine): ProvisionalRevision | undefined {
+  return cluster.members().some(hasStarted) ? undefined : readProvisionalRevision(backend);
+}
+
+async function propose(options: BumpOptions): Promise<void> {
+  const { state, proposals, reads, releases, clock, log } = options;
+  // This applies another member's bump, and waits until a quorum has reported its builds.
+  await reads.wait();
+  const due = findDue(state);
+  if (due === undefined) return;
+  const older = releases.lacking("revision-bump").map(({ name }) => name);
+  if (older.length > 0) {
+    return log.warn(
+      "cannot raise the restored revision above those of other restores while members run a release before 0.7.0",
+      { members: older, remedy: "restart the clients that used another restore" },
+    );
+  }
+  const warn = (message: string): void => log.warn(message);
+  const revision = chooseRestoreRevision(due.highestRevision, clock.wallMs(), warn);
+  await proposals.submit("revisionBump", { provisionalRevision: due.revision, revision }, MEMBER);
+  log.info("raised the restored revision", { revision: state.store.compactRevision });
+}

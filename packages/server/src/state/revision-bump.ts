@@ -1,0 +1,41 @@
+/**
+ * Members that are restored separately read their clocks at different times, so they start at a provisional revision.
+ * They agree on the final one through the log, before any of them serves clients.
+ */
+import type { RevisionBump } from "@kvorum/proto";
+import type { Store } from "../mvcc/store.ts";
+import type { Backend } from "../storage/backend.ts";
+import { buckets } from "../storage/buckets.ts";
+
+const KEY = Buffer.from("provisionalRevision");
+
+/** A restore writes this record. It may differ between members, so it decides only what a member proposes. */
+export interface ProvisionalRevision {
+  readonly revision: number;
+  /** The highest revision that the backup knows clients to have seen. */
+  readonly highestRevision: number;
+}
+
+export function readProvisionalRevision(
+  backend: Pick<Backend, "get">,
+): ProvisionalRevision | undefined {
+  const stored = backend.get(buckets.meta, KEY);
+  return stored && (JSON.parse(Buffer.from(stored).toString()) as ProvisionalRevision);
+}
+
+export function writeProvisionalRevision(
+  backend: Pick<Backend, "put">,
+  record: ProvisionalRevision,
+): void {
+  backend.put(buckets.meta, KEY, Buffer.from(JSON.stringify(record)));
+}
+
+/** Every member proposes a bump. The first one moves the compacted revision, so the others have no effect. */
+export function applyRevisionBump(
+  { store, backend }: { readonly store: Store; readonly backend: Pick<Backend, "delete"> },
+  { provisionalRevision, revision }: RevisionBump,
+): undefined {
+  if (store.compactRevision !== provisionalRevision) return;
+  backend.delete(buckets.meta, KEY);
+  if (revision > store.currentRevision) store.bumpRevision(revision);
+}
