@@ -190,7 +190,8 @@ test("a cluster without backup says so, and takes another cluster's archive only
   await out("put /mine 1", env);
   await runner.assertRejects(line, /another cluster.*--allow-other-cluster/, env);
   assert.equal(await contents(env), "/mine 1");
-  await out(`${line} --allow-other-cluster`, env);
+  // The clients may come from another restore, so the revision is the clock's.
+  assert.match(await out(`${line} --allow-other-cluster`, env), /went from 2 to \d{13,},/);
   assert.equal(await contents(env), LATE);
 });
 

@@ -3,7 +3,7 @@
  * clock can supply a revision above those that their clients have seen.
  */
 
-/** The margin above a backup's revision, for the writes that followed it, if the clock cannot be used. */
+/** The margin above a backup's revision, for the writes that followed it, where the clock is not used. */
 export const RESTORE_BUMP_DEFAULT = 1_000_000_000;
 
 /** A watcher that has seen the last revision asks for the next one, which must be compacted too. */
@@ -15,6 +15,11 @@ const CLOCK_EPOCH_MS = 1_735_689_600_000;
 const REVISIONS_PER_MS = 100;
 /** A clock that gives a revision outside this range, from April 2025 to the year 2341, is not set. */
 const CLOCK_REVISIONS = { min: 1e12, max: 1e15 };
+
+/** True if the revision is high enough to come from the clock, so that a margin could put it ahead of the clock. */
+export function isClockRevision(revision: number): boolean {
+  return revision >= CLOCK_REVISIONS.min;
+}
 
 /** Rounded, so that members that are restored separately agree even if the archive grows in between. */
 export function defaultRestoreRevision(highestRevision: number): number {
@@ -45,6 +50,6 @@ export function chooseRestoreRevision(
  * first starts. Releases before 0.7.0 do not, so it has a margin unless that would put it ahead of the clock.
  */
 export function provisionalRestoreRevision(revision: number, highestRevision: number): number {
-  const base = highestRevision < CLOCK_REVISIONS.min ? highestRevision : revision;
-  return base < CLOCK_REVISIONS.min ? defaultRestoreRevision(base) : base + RESTORE_BUMP_MIN;
+  const base = isClockRevision(highestRevision) ? revision : highestRevision;
+  return isClockRevision(base) ? base + RESTORE_BUMP_MIN : defaultRestoreRevision(base);
 }

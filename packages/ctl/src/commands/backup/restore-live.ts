@@ -56,6 +56,7 @@ export async function restoreToCluster(
     const plan = await planLiveRestore(live, {
       description: isDryRun ? formatPlanned(source) : formatRestored(state.point),
       revisionMin: source.plan.highestRevision,
+      isOwn: live.lineage !== "" && live.lineage === source.plan.lineage,
       upload: await state.snapshot(0),
       readContents: (purges) => state.contents(purges),
     });

@@ -115,7 +115,7 @@ Times can be written as '10 min ago', 2h, 'yesterday 14:00' or ISO 8601 (2026-12
 is a revision.
 
 The revision is raised above any that clients may have seen and is marked compacted, so that watchers list
-again. By default it is derived from the clock, so that it also exceeds those of earlier restores.
+again. A new cluster derives it from the clock, so that it also exceeds those of earlier restores.
 
 ${LIVE_HELP}`,
   example: `  # Rebuild a lost cluster: restore one member, start it, and invite the others

@@ -115,6 +115,7 @@ export async function restoreFile(
       description,
       warnings,
       revisionMin: revision,
+      isOwn: isOtherCluster === false && origin.provenance?.originId !== undefined,
       upload: await (skipsHashCheck ? openWithNewDigest(file) : openUnchanged(file)),
       readContents: (purges) => withOffline((offline) => offline.snapshotContents(file, purges)),
     });

@@ -46,7 +46,7 @@ ${LIVE_HELP}`,
       name: "bump-revision",
       kind: "uint",
       usage:
-        "add this amount to the restored revision (requires --mark-compacted; with --live, default: derived from the clock)",
+        "add this amount to the restored revision (requires --mark-compacted; with --live, default: 1000000000 or derived from the clock)",
     },
     {
       name: "mark-compacted",

@@ -3,6 +3,8 @@ import {
   chooseRestoreRevision,
   EtcdError,
   GrpcCode,
+  isClockRevision,
+  RESTORE_BUMP_DEFAULT,
   RESTORE_BUMP_MIN,
   type RestoreCommit,
   type RestorePurge,
@@ -44,7 +46,7 @@ export interface LiveRestore {
   readonly memberNames: ReadonlyMap<bigint, string>;
   readonly previousFile: string | undefined;
   readonly keepUsers: boolean;
-  /** Undefined to derive the new revision from the clock. */
+  /** Undefined without `--bump-revision`. */
   readonly bump: number | undefined;
 }
 
@@ -55,6 +57,8 @@ export interface LiveSource {
   readonly warnings?: readonly string[];
   /** The highest revision that clients of the backed-up cluster may have seen. */
   readonly revisionMin: number;
+  /** True if the backup is known to come from this cluster, so that its clients have seen no other cluster's revisions. */
+  readonly isOwn: boolean;
   readonly upload: Upload;
   readonly readContents: (
     purges: readonly RestorePurge[],
@@ -223,11 +227,14 @@ async function stage(live: LiveRestore, source: LiveSource, run: Run): Promise<n
 
 function planCommit(
   { bump, keepUsers }: LiveRestore,
-  { revisionMin }: LiveSource,
+  { revisionMin, isOwn }: LiveSource,
   { steps, warn }: Run,
 ): RestoreCommit {
   if (bump !== undefined) return { revisionMin, bump, keepUsers };
   const highest = Math.max(revisionMin, steps.clusterRevision);
+  if (isOwn && !isClockRevision(highest)) {
+    return { revisionMin, bump: RESTORE_BUMP_DEFAULT, keepUsers };
+  }
   const revision = chooseRestoreRevision(highest, Date.now(), warn);
   return { revisionMin: revision - RESTORE_BUMP_MIN, bump: RESTORE_BUMP_MIN, keepUsers };
 }
