@@ -83,6 +83,16 @@ export interface DataDirOptions extends ReplayOptions, MemberOptions {
   readonly newRevision: number;
   /** Replaces `newRevision`: the cluster takes its revision from the clock when it first starts. */
   readonly autoBump?: boolean | undefined;
+  /** Receives the replayed state. With it, the replay also compares the hashes that the cluster archived. */
+  readonly inspect?: ((replay: InspectedReplay) => Promise<void>) | undefined;
+}
+
+export interface InspectedReplay {
+  /** The state as a snapshot file. */
+  readonly chunks: AsyncIterable<Uint8Array>;
+  readonly comparedHashes: number;
+  /** The missing or corrupt objects that the restore had to avoid. */
+  readonly badObjects: readonly string[];
 }
 
 export interface VerifyOptions extends ReplayOptions {

@@ -39,6 +39,7 @@ interface Replayed {
   readonly point: RestoredPoint;
   /** The last entry that was applied. */
   readonly index: number;
+  readonly comparedHashes: number;
 }
 
 function totalBytes(objects: readonly { readonly bytes: number }[]): number {
@@ -104,9 +105,18 @@ export class ArchiveReader implements BackupArchive {
     return this.#withFallback(target, options, async (plan, excluded) => {
       let restored!: RestoredPoint;
       await createDataDir(this.#source.deps, options, this.url, async (directory) => {
-        const { store, point, index } = await this.#replay(plan, excluded, directory, options);
+        const { store, point, index, comparedHashes } = await this.#replay(
+          plan,
+          excluded,
+          directory,
+          options,
+        );
         try {
           await store.finish();
+          if (options.inspect !== undefined) {
+            const { chunks } = await store.openSnapshot();
+            await options.inspect({ chunks, comparedHashes, badObjects: [...excluded] });
+          }
         } finally {
           await store.close();
         }
@@ -218,7 +228,7 @@ export class ArchiveReader implements BackupArchive {
     plan: RestorePlan,
     excluded: ReadonlySet<string>,
     directory: string,
-    options: ReplayOptions,
+    options: ReplayOptions & Pick<DataDirOptions, "inspect">,
   ): Promise<Replayed> {
     const { timeline, target, snapshot, after } = plan;
     const onRead = countProgress(options, totalBytes([snapshot, ...plan.logs]));
@@ -234,6 +244,7 @@ export class ArchiveReader implements BackupArchive {
         ...target,
         ...range,
         afterStamp: snapshot.stamp,
+        comparesHashes: options.inspect !== undefined,
         timeline: timeline.id,
       });
       const skewMs = clocks?.measureSkewMs() ?? 0;
@@ -253,7 +264,7 @@ export class ArchiveReader implements BackupArchive {
         keys,
         replayedEntries: result.entries,
       };
-      return { store, point, index: result.index };
+      return { store, point, index: result.index, comparedHashes: result.comparedHashes };
     } catch (error) {
       await store.close();
       throw error;
