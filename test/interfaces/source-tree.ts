@@ -10,7 +10,12 @@ interface Manifest {
 }
 
 /** Entry points that exist only for the other packages. */
-const INTERNAL = new Set(["@kvorum/proto/go", "@kvorum/proto/text", "@kvorum/proto/version"]);
+const INTERNAL = new Set([
+  "@kvorum/proto/disk",
+  "@kvorum/proto/go",
+  "@kvorum/proto/text",
+  "@kvorum/proto/version",
+]);
 
 /** Maps each import path, such as `@kvorum/server/offline`, to its source file. */
 function findEntryPoints(root: string): Map<string, string> {

@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { type FileHandle, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { FreeSpaceGuard } from "@kvorum/proto/disk";
 import { isSameFile, tryStat } from "../io/file-identity.ts";
 import { formatOsError } from "../io/os-error.ts";
 import { removeOnExit } from "../io/remove-on-exit.ts";
@@ -43,12 +44,19 @@ async function wrapSpoolFile(
     await rm(path);
     cancelRemoval();
   }
+  const space = new FreeSpaceGuard(directory, {
+    name: `a temporary copy in ${directory}`,
+    remedy: "set TMPDIR to another disk",
+    isTemporary: true,
+  });
   return {
     path: canReopen ? descriptorPath : path,
-    append: (bytes) =>
-      file.writeFile(bytes).catch((error: unknown) => {
+    append: async (bytes) => {
+      await space.add(bytes.length);
+      await file.writeFile(bytes).catch((error: unknown) => {
         throw spoolError(error, directory);
-      }),
+      });
+    },
     close: async () => {
       await file.close();
       await rm(path, { force: true });

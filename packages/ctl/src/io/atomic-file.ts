@@ -11,6 +11,7 @@ import { randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import { type FileHandle, open, readdir, rename, rm, unlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import type { FreeSpaceGuard, FreeSpaceOptions } from "@kvorum/proto/disk";
 import { followLinks, isSameFile, tryStat } from "./file-identity.ts";
 import { formatOsError, withOsError } from "./os-error.ts";
 import type { Destination } from "./output-stream.ts";
@@ -99,12 +100,14 @@ export class AtomicFile implements Destination {
   readonly #path: string;
   readonly #uniquePath: string;
   readonly #file: FileHandle;
+  readonly #space: FreeSpaceGuard;
   readonly #cancelRemoval: () => void;
   #unsyncedBytes = 0;
   #syncing: Promise<void> = Promise.resolve();
 
-  private constructor(file: FileHandle, path: string) {
+  private constructor(file: FileHandle, path: string, space: FreeSpaceGuard) {
     this.#file = file;
+    this.#space = space;
     this.#path = path;
     this.partPath = `${path}.part`;
     this.#uniquePath = `${path}.${randomBytes(8).toString("hex")}.part`;
@@ -112,12 +115,14 @@ export class AtomicFile implements Destination {
   }
 
   /** If `name` is a symbolic link, the link is preserved and its target is replaced. */
-  static async create(name: string): Promise<AtomicFile> {
+  static async create(name: string, options: FreeSpaceOptions = {}): Promise<AtomicFile> {
+    const disk = await import("@kvorum/proto/disk");
     const path = await withOsError("open", name, () => followLinks(name));
     // Leftover files only waste space, so a failure to remove them is ignored.
     await removeLeftovers(path).catch(() => undefined);
     const part = `${path}.part`;
-    return new AtomicFile(await withOsError("open", part, () => recreate(part)), path);
+    const space = new disk.FreeSpaceGuard(dirname(path), { name, ...options });
+    return new AtomicFile(await withOsError("open", part, () => recreate(part)), path, space);
   }
 
   static async write<T>(path: string, work: (file: AtomicFile) => Promise<T>): Promise<T> {
@@ -149,16 +154,24 @@ export class AtomicFile implements Destination {
     for (const { path } of files) syncParentSync(path);
   }
 
+  reserve(bytes: number): Promise<void> {
+    return withOsError("write", this.partPath, () => this.#space.reserve(bytes));
+  }
+
   append(data: string | Uint8Array): Promise<void> {
-    return withOsError("write", this.partPath, () => this.#file.writeFile(data));
+    return withOsError("write", this.partPath, async () => {
+      await this.#space.add(Buffer.byteLength(data));
+      await this.#file.writeFile(data);
+    });
   }
 
   /** Syncs a large file in the background as it grows, so that the commit has little left to wait for. */
   async appendAll(parts: readonly Uint8Array[]): Promise<void> {
     const length = parts.reduce((sum, part) => sum + part.length, 0);
-    const { bytesWritten } = await withOsError("write", this.partPath, () =>
-      this.#file.writev([...parts]),
-    );
+    const { bytesWritten } = await withOsError("write", this.partPath, async () => {
+      await this.#space.add(length);
+      return this.#file.writev([...parts]);
+    });
     if (bytesWritten < length) await this.append(Buffer.concat(parts).subarray(bytesWritten));
     this.#unsyncedBytes += length;
     if (this.#unsyncedBytes < SYNC_AHEAD_BYTES) return;
@@ -223,6 +236,7 @@ export class AtomicFile implements Destination {
       for (let offset = 0; ; ) {
         const { bytesRead } = await this.#file.read(buffer, 0, COPY_BUFFER_BYTES, offset);
         if (bytesRead === 0) break;
+        await this.#space.add(bytesRead);
         await copy.writeFile(buffer.subarray(0, bytesRead));
         offset += bytesRead;
       }

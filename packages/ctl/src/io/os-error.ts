@@ -18,7 +18,9 @@ const ERRNO_MESSAGES: Readonly<Record<string, string>> = {
 
 /** Formats an error such as "open /x: no such file or directory". */
 export function formatOsError(operation: string, error: unknown, path: string): string {
-  const { code, message } = error as NodeJS.ErrnoException;
+  const { code, message, name } = error as NodeJS.ErrnoException;
+  // This error names the file and the remedy. Importing its class would slow every command's start.
+  if (name === "DiskSpaceError") return message;
   return `${operation} ${path}: ${ERRNO_MESSAGES[code ?? ""] ?? message}`;
 }
 

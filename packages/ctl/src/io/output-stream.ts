@@ -2,6 +2,7 @@
 import { fstatSync, fsyncSync, writeFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { isatty } from "node:tty";
+import { FreeSpaceGuard } from "@kvorum/proto/disk";
 import { followLinks, isDescriptorPath, isSameFile, tryStat } from "./file-identity.ts";
 import { withOsError } from "./os-error.ts";
 import { isStdoutFile, STDOUT } from "./stdout.ts";
@@ -9,6 +10,8 @@ import { isStdoutFile, STDOUT } from "./stdout.ts";
 const STDERR = 2;
 
 export interface Destination {
+  /** Rejects if `bytes` would take the disk space that a local member needs. Pass 0 if the size is unknown. */
+  reserve?(bytes: number): Promise<void>;
   append(data: string | Uint8Array): Promise<void>;
   /** Makes the data durable, where the destination allows it. */
   commit(): Promise<void>;
@@ -49,11 +52,17 @@ function createOutputStream(
   file: Omit<Destination, "commit">,
 ): OutputStream {
   const stats = fstatSync(fd, { bigint: true });
+  const space = stats.isFile() ? new FreeSpaceGuard(`/dev/fd/${fd}`, { name }) : undefined;
   return {
     isStdout: fd === STDOUT,
     isStderr: isSameFile(STDERR, stats),
     isTerminal: isatty(fd),
-    append: (data) => withOsError("write", name, () => file.append(data)),
+    reserve: (bytes) => withOsError("write", name, () => space?.reserve(bytes)),
+    append: (data) =>
+      withOsError("write", name, async () => {
+        await space?.add(Buffer.byteLength(data));
+        await file.append(data);
+      }),
     commit: async () => {
       if (stats.isFile() || stats.isBlockDevice()) {
         await withOsError("sync", name, () => fsyncSync(fd));

@@ -2,6 +2,7 @@
  * Monitors the free space on the disk that holds a directory. A full disk is treated as a transient
  * condition, not a failure: operations that need space block here until it is available.
  */
+import { lowDiskBytes } from "@kvorum/proto/disk";
 import { errorCode } from "../lib/error-code.ts";
 import type { Env, Random } from "./env.ts";
 import { tryStat, withFile, writeFully } from "./file-io.ts";
@@ -9,6 +10,8 @@ import type { DiskSpace, FileSystem } from "./file-system.ts";
 import { isOutOfSpace } from "./out-of-space.ts";
 import { RetryingFileSystem } from "./retrying-file-system.ts";
 import { sleep } from "./sleep.ts";
+
+export { lowDiskBytes };
 
 const MIB = 1024 * 1024;
 const GIB = 1024 * MIB;
@@ -25,12 +28,6 @@ const RETRY_MS = 100;
  * volume may advertise more space than it has, and waiting does not fix that.
  */
 const SPURIOUS_ERRORS_MAX = 10;
-
-/** The low-disk threshold: 1/64 of the disk, clamped to 16 to 256 MiB, or 1/8 of a tiny disk. */
-export function lowDiskBytes({ totalBytes }: DiskSpace): number {
-  const minimum = Math.min(16 * MIB, totalBytes / 8);
-  return Math.min(256 * MIB, Math.max(minimum, totalBytes / 64));
-}
 
 /** The free space at which the low-disk state clears. It includes the space needed to recreate the reserve. */
 export function lowDiskClearBytes(space: DiskSpace): number {

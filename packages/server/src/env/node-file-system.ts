@@ -1,6 +1,6 @@
 /** The real disk. It uses descriptors and callbacks, because `fs.promises` handles cost several times more. */
 import * as fs from "node:fs";
-import { promisify } from "node:util";
+import { measureDisk } from "@kvorum/proto/disk";
 import { errorCode } from "../lib/error-code.ts";
 import { DirectWriter } from "./direct-writer.ts";
 import type { DiskSpace, File, FileStat, FileSystem, OpenOptions } from "./file-system.ts";
@@ -14,10 +14,6 @@ const NO_DIRECTORY_SYNC: ReadonlySet<string | undefined> = new Set(["EPERM", "EI
  * masked out.
  */
 const MODE_BITS = process.platform === "win32" ? 0o700 : 0o7777;
-
-/** If `f_bsize` is at most this value, `f_frsize` is assumed to equal it (see `fragmentSize`). */
-const USUAL_BLOCK_BYTES = 4096;
-const STAT_TIMEOUT_MS = 5_000;
 
 type FsError = NodeJS.ErrnoException | null;
 type FsCallback<T> = (error: FsError, value: T) => void;
@@ -229,10 +225,8 @@ export class NodeFileSystem implements FileSystem {
     return callVoid((done) => fs.rmdir(path, done));
   }
 
-  async space(path: string): Promise<DiskSpace> {
-    const stats = await call<fs.StatsFs>((done) => fs.statfs(path, done));
-    const unit = await fragmentSize(path, stats);
-    return { totalBytes: stats.blocks * unit, freeBytes: stats.bavail * unit };
+  space(path: string): Promise<DiskSpace> {
+    return measureDisk(path);
   }
 
   async watch(paths: readonly string[], onChange: () => void): Promise<(() => void) | undefined> {
@@ -248,36 +242,5 @@ export class NodeFileSystem implements FileSystem {
     } finally {
       await callVoid((done) => fs.close(fd, done));
     }
-  }
-}
-
-interface BlockSizes {
-  readonly bsize: number;
-  /** Only recent releases of Node.js report this field. */
-  readonly frsize?: number;
-}
-
-const sizeByPath = new Map<string, Promise<number | undefined>>();
-
-/**
- * Returns `f_frsize`, the unit of the block counts of `statfs`. On Linux, `f_bsize` is the preferred transfer
- * size, which FUSE and virtiofs volumes may report as hundreds of times larger.
- */
-async function fragmentSize(path: string, { bsize, frsize }: BlockSizes): Promise<number> {
-  if (frsize !== undefined && frsize > 0) return frsize;
-  if (process.platform !== "linux" || bsize <= USUAL_BLOCK_BYTES) return bsize;
-  if (!sizeByPath.has(path)) sizeByPath.set(path, runStat(path));
-  return (await sizeByPath.get(path)) ?? bsize;
-}
-
-/** Runs `stat` of coreutils or busybox. Resolves to undefined if it is missing or fails. */
-async function runStat(path: string): Promise<number | undefined> {
-  try {
-    const { execFile } = await import("node:child_process");
-    const args = ["-f", "-c", "%S", "--", path];
-    const { stdout } = await promisify(execFile)("stat", args, { timeout: STAT_TIMEOUT_MS });
-    return Number(stdout) || undefined;
-  } catch {
-    return undefined;
   }
 }

@@ -61,6 +61,12 @@ async function createDeps(logLevel: LogLevel, engine?: StorageEngine): Promise<R
   return { env, engines: createEngines(env, engine), tryLock };
 }
 
+/** For operations that write a copy of the data. */
+async function createGuardedDeps(logLevel: LogLevel, engine?: StorageEngine): Promise<RestoreDeps> {
+  const { guardFreeSpace } = await import("./guard-free-space.ts");
+  return guardFreeSpace(await createDeps(logLevel, engine));
+}
+
 /** Throws if the file is missing or is not a valid bbolt database. */
 export async function snapshotStatus(
   path: string,
@@ -105,7 +111,7 @@ export async function compareSnapshots(before: string, after: string): Promise<F
  */
 export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
   const { restoreInto } = await import("../snapshot-restore/restore.ts");
-  return restoreInto(await createDeps("warn", options.storageEngine), options);
+  return restoreInto(await createGuardedDeps("warn", options.storageEngine), options);
 }
 
 /** Opens a backup archive at a `file://` or `s3://` URL. Rejects if the URL or the identities are malformed. */
@@ -116,7 +122,7 @@ export async function openArchive(url: string, options: ArchiveOptions): Promise
   const { identities, environment } = options;
   const age = identities === undefined ? undefined : await import("../backup/format/age.ts");
   const decryptor = await age?.createDecryptor(identities!);
-  const deps = await createDeps("warn", options.storageEngine);
+  const deps = await createGuardedDeps("warn", options.storageEngine);
   const store = await openObjectStore(parseStoreUrl(url), deps.env, environment);
   return new ArchiveReader({ deps, store, decryptor });
 }
@@ -127,7 +133,7 @@ export async function loadSnapshot(
   options: { readonly workDirectory: string; readonly skipHashCheck?: boolean },
 ): Promise<RestoredState> {
   const { loadSnapshotFile } = await import("../backup/restore/restored-state.ts");
-  return loadSnapshotFile(await createDeps("warn"), path, options);
+  return loadSnapshotFile(await createGuardedDeps("warn"), path, options);
 }
 
 /** Loads a stopped member's data into temporary files in an existing directory. Rejects if the member is running. */
@@ -136,7 +142,7 @@ export async function loadDataDirectory(
   workDirectory: string,
 ): Promise<StoppedMemberState> {
   const exported = await import("./export-data-dir.ts");
-  return exported.loadDataDirectory(await createDeps("error"), location, workDirectory);
+  return exported.loadDataDirectory(await createGuardedDeps("error"), location, workDirectory);
 }
 
 /**

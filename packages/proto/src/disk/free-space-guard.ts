@@ -1,0 +1,130 @@
+/** Stops a large write before it takes the disk space that a member on the same file system needs. */
+import { parseSize } from "../units.ts";
+import { type DiskSpace, lowDiskBytes, measureDisk } from "./disk-space.ts";
+
+const MIB = 1024 * 1024;
+const VARIABLE = "KVORUM_MIN_FREE_BYTES";
+/** Other processes write too, so the disk is measured again after this many bytes. */
+const CHECK_BYTES = MIB;
+/** A member's WAL can grow by this much before a checkpoint releases segments. So can etcd's, with six segments. */
+const GROWTH_BYTES_MAX = 384 * MIB;
+const SEARCH_INTERVAL_MS = 10_000;
+
+export interface FreeSpaceOptions {
+  /** Names the destination in errors. Defaults to the path. */
+  readonly name?: string | undefined;
+  /** The error's advice, such as "save to another disk". */
+  readonly remedy?: string | undefined;
+  /** Temporary files may use the room for a member's growth, and the space of a stopped member. */
+  readonly isTemporary?: boolean | undefined;
+  /** Deletes expendable files. It is called at most once, and only if the data would not fit otherwise. */
+  readonly reclaim?: (() => Promise<void>) | undefined;
+}
+
+/** The parts of the host that tests replace. */
+export interface DiskHost {
+  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly measure: (path: string) => Promise<DiskSpace>;
+  /** Resolves to a description, such as "the member with PID 7". */
+  readonly findMember: (path: string, mustRun: boolean) => Promise<string | undefined>;
+}
+
+export class DiskSpaceError extends Error {
+  override readonly name = "DiskSpaceError";
+}
+
+async function findMember(path: string, mustRun: boolean): Promise<string | undefined> {
+  const { findMemberDirectory, findMemberProcess } = await import("./local-member.ts");
+  const pid = await findMemberProcess(path);
+  if (pid !== undefined) return `the member with PID ${pid}`;
+  const directory = mustRun ? undefined : await findMemberDirectory(path);
+  return directory && `the member in ${directory}`;
+}
+
+/** A member that has run low accepts writes again at twice its threshold. */
+function memberNeed(space: DiskSpace, isTemporary: boolean): number {
+  const growth = isTemporary ? 0 : Math.min(GROWTH_BYTES_MAX, space.totalBytes / 8);
+  return 2 * lowDiskBytes(space) + growth;
+}
+
+const formatMib = (bytes: number): string => `${Math.ceil(bytes / MIB)} MiB`;
+
+export class FreeSpaceGuard {
+  readonly #path: string;
+  readonly #options: FreeSpaceOptions;
+  readonly #host: DiskHost;
+  #uncheckedBytes = 0;
+  /** The part of the announced size that has yet to be written. */
+  #expectedBytes = 0;
+  #hasReclaimed = false;
+  #member: string | undefined;
+  #searchedAtMs = -Infinity;
+
+  /** `path` is an existing file or directory on the file system that receives the data. */
+  constructor(path: string, options: FreeSpaceOptions = {}, host?: DiskHost) {
+    this.#path = path;
+    this.#options = options;
+    this.#host = host ?? { env: process.env, measure: measureDisk, findMember };
+  }
+
+  /** Rejects with `DiskSpaceError` unless `bytes` more would fit. Pass 0 if the size is unknown. */
+  reserve(bytes: number): Promise<void> {
+    this.#expectedBytes = bytes;
+    return this.#check(bytes, bytes > 0);
+  }
+
+  /** Call this before each write. It never rejects a small file, such as a certificate. */
+  async add(bytes: number): Promise<void> {
+    const expected = this.#expectedBytes;
+    this.#expectedBytes = Math.max(0, expected - bytes);
+    this.#uncheckedBytes += bytes;
+    if (this.#uncheckedBytes < CHECK_BYTES) return;
+    await this.#check(Math.max(bytes, expected), expected >= bytes);
+    this.#uncheckedBytes = 0;
+  }
+
+  async #check(bytes: number, isExact: boolean): Promise<void> {
+    const { name = this.#path, remedy = "use another disk", reclaim } = this.#options;
+    const configured = this.#readVariable();
+    // Some network and FUSE file systems report no size.
+    const space = await this.#host.measure(this.#path).catch(() => undefined);
+    if (space === undefined || space.totalBytes === 0) return;
+    const left = space.freeBytes - bytes;
+    const need = configured ?? (await this.#findNeed(space, left));
+    if (reclaim && !this.#hasReclaimed && left < Math.max(need, CHECK_BYTES)) {
+      this.#hasReclaimed = true;
+      await reclaim();
+      return this.#check(bytes, isExact);
+    }
+    // Without a need, the write decides: the file system may compress, or have blocks reserved for root.
+    if (need === 0 || left >= need) return;
+    const missing = `${isExact ? "" : "at least "}${formatMib(need - left)}`;
+    const reason =
+      configured === undefined ? `${this.#member} shares the disk and needs` : `${VARIABLE} keeps`;
+    throw new DiskSpaceError(
+      `not enough space for ${name}: ${missing} missing, because ${reason} ${formatMib(need)} free; ` +
+        `free some space or ${remedy} (${VARIABLE}=0 skips this check)`,
+    );
+  }
+
+  /** Searches for a member only on a disk that is nearly full. */
+  async #findNeed(space: DiskSpace, leftBytes: number): Promise<number> {
+    const { isTemporary = false } = this.#options;
+    const need = memberNeed(space, isTemporary);
+    if (leftBytes >= need) return 0;
+    if (performance.now() - this.#searchedAtMs >= SEARCH_INTERVAL_MS) {
+      this.#member = await this.#host.findMember(this.#path, isTemporary);
+      this.#searchedAtMs = performance.now();
+    }
+    return this.#member === undefined ? 0 : need;
+  }
+
+  #readVariable(): number | undefined {
+    const text = this.#host.env[VARIABLE] ?? "";
+    const bytes = parseSize(text);
+    if (bytes !== undefined || text === "") return bytes;
+    throw new DiskSpaceError(
+      `${VARIABLE} is ${JSON.stringify(text)}; give a size such as 2GiB, or 0`,
+    );
+  }
+}

@@ -1,0 +1,3 @@
+/** The rules for free disk space that members and tools share. */
+export { lowDiskBytes, measureDisk } from "./disk-space.ts";
+export { DiskSpaceError, FreeSpaceGuard, type FreeSpaceOptions } from "./free-space-guard.ts";
