@@ -21,14 +21,19 @@ function spoolError(error: unknown, directory: string): Error {
 }
 
 /** `fallbacks` are tried when the temporary directory is not writable, as in many containers. */
-export async function createSpoolFile(fallbacks: readonly string[]): Promise<SpoolFile> {
+export function createSpoolFile(fallbacks: readonly string[]): Promise<SpoolFile> {
+  return createSpoolFileIn([tmpdir(), ...fallbacks]);
+}
+
+/** Uses the first directory that is writable. */
+export async function createSpoolFileIn(directories: readonly string[]): Promise<SpoolFile> {
   const errors: unknown[] = [];
-  for (const directory of [tmpdir(), ...fallbacks]) {
+  for (const directory of directories) {
     const path = join(directory, `kvorumctl-${randomBytes(8).toString("hex")}.tmp`);
     const file = await open(path, "wx", 0o600).catch((error: unknown) => void errors.push(error));
     if (file !== undefined) return wrapSpoolFile(file, path, directory);
   }
-  throw spoolError(errors[0], tmpdir());
+  throw spoolError(errors[0], directories[0] ?? tmpdir());
 }
 
 async function wrapSpoolFile(
