@@ -24,7 +24,7 @@ test("the error names the missing space, and freeing that much is enough", async
   await assert.rejects(guard().reserve(50 * MIB), {
     message:
       "not enough space for /backups: 10 MiB missing, because the member with PID 7 shares the disk and needs " +
-      "160 MiB free; free some space or use another disk (KVORUM_MIN_FREE_BYTES=0 skips this check)",
+      "160 MiB free; free that much, or else use another disk (KVORUM_MIN_FREE_BYTES=0 skips this check)",
   });
   await guard({ isTemporary: true }).reserve(50 * MIB);
   space.freeBytes += 10 * MIB;

@@ -17,6 +17,8 @@ export interface FreeSpaceOptions {
   readonly remedy?: string | undefined;
   /** Temporary files may use the room for a member's growth, and the space of a stopped member. */
   readonly isTemporary?: boolean | undefined;
+  /** True to protect a member in this process too. */
+  readonly includesSelf?: boolean | undefined;
   /** Deletes expendable files. It is called at most once, and only if the data would not fit otherwise. */
   readonly reclaim?: (() => Promise<void>) | undefined;
 }
@@ -26,18 +28,18 @@ export interface DiskHost {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly measure: (path: string) => Promise<DiskSpace>;
   /** Resolves to a description, such as "the member with PID 7". */
-  readonly findMember: (path: string, mustRun: boolean) => Promise<string | undefined>;
+  readonly findMember: (path: string, options: FreeSpaceOptions) => Promise<string | undefined>;
 }
 
 export class DiskSpaceError extends Error {
   override readonly name = "DiskSpaceError";
 }
 
-async function findMember(path: string, mustRun: boolean): Promise<string | undefined> {
+async function findMember(path: string, options: FreeSpaceOptions): Promise<string | undefined> {
   const { findMemberDirectory, findMemberProcess } = await import("./local-member.ts");
-  const pid = await findMemberProcess(path);
+  const pid = await findMemberProcess(path, options.includesSelf === true);
   if (pid !== undefined) return `the member with PID ${pid}`;
-  const directory = mustRun ? undefined : await findMemberDirectory(path);
+  const directory = options.isTemporary === true ? undefined : await findMemberDirectory(path);
   return directory && `the member in ${directory}`;
 }
 
@@ -103,7 +105,7 @@ export class FreeSpaceGuard {
       configured === undefined ? `${this.#member} shares the disk and needs` : `${VARIABLE} keeps`;
     throw new DiskSpaceError(
       `not enough space for ${name}: ${missing} missing, because ${reason} ${formatMib(need)} free; ` +
-        `free some space or ${remedy} (${VARIABLE}=0 skips this check)`,
+        `free that much, or else ${remedy} (${VARIABLE}=0 skips this check)`,
     );
   }
 
@@ -113,7 +115,7 @@ export class FreeSpaceGuard {
     const need = memberNeed(space, isTemporary);
     if (leftBytes >= need) return 0;
     if (performance.now() - this.#searchedAtMs >= SEARCH_INTERVAL_MS) {
-      this.#member = await this.#host.findMember(this.#path, isTemporary);
+      this.#member = await this.#host.findMember(this.#path, this.#options);
       this.#searchedAtMs = performance.now();
     }
     return this.#member === undefined ? 0 : need;

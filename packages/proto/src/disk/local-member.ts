@@ -78,8 +78,12 @@ async function isOtherUsersMember(pid: number, locked: bigint[], path: string): 
 }
 
 /** Resolves to the process ID of a member on the file system of `path`. Only Linux reveals it. */
-export async function findMemberProcess(path: string): Promise<number | undefined> {
+export async function findMemberProcess(
+  path: string,
+  includesSelf: boolean,
+): Promise<number | undefined> {
   for (const [pid, locked] of await readLockHolders()) {
+    if (pid === process.pid && !includesSelf) continue;
     const files = await listMemberFiles(pid);
     if (files === undefined && (await isOtherUsersMember(pid, locked, path))) return pid;
     for (const file of files ?? []) if (await sharesSpace(path, file)) return pid;

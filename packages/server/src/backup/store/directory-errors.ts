@@ -1,4 +1,5 @@
 import { constants } from "node:os";
+import { DiskSpaceError } from "@kvorum/proto/disk";
 import { isOutOfSpace } from "../../env/out-of-space.ts";
 import { errorCode, toError } from "../../lib/error-code.ts";
 import { DISK_TIMEOUT_MS, DiskTimeoutError } from "./disk-calls.ts";
@@ -16,6 +17,7 @@ export function isStaleHandle(error: unknown): boolean {
 /** Explains a file system error. `action` is a verb with a location, and `uid` is the current user. */
 export function directoryError(action: string, cause: unknown, uid: number): ObjectStoreError {
   if (cause instanceof ObjectStoreError) return cause;
+  if (cause instanceof DiskSpaceError) return new ObjectStoreError("unavailable", cause.message);
   const [kind, text] = explain(toError(cause), uid);
   return new ObjectStoreError(kind, `cannot ${action}: ${text}`, { cause });
 }

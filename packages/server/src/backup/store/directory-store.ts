@@ -1,4 +1,5 @@
 /** An object store in a directory. An object is written under a temporary name, and appears by an atomic rename. */
+import type { FreeSpaceGuard } from "@kvorum/proto/disk";
 import type { Env } from "../../env/env.ts";
 import { readFully, tryStat, writeFully } from "../../env/file-io.ts";
 import type { File, FileStat, FileSystem, OpenOptions } from "../../env/file-system.ts";
@@ -26,17 +27,27 @@ interface Entry extends ObjectInfo {
   readonly uploadStartMs: number | undefined;
 }
 
+/** Returns the check of free space for an object, if it needs one. */
+export type GuardOf = (name: string) => FreeSpaceGuard | undefined;
+
 export class DirectoryStore implements ObjectStore {
   readonly url: string;
   readonly #env: Pick<Env, "random" | "clock">;
   readonly #fs: FileSystem;
   readonly #path: string;
+  readonly #guardOf: GuardOf | undefined;
   readonly #calls: DiskCalls;
   /** An existing directory may not be durable yet, if its creator is still running or has crashed. */
   readonly #durableDirectories = new Set<string>();
   #isClosed = false;
 
-  constructor(env: Pick<Env, "fs" | "random" | "clock">, path: string, url: string = path) {
+  constructor(
+    env: Pick<Env, "fs" | "random" | "clock">,
+    path: string,
+    url: string = path,
+    guardOf?: GuardOf,
+  ) {
+    this.#guardOf = guardOf;
     this.url = url;
     this.#env = env;
     this.#fs = env.fs;
@@ -52,24 +63,24 @@ export class DirectoryStore implements ObjectStore {
   async put(name: string, data: Uint8Array): Promise<void> {
     for (let attempt = 1; ; attempt++) {
       try {
-        return await this.#write(name, [data]);
+        return await this.#write(name, [data], data.length);
       } catch (error) {
         if (!isStaleHandle(toError(error).cause) || attempt === STALE_ATTEMPTS) throw error;
       }
     }
   }
 
-  putStream(name: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    return this.#write(name, chunks);
+  putStream(name: string, chunks: AsyncIterable<Uint8Array>, expectedBytes = 0): Promise<void> {
+    return this.#write(name, chunks, expectedBytes);
   }
 
   /** After a stale handle, the file is opened again. It may have been replaced, so what was read must match. */
-  async *get(name: string): AsyncGenerator<Uint8Array> {
+  async *get(name: string, start = 0): AsyncGenerator<Uint8Array> {
     const checksums: number[] = [];
     for (let attempt = 1; ; attempt++) {
       try {
         let index = 0;
-        for await (const chunk of this.#read(name)) {
+        for await (const chunk of this.#read(name, start)) {
           const checksum = crc32c(chunk);
           if (index === checksums.length) {
             checksums.push(checksum);
@@ -133,11 +144,11 @@ export class DirectoryStore implements ObjectStore {
     this.#calls.abortAll(closedError(this.url));
   }
 
-  async *#read(name: string): AsyncGenerator<Uint8Array> {
+  async *#read(name: string, start: number): AsyncGenerator<Uint8Array> {
     const file = await this.#open(this.localPath(name));
     try {
       const { size } = await this.#call(() => file.stat());
-      for (let position = 0; position < size; position += READ_BYTES) {
+      for (let position = start; position < size; position += READ_BYTES) {
         const chunk = Buffer.allocUnsafeSlow(Math.min(READ_BYTES, size - position));
         const count = await this.#call(() => readFully(file, chunk, position));
         if (count < chunk.length) throw new Error("the file was truncated during the read");
@@ -151,6 +162,7 @@ export class DirectoryStore implements ObjectStore {
   async #write(
     name: string,
     chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+    expectedBytes: number,
   ): Promise<void> {
     const path = this.localPath(name);
     const directory = parentOf(name);
@@ -161,9 +173,12 @@ export class DirectoryStore implements ObjectStore {
     const file = await this.#createTemporary(directory).catch(fail);
     let isOpen = true;
     try {
+      const guard = this.#guardOf?.(name);
       let position = 0;
       let syncedBytes = 0;
       for await (const chunk of chunks) {
+        if (guard && position === 0) await step(() => guard.reserve(expectedBytes));
+        if (guard) await step(() => guard.add(chunk.length));
         await step(() => writeFully(file, chunk, position));
         position += chunk.length;
         if (position - syncedBytes < SYNC_BYTES) continue;

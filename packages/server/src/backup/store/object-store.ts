@@ -20,8 +20,8 @@ export interface ObjectStore {
    * object is not created. `expectedBytes` is an estimate that selects the part size.
    */
   putStream(name: string, chunks: AsyncIterable<Uint8Array>, expectedBytes: number): Promise<void>;
-  /** Streams an object. The caller owns the chunks. */
-  get(name: string): AsyncIterable<Uint8Array>;
+  /** Streams an object from byte `start`, which must lie within it. The caller owns the chunks. */
+  get(name: string, start?: number): AsyncIterable<Uint8Array>;
   /**
    * Returns all complete objects below a directory, at any depth, sorted by name. `directory` is empty or ends with
    * `/`. A directory that does not exist has no objects. With `startAfter`, an object name that need not exist, only

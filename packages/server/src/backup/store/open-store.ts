@@ -1,8 +1,28 @@
+import { FreeSpaceGuard } from "@kvorum/proto/disk";
 import type { Env } from "../../env/env.ts";
-import { DirectoryStore } from "./directory-store.ts";
+import { NodeFileSystem } from "../../env/node-file-system.ts";
+import { DirectoryStore, type GuardOf } from "./directory-store.ts";
 import type { ObjectStore } from "./object-store.ts";
 import { sharedFileSystem } from "./shared-file-system.ts";
 import type { StoreUrl } from "./store-url.ts";
+
+/**
+ * Keeps an archive out of the space that a member on its disk needs. The log goes on for longer than snapshots. Small
+ * documents are always written, because pruning and a change of the retention need them.
+ */
+function guardArchive(path: string, url: string): GuardOf {
+  const options = {
+    name: url,
+    includesSelf: true,
+    remedy: "lower the retention, or set backup-to to another disk",
+  };
+  const snapshots = new FreeSpaceGuard(path, options);
+  const log = new FreeSpaceGuard(path, { ...options, isTemporary: true });
+  return (name) => {
+    if (name.includes("/log/")) return log;
+    return name.includes("/snapshots/") && !name.endsWith(".json") ? snapshots : undefined;
+  };
+}
 
 /** Does no network I/O, and rejects only for a malformed setting. Credentials are resolved on first use. */
 export async function openObjectStore(
@@ -12,7 +32,13 @@ export async function openObjectStore(
 ): Promise<ObjectStore> {
   if (url.scheme === "file") {
     const { random, clock } = env;
-    return new DirectoryStore({ fs: sharedFileSystem(env.fs), random, clock }, url.path, url.text);
+    const guardOf = env.fs instanceof NodeFileSystem ? guardArchive(url.path, url.text) : undefined;
+    return new DirectoryStore(
+      { fs: sharedFileSystem(env.fs), random, clock },
+      url.path,
+      url.text,
+      guardOf,
+    );
   }
   const { S3Store } = await import("./s3/s3-store.ts");
   return new S3Store(url, env, environment);

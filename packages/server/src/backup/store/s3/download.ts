@@ -12,8 +12,9 @@ export async function* download(
   client: S3Client,
   key: string,
   isAbsent?: () => Promise<boolean>,
+  start = 0,
 ): AsyncGenerator<Uint8Array> {
-  let offset = 0;
+  let offset = start;
   let version: string | undefined;
   let totalBytes = Number.NaN;
   for (let attempts = new Attempts(); ; ) {
@@ -22,9 +23,9 @@ export async function* download(
       const headers = offset === 0 ? {} : { range: `bytes=${offset}-` };
       response = await client.open({ method: "GET", key, headers });
       const { exchange } = response;
-      if (offset === 0) {
+      if (offset === start) {
         version = versionOf(exchange.headers);
-        totalBytes = Number(exchange.headers["content-length"]);
+        totalBytes = rangeStart(exchange.headers) + Number(exchange.headers["content-length"]);
       } else if (version === undefined || version !== versionOf(exchange.headers)) break;
       let position = rangeStart(exchange.headers);
       if (!(position <= offset)) throw notS3Failure("it has the wrong range");

@@ -57,9 +57,9 @@ export class S3Store implements ObjectStore {
     );
   }
 
-  async *get(name: string): AsyncGenerator<Uint8Array> {
+  async *get(name: string, start = 0): AsyncGenerator<Uint8Array> {
     try {
-      yield* download(this.#client, this.#key(name), () => this.#isAbsent(name));
+      yield* download(this.#client, this.#key(name), () => this.#isAbsent(name), start);
     } catch (error) {
       throw this.#locate("read", name, error);
     }
