@@ -30,6 +30,8 @@ export interface SnapshotOptions extends CallOptions {
    * names before the first chunk, and is not called if there are none. Only Kvorum supports this.
    */
   readonly onSkipped?: ((names: string) => void) | undefined;
+  /** If true, the snapshot counts as a backup only after `recordBackup`, instead of once it is sent. */
+  readonly defersBackupRecord?: boolean | undefined;
   /** @deprecated Use `onSkipped`. */
   readonly onLeftOut?: ((names: string) => void) | undefined;
 }
@@ -91,16 +93,42 @@ export class MaintenanceClient {
     return this.#invoker.unary(Maintenance.downgrade, request, "nonRepeatable", options);
   }
 
+  /**
+   * Reports that a snapshot of a cluster is stored, to `endpoint` or else to any member. Resolves to false if that member
+   * belongs to another cluster, or runs etcd or a release before 0.7.0.
+   */
+  async recordBackup(
+    clusterId: bigint,
+    endpoint?: string,
+    options?: CallOptions,
+  ): Promise<boolean> {
+    const request = { backupClusterId: clusterId };
+    const callOptions = { ...options, ...(endpoint !== undefined && { endpoint }) };
+    const status = await this.#invoker.unary(
+      Maintenance.status,
+      request,
+      "repeatable",
+      callOptions,
+    );
+    return status.isBackupRecorded;
+  }
+
   /** Yields the chunks in order. The last one is the digest of the others, which the caller must verify. */
   snapshot(
     endpoint: string,
-    { onLeftOut, onSkipped = onLeftOut, ...options }: SnapshotOptions = {},
+    {
+      onLeftOut,
+      onSkipped = onLeftOut,
+      defersBackupRecord = false,
+      ...options
+    }: SnapshotOptions = {},
   ): AsyncGenerator<SnapshotResponse, void, void> {
     const callOptions = { ...options, endpoint };
+    const request = { defersBackupRecord };
     if (onSkipped === undefined) {
-      return this.#invoker.serverStream(Maintenance.snapshot, {}, callOptions);
+      return this.#invoker.serverStream(Maintenance.snapshot, request, callOptions);
     }
-    return this.#invoker.serverStream(Maintenance.snapshot, {}, callOptions, {
+    return this.#invoker.serverStream(Maintenance.snapshot, request, callOptions, {
       request: { "kvorum-partial": "true" },
       onResponse: (headers) => {
         const [names] = headers.get("kvorum-left-out-bin");

@@ -148,6 +148,20 @@ test("reports a week without a backup, unless a member may have served one", () 
   assert.deepEqual([findings, gaps.map(({ check }) => check)], [[], ["faults", "backups"]]);
 });
 
+test("reports backups that stopped two days ago, unless an older member has restarted since", () => {
+  const findings = (version: string, days: number): string => {
+    const restarted = member(1, {
+      metrics: metrics({ kvorum_last_backup_time_seconds: (NOW - days * DAY_MS) / 1000 }),
+    });
+    return listFindings(
+      cluster([{ ...restarted, about: { ...restarted.about!, version } }]),
+    ).join();
+  };
+  assert.equal(findings("0.7.0", 1.9), "");
+  assert.match(findings("0.7.0", 2.1), /^cluster, backups: no snapshot/);
+  assert.equal(findings("0.6.0", 2.1), "");
+});
+
 test("reports operating system resource limits", () => {
   assert.match(withMetrics({ process_max_fds: 256 }).join(), /^m3, files: .* limit is only 256/);
   assert.match(

@@ -1758,6 +1758,11 @@ function readHashKVResponse(r: BinaryReader, end: number, target?: HashKVRespons
 }
 
 export interface SnapshotRequest {
+  /**
+   * A Kvorum extension: the snapshot counts as a backup only once the client sends StatusRequest.backupClusterId. Both are
+   * fields of etcd's requests, because etcd's gRPC proxy forwards neither metadata nor unknown methods.
+   */
+  defersBackupRecord: boolean;
 }
 
 export const SnapshotRequest: MessageType<SnapshotRequest> = {
@@ -1768,20 +1773,43 @@ export const SnapshotRequest: MessageType<SnapshotRequest> = {
   encode: (message) => encodeWith(message, writeSnapshotRequest),
   decode: (bytes) => decodeWith(bytes, readSnapshotRequest),
   fields: () => [
+    { name: "defersBackupRecord", localName: "defersBackupRecord", number: 1000, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
-function createSnapshotRequest(): SnapshotRequest {
-  return {};
+function emptySnapshotRequest(): SnapshotRequest {
+  return {
+    defersBackupRecord: false,
+  };
 }
 
-function writeSnapshotRequest(_m: SnapshotRequest, _w: BinaryWriter): void {
+function createSnapshotRequest(init?: Partial<SnapshotRequest>): SnapshotRequest {
+  if (init === undefined) {
+    return emptySnapshotRequest();
+  }
+  return {
+    defersBackupRecord: init.defersBackupRecord ?? false,
+  };
+}
+
+function writeSnapshotRequest(m: SnapshotRequest, w: BinaryWriter): void {
+  if (m.defersBackupRecord) {
+    w.uint32(8000);
+    w.bool(m.defersBackupRecord);
+  }
 }
 
 function readSnapshotRequest(r: BinaryReader, end: number, target?: SnapshotRequest): SnapshotRequest {
-  const m = target ?? createSnapshotRequest();
+  const m = target ?? emptySnapshotRequest();
   while (r.pos < end) {
-    r.skip(r.tag());
+    const tag = r.tag();
+    switch (tag) {
+      case 8000:
+        m.defersBackupRecord = r.bool();
+        break;
+      default:
+        r.skip(tag);
+    }
   }
   r.expectEnd(end);
   return m;
@@ -4639,6 +4667,8 @@ function readDowngradeResponse(r: BinaryReader, end: number, target?: DowngradeR
 }
 
 export interface StatusRequest {
+  /** A Kvorum extension, which requires the root role: the client has stored a complete, confirmed snapshot of this cluster. */
+  backupClusterId: bigint;
 }
 
 export const StatusRequest: MessageType<StatusRequest> = {
@@ -4649,20 +4679,43 @@ export const StatusRequest: MessageType<StatusRequest> = {
   encode: (message) => encodeWith(message, writeStatusRequest),
   decode: (bytes) => decodeWith(bytes, readStatusRequest),
   fields: () => [
+    { name: "backupClusterId", localName: "backupClusterId", number: 1000, kind: "uint64", repeated: false, bigint: true, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
-function createStatusRequest(): StatusRequest {
-  return {};
+function emptyStatusRequest(): StatusRequest {
+  return {
+    backupClusterId: 0n,
+  };
 }
 
-function writeStatusRequest(_m: StatusRequest, _w: BinaryWriter): void {
+function createStatusRequest(init?: Partial<StatusRequest>): StatusRequest {
+  if (init === undefined) {
+    return emptyStatusRequest();
+  }
+  return {
+    backupClusterId: init.backupClusterId ?? 0n,
+  };
+}
+
+function writeStatusRequest(m: StatusRequest, w: BinaryWriter): void {
+  if (m.backupClusterId !== 0n) {
+    w.uint32(8000);
+    w.bigint(m.backupClusterId);
+  }
 }
 
 function readStatusRequest(r: BinaryReader, end: number, target?: StatusRequest): StatusRequest {
-  const m = target ?? createStatusRequest();
+  const m = target ?? emptyStatusRequest();
   while (r.pos < end) {
-    r.skip(r.tag());
+    const tag = r.tag();
+    switch (tag) {
+      case 8000:
+        m.backupClusterId = r.uint64();
+        break;
+      default:
+        r.skip(tag);
+    }
   }
   r.expectEnd(end);
   return m;
@@ -4687,6 +4740,8 @@ export interface StatusResponse {
   downgradeInfo: DowngradeInfo | undefined;
   /** A Kvorum extension, as in Member. */
   isReadReplica: boolean;
+  /** A Kvorum extension: the member has accepted StatusRequest.backupClusterId. */
+  isBackupRecorded: boolean;
 }
 
 export const StatusResponse: MessageType<StatusResponse> = {
@@ -4711,6 +4766,7 @@ export const StatusResponse: MessageType<StatusResponse> = {
     { name: "dbSizeQuota", localName: "dbSizeQuota", number: 12, kind: "int64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "downgradeInfo", localName: "downgradeInfo", number: 13, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: DowngradeInfo as MessageType<unknown>, enumType: undefined },
     { name: "isReadReplica", localName: "isReadReplica", number: 1000, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "isBackupRecorded", localName: "isBackupRecorded", number: 1001, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -4730,6 +4786,7 @@ function emptyStatusResponse(): StatusResponse {
     dbSizeQuota: 0,
     downgradeInfo: undefined,
     isReadReplica: false,
+    isBackupRecorded: false,
   };
 }
 
@@ -4752,6 +4809,7 @@ function createStatusResponse(init?: Partial<StatusResponse>): StatusResponse {
     dbSizeQuota: init.dbSizeQuota ?? 0,
     downgradeInfo: init.downgradeInfo,
     isReadReplica: init.isReadReplica ?? false,
+    isBackupRecorded: init.isBackupRecorded ?? false,
   };
 }
 
@@ -4817,6 +4875,10 @@ function writeStatusResponse(m: StatusResponse, w: BinaryWriter): void {
     w.uint32(8000);
     w.bool(m.isReadReplica);
   }
+  if (m.isBackupRecorded) {
+    w.uint32(8008);
+    w.bool(m.isBackupRecorded);
+  }
 }
 
 function readStatusResponse(r: BinaryReader, end: number, target?: StatusResponse): StatusResponse {
@@ -4867,6 +4929,9 @@ function readStatusResponse(r: BinaryReader, end: number, target?: StatusRespons
         break;
       case 8000:
         m.isReadReplica = r.bool();
+        break;
+      case 8008:
+        m.isBackupRecorded = r.bool();
         break;
       default:
         r.skip(tag);

@@ -37,9 +37,14 @@ export function maintenanceMethods(
   const handle = unaryWithHeader(member);
   return [
     handle(Maintenance.alarm, alarm),
-    handle(Maintenance.status, (scoped, _request, call) => {
+    handle(Maintenance.status, (scoped, { backupClusterId }, call) => {
       // This also authorizes the caller.
       const status = scoped.status();
+      if (backupClusterId !== 0n) {
+        return scoped
+          .recordBackup(backupClusterId)
+          .then((isBackupRecorded) => ({ ...status, isBackupRecorded }));
+      }
       if (call.get(DETAILS_REQUEST) !== "true") return status;
       return scoped.checkHealth().then(() => {
         call.setHeader(DETAILS_RESPONSE, Buffer.from(JSON.stringify(getDetails())));
@@ -51,8 +56,8 @@ export function maintenanceMethods(
     handle(Maintenance.hashKV, (scoped, request, call) =>
       admitScan(call).then(() => scoped.hashKV(request)),
     ),
-    scopedServerStream(member, Maintenance.snapshot, (scoped, _request, stream) =>
-      sendSnapshot(scoped, log, stream),
+    scopedServerStream(member, Maintenance.snapshot, (scoped, request, stream) =>
+      sendSnapshot(scoped, log, request, stream),
     ),
     scopedUnary(member, Maintenance.moveLeader, async (scoped, { targetID }) => {
       if (scoped.leaderId !== scoped.id) throw EtcdError.from(EtcdErrors.notLeader);

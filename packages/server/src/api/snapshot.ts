@@ -1,5 +1,5 @@
 /** Streams a snapshot file as blobs, each with the number of bytes remaining, followed by a final digest message. */
-import { SnapshotResponse } from "@kvorum/proto";
+import { type SnapshotRequest, SnapshotResponse } from "@kvorum/proto";
 import type { Log } from "../env/env.ts";
 import { assert } from "../lib/assert.ts";
 import { type LongMessage, ConcatenatedMessage } from "../lib/long-message.ts";
@@ -78,10 +78,12 @@ function blobMessage(
 export async function sendSnapshot(
   member: MemberInterface,
   log: Log,
+  { defersBackupRecord }: SnapshotRequest,
   stream: Stream,
 ): Promise<void> {
   await admitSnapshot(stream.call);
-  const snapshot = await member.snapshot(stream.call.get(PARTIAL_HEADER) === "true");
+  const isPartial = stream.call.get(PARTIAL_HEADER) === "true";
+  const snapshot = await member.snapshot(isPartial, defersBackupRecord);
   if (snapshot.omitted !== "") {
     log.warn("database snapshot omits corrupt records", { "left-out": snapshot.omitted });
     stream.call.setHeader(OMITTED_HEADER, Buffer.from(snapshot.omitted));

@@ -148,7 +148,9 @@ export interface MaintenanceInterface {
   defragment(): Promise<void>;
   moveLeader(targetId: bigint): Promise<void>;
   /** The stream fails on corrupt records, unless `isPartial` is set, in which case it omits them. */
-  snapshot(isPartial?: boolean): Promise<SnapshotFileStream>;
+  snapshot(isPartial?: boolean, defersBackupRecord?: boolean): Promise<SnapshotFileStream>;
+  /** Records that the caller has stored a snapshot. Resolves to false if it is of another cluster. */
+  recordBackup(clusterId: bigint): Promise<boolean>;
 }
 
 export { WatchCreateError, type WatchSink } from "../mvcc/watch/watch-stream.ts";
@@ -364,6 +366,8 @@ export interface PeerRequests {
   hashKV(request: HashKVRequest): Promise<HashKVResponse>;
   /** Resolves to false if the member's disk is nearly full. Members before 0.2.0 reject this request. */
   hasFreeSpace(): Promise<boolean>;
+  /** Passes on the time of the last backup. Members before 0.7.0 reject this request. */
+  announceBackup?(timeMs: number): Promise<void>;
   /** Members before 0.6.0 reject this request. */
   exchangeMemory(report: MemoryReport): Promise<MemoryReport>;
   /**

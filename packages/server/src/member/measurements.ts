@@ -10,8 +10,6 @@ export class Measurements {
   readonly checkpoint: Histogram = new Histogram(exponentialBounds(0.001, 14));
   readonly defragment: Histogram = new Histogram(exponentialBounds(0.1, 13));
   readonly saveSnapshot: Histogram = new Histogram(exponentialBounds(0.01, 17));
-  /** When a client last fetched a complete snapshot file, in milliseconds since the Unix epoch. */
-  snapshotSavedAtMs: number | undefined;
   readonly hash: Histogram = new Histogram(exponentialBounds(0.01, 15));
   readonly hashKv: Histogram = new Histogram(exponentialBounds(0.01, 15));
   readonly receiveSnapshot: Histogram = new Histogram(exponentialBounds(0.1, 10));

@@ -366,9 +366,18 @@ export class MemberApi implements MemberInterface {
     return this.#member.maintenance.moveLeader(targetId);
   }
 
-  async snapshot(isPartial = false): Promise<SnapshotFileStream> {
+  async snapshot(isPartial = false, defersBackupRecord = false): Promise<SnapshotFileStream> {
     this.checkRoot();
-    return this.#member.maintenance.currentSnapshot(isPartial);
+    const { maintenance, lastBackup } = this.#member;
+    const onBackup = defersBackupRecord ? undefined : () => void lastBackup.record();
+    return maintenance.currentSnapshot(isPartial, onBackup);
+  }
+
+  async recordBackup(clusterId: bigint): Promise<boolean> {
+    this.checkRoot();
+    if (clusterId !== this.#member.identity.clusterId) return false;
+    await this.#member.lastBackup.record();
+    return true;
   }
 
   openWatchStream(sink: WatchSink): WatchStreamInterface {

@@ -26,6 +26,7 @@ export interface MetricSources {
   readonly leaseExpiry: LeaseExpiry;
   readonly leaderTransfer: Pick<LeaderTransfer, "counts">;
   readonly membership: MembershipService;
+  readonly lastBackupMs: number | undefined;
   readonly maintenance: MaintenanceService;
 }
 
@@ -38,6 +39,13 @@ export function memberMetrics(member: MetricSources): MetricFamily[] {
     ...watchMetrics(member),
     ...leaseMetrics(member),
     ...diskMetrics(member),
+    gauge(
+      "kvorum_last_backup_time_seconds",
+      "Unix time when a complete, confirmed snapshot of the cluster was last saved or archived.",
+      member.lastBackupMs === undefined
+        ? []
+        : [[labels({}), Math.floor(member.lastBackupMs / 1000)]],
+    ),
   ];
 }
 
@@ -328,13 +336,7 @@ function diskMetrics(member: MetricSources): MetricFamily[] {
 }
 
 function maintenanceMetrics({ measurements }: OpenedMember): MetricFamily[] {
-  const { snapshotSavedAtMs } = measurements;
   return [
-    gauge(
-      "kvorum_last_backup_time_seconds",
-      "Unix time when a client last fetched a complete, confirmed snapshot from this member since startup.",
-      snapshotSavedAtMs === undefined ? [] : [[labels({}), Math.floor(snapshotSavedAtMs / 1000)]],
-    ),
     histogram(
       "etcd_disk_backend_defrag_duration_seconds",
       "Duration of a defragmentation.",

@@ -10,6 +10,7 @@ import type { LeaseExpiry } from "./routines/lease-expiry.ts";
 import { AuthService } from "./services/auth-service.ts";
 import { KvService } from "./services/kv-service.ts";
 import { LeaseService } from "./services/lease-service.ts";
+import { LastBackup } from "./last-backup.ts";
 import { MaintenanceService } from "./services/maintenance-service.ts";
 import { MembershipService } from "./services/membership-service.ts";
 import { ReconfigurationGuard } from "./services/reconfiguration-guard.ts";
@@ -101,6 +102,18 @@ export function createLeaderTransfer(
     tickMs,
     priority: leaderPriority,
     log: deps.env.log,
+  });
+}
+
+export function createLastBackup({ deps, opened, core }: MemberParts): LastBackup {
+  const { state, store, identity } = opened;
+  return new LastBackup({
+    env: deps.env,
+    directory: `${store.dataDirectory}/member`,
+    peerIds: () =>
+      state.cluster.members().flatMap(({ id }) => (id === identity.memberId ? [] : id)),
+    transport: core.transport,
+    archivedMs: () => state.backup.progress.snapshotTime,
   });
 }
 

@@ -27,6 +27,7 @@ import {
   createAuth,
   createDivergenceMonitor,
   createKv,
+  createLastBackup,
   createLeaderTransfer,
   createLeases,
   createMaintenance,
@@ -58,6 +59,7 @@ import type { LeaseService } from "./services/lease-service.ts";
 import type { MaintenanceService } from "./services/maintenance-service.ts";
 import type { MembershipService } from "./services/membership-service.ts";
 import { PeerService } from "./services/peer-service.ts";
+import type { LastBackup } from "./last-backup.ts";
 import { ComponentTicker } from "./component-ticker.ts";
 import { CatchUpLog } from "./snapshots/catch-up-log.ts";
 import { SpaceReclaimer } from "./space/space-reclaimer.ts";
@@ -77,6 +79,7 @@ export class Member<F extends Features = Features> {
   readonly leases: LeaseService;
   readonly auth: AuthService;
   readonly membership: MembershipService;
+  readonly lastBackup: LastBackup;
   readonly maintenance: MaintenanceService;
   readonly watches: WatchableStore;
   readonly leaderLoss: LeaderLossMonitor;
@@ -125,6 +128,7 @@ export class Member<F extends Features = Features> {
     opened.state.startHistory();
     // Measure the size before serving any Status request, because etcdctl divides by it.
     await member.#space.measure();
+    await member.lastBackup.load();
     member.core.connect();
     for (const feature of member.#features) feature.start?.();
     if (settings.initialCorruptCheck === true) await member.#corruptionCheck.checkAtStart();
@@ -167,6 +171,7 @@ export class Member<F extends Features = Features> {
     this.auth = createAuth(parts);
     this.releases = createReleases(parts);
     this.membership = createMembership(parts, this.releases);
+    this.lastBackup = createLastBackup(parts);
     this.maintenance = createMaintenance(parts);
     this.leaderLoss = new LeaderLossMonitor({
       electionTicks: settings.electionTicks,
@@ -191,6 +196,7 @@ export class Member<F extends Features = Features> {
       this.leaderTransfer,
       this.#publisher,
       this.releases,
+      this.lastBackup,
       this.divergence,
       this.leaderLoss,
       ...createLeaderRoutines(parts, this.#corruptionCheck),
@@ -320,6 +326,7 @@ export class Member<F extends Features = Features> {
       watches: this.watches,
       space: this.#space,
       disk: this.disk,
+      lastBackupMs: this.lastBackup.timeMs,
       leaseExpiry: this.#leaseExpiry,
       leaderTransfer: this.leaderTransfer,
       membership: this.membership,

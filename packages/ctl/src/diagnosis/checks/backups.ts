@@ -185,11 +185,13 @@ function examineVerification(
   return [{ severity: "warning", problem, next: [verify, LOG_STEP] }];
 }
 
+/** The alerts KvorumBackupMissing and KvorumBackupStopped have the same limits. */
 const BACKUP_DAYS_MAX = 7;
+const STOPPED_DAYS = 2;
 const LAST_BACKUP_METRIC = "kvorum_last_backup_time_seconds";
 const SNAPSHOT_COUNT_METRIC = "etcd_disk_backend_snapshot_duration_seconds_count";
 
-/** Detects clusters without a recent backup. Members track saved snapshots only since their last restart. */
+/** Detects clusters without a recent backup. */
 export const backups: Check = { name: "backups", examine: examineBackups };
 
 function examineBackups(state: ClusterState): readonly (Finding | Gap)[] {
@@ -197,13 +199,17 @@ function examineBackups(state: ClusterState): readonly (Finding | Gap)[] {
   const status = findBackupStatus(state);
   if (status !== undefined) return examineDivergence(status, state);
   const responsive = responsiveMembers(state).map(([member]) => member);
+  const lastMs = Math.max(0, ...responsive.map(lastBackupTime));
+  if (lastMs > 0 && responsive.every(sharesBackupTime)) return examineAge(lastMs, state.now);
   if (responsive.length < state.members.length) {
     return [gap("a member that is down may have served a backup")];
   }
   const starts = responsive.map(({ metrics }) => processStartTime(valueOf(metrics)));
   if (starts.includes(undefined)) return [gap("not all members report their start time")];
-  // A member may have served a backup just before its last restart, so treat its start time as a possible backup time.
-  const latestPossible = Math.max(...starts.map(Number), ...responsive.map(lastBackupTime));
+  // An older member may have served a backup just before its last restart, so its start time is a possible backup time.
+  const latestPossible = Math.max(...starts.map(Number), lastMs);
+  if (lastMs > 0 && !responsive.some(hasUndatedBackup))
+    return examineAge(latestPossible, state.now);
   if (responsive.length === 0 || state.now - latestPossible < BACKUP_DAYS_MAX * DAY_MS) return [];
   if (responsive.some(hasUndatedBackup)) {
     return [gap("etcd does not report the time of its last snapshot")];
@@ -217,6 +223,22 @@ function examineBackups(state: ClusterState): readonly (Finding | Gap)[] {
     step`if you use another backup method: ${kvorumctl("doctor", [], { skip: "backups" })}`,
   ];
   return [{ where: CLUSTER, severity: "warning", problem, since: latestPossible, next }];
+}
+
+function examineAge(lastMs: number, now: number): readonly Finding[] {
+  if (now - lastMs <= STOPPED_DAYS * DAY_MS) return [];
+  const next = [
+    "check the backup job's log, such as journalctl -u kvorum-snapshot, or save one by hand:",
+    kvorumctl("snapshot save", ["backup.db"]),
+    step`if you save less often, or use another backup method: ${kvorumctl("doctor", [], { skip: "backups" })}`,
+  ];
+  const problem = "no snapshot has been saved";
+  return [{ where: CLUSTER, severity: "warning", problem, since: lastMs, next }];
+}
+
+/** From 0.7.0 on, members keep the time across restarts and tell one another. */
+function sharesBackupTime({ about }: MemberState): boolean {
+  return about !== undefined && !/^0\.[1-6]\./.test(about.version);
 }
 
 export function hasDivergedRecently({ divergedTime }: BackupStatus, now: number): boolean {

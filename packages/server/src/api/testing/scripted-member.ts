@@ -138,6 +138,7 @@ export function createScriptedMember(script: Partial<ScriptedMember> = {}): Scri
     hashKV: notScripted,
     defragment: notScripted,
     moveLeader: notScripted,
+    recordBackup: notScripted,
     snapshot: notScripted,
   };
   return Object.assign(member, script);

@@ -212,7 +212,7 @@ export class MaintenanceService {
   }
 
   /** Serves a client. A member without a quorum serves it too, because it may hold the only copy of the data. */
-  async currentSnapshot(isPartial: boolean): Promise<SnapshotFileStream> {
+  async currentSnapshot(isPartial: boolean, onBackup?: () => void): Promise<SnapshotFileStream> {
     const { clock, clusterId, driver, log, state } = this.#options;
     const isConfirmed = await this.#catchUp();
     if (!isConfirmed) log.warn("no quorum confirmed the snapshot; it may lack acknowledged writes");
@@ -227,7 +227,7 @@ export class MaintenanceService {
       revision: state.store.currentRevision,
       index: state.applied.index,
     };
-    return this.snapshot({ isPartial, provenance });
+    return this.snapshot({ isPartial, provenance }, onBackup);
   }
 
   /** Resolves to true once the member has applied every write that the cluster has acknowledged. */
@@ -243,7 +243,11 @@ export class MaintenanceService {
     }
   }
 
-  async snapshot(options: SnapshotFileOptions = {}): Promise<SnapshotFileStream> {
+  /** Calls `onBackup` once a complete, confirmed file has been read. */
+  async snapshot(
+    options: SnapshotFileOptions = {},
+    onBackup?: () => void,
+  ): Promise<SnapshotFileStream> {
     const { clock, measurements, state } = this.#options;
     const startMs = clock.monotonicMs();
     const hasLostFiles = (await state.backend.findDamage()).some(({ kind }) => kind === "lost");
@@ -265,7 +269,7 @@ export class MaintenanceService {
     };
     const read = trackOutcome(file.chunks, onError, () => {
       const isBackup = options.provenance?.isConfirmed !== false && file.omitted.length === 0;
-      if (isBackup) measurements.snapshotSavedAtMs = clock.wallMs();
+      if (isBackup) onBackup?.();
     });
     const chunks = withCleanup(read, snapshot.signal, async () => {
       this.#snapshots.delete(snapshot);

@@ -36,6 +36,7 @@ import type {
 import type { LowDiskMonitor } from "../space/low-disk-monitor.ts";
 import type { MemoryGuard } from "../space/memory-guard.ts";
 import type { LeaseService } from "./lease-service.ts";
+import type { LastBackup } from "../last-backup.ts";
 import type { MaintenanceService } from "./maintenance-service.ts";
 import type { MembershipService } from "./membership-service.ts";
 import type { MemberHooks } from "../hooks.ts";
@@ -48,6 +49,7 @@ interface PeerServiceMember {
   readonly core: Pick<MemberCore, "driver" | "failover" | "snapshots" | "transport">;
   readonly membership: Pick<MembershipService, "promoteAsLeader">;
   readonly leases: Pick<LeaseService, "renewAsLeader" | "timeToLiveAsLeader">;
+  readonly lastBackup: Pick<LastBackup, "record">;
   readonly maintenance: Pick<MaintenanceService, "hashKV">;
   readonly disk: Pick<LowDiskMonitor, "isLow">;
   readonly memory: Pick<MemoryGuard, "exchange" | "fault">;
@@ -267,6 +269,10 @@ export class PeerService implements PeerHandler {
 
   hasFreeSpace(): Promise<boolean> {
     return Promise.resolve(!this.#options.member().disk.isLow);
+  }
+
+  announceBackup(timeMs: number): Promise<void> {
+    return this.#options.member().lastBackup.record(timeMs);
   }
 
   exchangeMemory(report: MemoryReport): Promise<MemoryReport> {

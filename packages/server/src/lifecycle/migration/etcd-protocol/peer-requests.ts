@@ -100,6 +100,7 @@ export function createEtcdRequests(send: SendRequest, hasAuth: () => boolean): P
       });
     },
     hasFreeSpace: unsupported,
+    announceBackup: unsupported,
     exchangeMemory: unsupported,
     restoreSpace: unsupported,
     diagnose: unsupported,

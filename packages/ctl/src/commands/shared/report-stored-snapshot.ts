@@ -1,0 +1,37 @@
+/** Tells the cluster that a snapshot is stored, so that it counts as a backup. */
+import type { SnapshotProvenance } from "@kvorum/proto";
+import { formatError } from "../../format-error.ts";
+import type { Io } from "../../io/io.ts";
+import { logWarning } from "../../io/log.ts";
+import type { Session } from "../../session/session.ts";
+
+/** Earlier releases count a snapshot when they send it, and etcd keeps no record. */
+const AWAITS_REPORT = /^Kvorum (?!0\.[1-6]\.)/;
+/** During an upgrade, a load balancer may pass the report to members that ignore it. */
+const ATTEMPTS = 16;
+
+/** Never rejects, because the snapshot is valid without the report. Any member accepts it. */
+export async function reportStoredSnapshot(
+  session: Pick<Session, "call" | "client">,
+  io: Io,
+  { endpoint, provenance }: { readonly endpoint: string; readonly provenance: SnapshotProvenance },
+): Promise<void> {
+  const { clusterId, isConfirmed, isPartial, release } = provenance;
+  if (!isConfirmed || isPartial || !AWAITS_REPORT.test(release)) return;
+  const report = async (target?: string): Promise<void> => {
+    for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+      const isRecorded = await session.call((options) =>
+        session.client.maintenance.recordBackup(BigInt(`0x${clusterId}`), target, options),
+      );
+      if (isRecorded) return;
+    }
+  };
+  try {
+    await report(endpoint).catch(() => report());
+  } catch (error) {
+    logWarning(
+      io,
+      `the snapshot is saved, but monitoring will not count it, because no member could be told: ${formatError(error)}`,
+    );
+  }
+}
