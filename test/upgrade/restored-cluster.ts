@@ -20,11 +20,11 @@ async function saveSnapshot(command: readonly string[]): Promise<string> {
   return file;
 }
 
-async function restore(file: string, { flags }: Member): Promise<void> {
+export async function restore(file: string, { flags }: Member, bump = BUMP): Promise<void> {
   const names = ["name", "data-dir", "initial-cluster", "initial-advertise-peer-urls"];
   const options = [...names, "initial-cluster-token"].map((name) => `--${name}=${flags[name]}`);
   const ctl = kvorumctl("");
-  await ctl.out("snapshot", "restore", file, ...options, ...BUMP);
+  await ctl.out("snapshot", "restore", file, ...options, ...bump);
 }
 
 /** Requests a member's hash over the peer API, as the leader does. */

@@ -25,8 +25,9 @@ export async function checkHistory(
     { revision: 0, time: 0 },
     api.getCaller,
   );
-  const step = Math.ceil(store.currentRevision / SAMPLES);
-  for (let revision = reach!.revision || 1; revision <= store.currentRevision; revision += step) {
+  const oldest = reach!.revision || 1;
+  const step = Math.ceil((store.currentRevision - oldest + 1) / SAMPLES);
+  for (let revision = oldest; revision <= store.currentRevision; revision += step) {
     const found: KeyValue[] = [];
     const unknown: KeyInterval[] = [];
     const request = { ...ALL_KEYS, revision };

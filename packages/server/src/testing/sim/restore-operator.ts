@@ -104,7 +104,9 @@ export class RestoreOperator {
       if (!(await this.#step({ id: second }))?.chunkBytes) await this.#step({ id, abort: true });
     }
     const startMs = clock.monotonicMs();
-    const revisionMin = prng.chance(0.3) ? prng.nextInt(2_000) : 0;
+    const drawn = prng.chance(0.3) ? prng.nextInt(2_000) : 0;
+    // Half of these are as high as a revision from the clock, which needs more than 32 bits.
+    const revisionMin = drawn % 2 === 0 ? drawn : drawn * 1e10;
     const commit = { revisionMin, bump: 2 + prng.nextInt(20), keepUsers: prng.chance(0.5) };
     if (prng.chance(0.6)) strike();
     const response = await this.#step({ id, commit });
