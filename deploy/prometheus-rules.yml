@@ -292,3 +292,25 @@ groups:
         annotations:
           summary: "The backup has not been verified for over two days"
           description: Run `kvorumctl backup verify`, and check the archiver's log.
+
+      # The long ranges bridge outages, and restarts of members before 0.7.0, which forget the time.
+      - alert: KvorumBackupStopped
+        expr: >-
+          time() - max by (job, cluster) (last_over_time(kvorum_last_backup_time_seconds{job="kvorum"}[15d])) > 172800
+          unless on (job, cluster) last_over_time(kvorum_backup_enabled{job="kvorum"}[1d]) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "No snapshot has been saved for {{ $value | humanizeDuration }}"
+          description: The backup job fails or does not run. Check its log, such as `journalctl -u kvorum-snapshot`.
+
+      - alert: KvorumBackupMissing
+        expr: >-
+          time() - max by (job, cluster) (min_over_time(process_start_time_seconds{job="kvorum"}[15d])) > 604800
+          unless on (job, cluster) last_over_time(kvorum_last_backup_time_seconds{job="kvorum"}[15d])
+          unless on (job, cluster) last_over_time(kvorum_backup_enabled{job="kvorum"}[1d]) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The cluster has run for over a week without a backup"
+          description: Schedule `kvorumctl snapshot save`, or turn on continuous backup.

@@ -42,6 +42,7 @@ export async function checkAlerts(): Promise<void> {
   for (const args of [
     ["check", "rules", rulesFile],
     ["test", "rules", join(import.meta.dirname, "prometheus-rules-test.yml")],
+    ["test", "rules", join(import.meta.dirname, "prometheus-backup-rules-test.yml")],
   ]) {
     const { code, stdout, stderr } = await runCommand("promtool", args);
     assert.equal(code, 0, stdout + stderr);
