@@ -11,6 +11,8 @@ export class OperatorHost {
   readonly contextsFile: string;
   /** The directory of the launchers for the next commands. Undefined for the current build. */
   bin: string | undefined;
+  /** Replaces the daemon for the next members, for example with etcd. */
+  program: readonly string[] | undefined;
 
   constructor(contextsName = "contexts.json") {
     this.contextsFile = join(this.dir, contextsName);
@@ -37,7 +39,7 @@ export class OperatorHost {
   spawnMember(name: string, args: readonly string[]): Member {
     const member = new Member({
       name,
-      command: [...launcher("kvorum", this.bin), ...args],
+      command: [...(this.program ?? launcher("kvorum", this.bin)), ...args],
       flags: {},
       clientPort: 0,
       peerPort: 0,

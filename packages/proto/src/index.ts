@@ -29,6 +29,7 @@ export * from "./requests/request-input.ts";
 export * from "./requests/request-op.ts";
 export * from "./rescue-details.ts";
 export * from "./restore-revision.ts";
+export * from "./restore-term.ts";
 export * from "./roll-lock.ts";
 export * from "./snapshot-provenance.ts";
 export * from "./storage-engines.ts";

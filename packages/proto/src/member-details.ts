@@ -32,6 +32,8 @@ export interface MemberDetails {
   readonly storageEngine?: string;
   /** Absent if the member knows of no rescue, and before 0.3.0. */
   readonly rescue?: RescueDetails | undefined;
+  /** Present if the cluster was created by a restore. Absent before 0.7.0. */
+  readonly restore?: RestoreDetails | undefined;
   /** Absent unless a member is known to hold another history, and before 0.4.0. */
   readonly divergence?: DivergenceDetails | undefined;
   /** The peers that this member rejects; absent if there are none. */
@@ -78,6 +80,24 @@ export interface MemberDetails {
   readonly catchUps?: readonly CatchUp[];
   /** Present while an early compaction has shortened the retention. Absent before 0.7.0. */
   readonly earlyCompaction?: EarlyCompactionDetails;
+}
+
+export interface RestoreDetails {
+  /** The members that the backup lists, in hexadecimal. The list is empty after a restore by 0.6.0 or earlier. */
+  readonly sourceMemberIds: readonly string[];
+  /** The old members that this member has heard from in the last few seconds. */
+  readonly oldMembers: readonly OldMember[];
+}
+
+/** A running member of a cluster from before a restore. */
+export interface OldMember {
+  /** In hexadecimal. */
+  readonly id: string;
+  /** Falls back to the ID. */
+  readonly name: string;
+  readonly host: string;
+  readonly peerURL?: string;
+  readonly isEtcd?: boolean | undefined;
 }
 
 export interface EarlyCompactionDetails {

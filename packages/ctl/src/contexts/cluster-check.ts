@@ -37,6 +37,8 @@ export interface CheckOptions {
   readonly options: ClientOptions;
   readonly timeoutMs: number;
   readonly warn: (text: string) => void;
+  /** True for a command that reports a second cluster by itself. */
+  readonly isDiagnostic?: boolean | undefined;
 }
 
 export class ClusterCheck {
@@ -44,6 +46,7 @@ export class ClusterCheck {
   readonly #settings: CheckOptions;
   readonly #reported = new Map<string, bigint>();
   readonly #pending = new WeakMap<Client, Map<string, Promise<void>>>();
+  readonly #comparisons = new Map<string, Promise<void>>();
   #survey: Promise<void> | undefined;
   #id: bigint;
 
@@ -76,11 +79,40 @@ export class ClusterCheck {
   /** Makes the next calls verify their endpoints again. */
   expire(): void {
     this.#reported.clear();
+    this.#comparisons.clear();
     this.#survey = undefined;
   }
 
   /** Rejects unless `client` may send the request to the endpoint. */
   async verify(client: Client, endpoint: string, call: CallKind): Promise<void> {
+    await this.#verifyId(client, endpoint, call);
+    await this.#verifyAge(endpoint);
+  }
+
+  /** Sends requests only after an endpoint has reported another cluster than the recorded one. */
+  async #verifyAge(endpoint: string): Promise<void> {
+    const settings = this.#settings;
+    const { clusterId, endpoints, restore } = this.record;
+    const id = this.#id.toString(16);
+    const hasGoneBack = id !== clusterId && restore?.formerIds.includes(id) === true;
+    const rivals = endpoints.filter(
+      (url) =>
+        settings.isDiagnostic !== true &&
+        settings.given.includes(url) &&
+        ![undefined, 0n, this.#id].includes(this.#reported.get(url)),
+    );
+    if (!hasGoneBack && rivals.length === 0) return;
+    const compare = async (): Promise<void> => {
+      const { checkNoLaterRestore, checkNotReplaced } = await import("./restore-conflict.ts");
+      if (hasGoneBack) await checkNotReplaced(settings, endpoint, restore.term);
+      await Promise.all(rivals.map((rival) => checkNoLaterRestore(settings, endpoint, rival)));
+    };
+    const key = [id, endpoint, ...rivals].join();
+    if (!this.#comparisons.has(key)) this.#comparisons.set(key, compare());
+    await this.#comparisons.get(key);
+  }
+
+  async #verifyId(client: Client, endpoint: string, call: CallKind): Promise<void> {
     if (!this.#reported.has(endpoint)) {
       if (this.#canPresume(client, endpoint, call)) return;
       await this.#identify(client, endpoint);

@@ -1,5 +1,6 @@
 /** Keeps a context's record of its cluster's members current, with requests that run beside the command's own. */
 import type { Client, ClientOptions } from "@kvorum/client";
+import { isRestoredTerm } from "@kvorum/proto";
 import { contextEndpoints } from "./choose-context.ts";
 import { type CheckOptions, ClusterCheck, RECORD_VALID_MS } from "./cluster-check.ts";
 import type { Context } from "./context-file.ts";
@@ -8,6 +9,7 @@ import { type MemberRecord, readRecord, removeRecord, writeRecord } from "./memb
 
 /** The interval at which a command that keeps running, such as `watch` or a shell, reads the member list. */
 const REFRESH_INTERVAL_MS = 10_000;
+const FORMER_IDS_MAX = 8;
 
 export class MemberFollower {
   readonly #context: Context;
@@ -66,7 +68,14 @@ export class MemberFollower {
     );
     if (endpoints?.length === 0) return;
     const checksClusterId = this.#checksClusterId;
-    const record = endpoints && { clusterId, endpoints, checksClusterId, learnedAt: Date.now() };
+    const restore = noteRestore(previous, clusterId, header.raftTerm);
+    const record = endpoints && {
+      clusterId,
+      endpoints,
+      checksClusterId,
+      restore,
+      learnedAt: Date.now(),
+    };
     this.#save(record);
     this.#check?.observe(endpoint, header.clusterId);
     this.#extendClient();
@@ -134,6 +143,16 @@ export class MemberFollower {
     else if (this.#check === undefined) this.#check = new ClusterCheck(record, this.#settings);
     else this.#check.record = record;
   }
+}
+
+function noteRestore(
+  previous: MemberRecord | undefined,
+  clusterId: string,
+  term: number,
+): MemberRecord["restore"] {
+  if (previous === undefined || previous.clusterId === clusterId) return previous?.restore;
+  const formerIds = [...(previous.restore?.formerIds ?? []), previous.clusterId];
+  return isRestoredTerm(term) ? { term, formerIds: formerIds.slice(-FORMER_IDS_MAX) } : undefined;
 }
 
 function describe(record: MemberRecord | undefined): string {

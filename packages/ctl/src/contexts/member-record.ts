@@ -18,6 +18,8 @@ export interface MemberRecord {
   readonly learnedAt: number;
   /** Records whether the members refuse a request for another cluster, which etcd does not. Absent until known. */
   readonly checksClusterId?: boolean | undefined;
+  /** Present once the context has followed a restore: the cluster's term at that time, and the IDs that it left. */
+  readonly restore?: { readonly term: number; readonly formerIds: readonly string[] } | undefined;
 }
 
 const digest = (value: unknown): string =>
@@ -41,10 +43,11 @@ function recordPaths(env: NodeJS.ProcessEnv, context: Context): string[] {
 function readFile(path: string): MemberRecord[] {
   try {
     const record = JSON.parse(readFileSync(path, "utf8")) as MemberRecord;
-    const { clusterId, endpoints, learnedAt } = record;
+    const { clusterId, endpoints, learnedAt, restore } = record;
     const isValid =
       /^[0-9a-f]{1,16}$/.test(clusterId) &&
       Number.isFinite(learnedAt) &&
+      (restore === undefined || Array.isArray(restore.formerIds)) &&
       endpoints.length > 0 &&
       endpoints.every((endpoint) => typeof endpoint === "string");
     return isValid ? [record] : [];

@@ -26,6 +26,7 @@ import { abortIfCatchingUp } from "./abort-if-catching-up.ts";
 import { AddedNames } from "./added-names.ts";
 import { compareRecords } from "./compare-records.ts";
 import { EndpointProber, type EndpointView } from "./endpoint-prober.ts";
+import { startForeignSurvey } from "./foreign-endpoints.ts";
 import { parseMetrics, type Page, readPage } from "./member-http.ts";
 import type { Metrics } from "./metrics.ts";
 import { Prober } from "./prober.ts";
@@ -90,6 +91,7 @@ export class Collector {
   }
 
   async #sample(isDeep: boolean): Promise<ClusterState> {
+    const findForeign = startForeignSurvey(this.#session);
     const configured = await Promise.all(
       this.#session.endpoints.map((endpoint) => this.#endpoints.probe(endpoint)),
     );
@@ -123,6 +125,7 @@ export class Collector {
         [...configured, ...probed.map(({ view }) => view)],
         this.#endpoints,
       ),
+      foreignEndpoints: await findForeign([...configured, ...views], known?.clusterId ?? 0n),
       ...NO_CLUSTER_OBSERVATIONS,
     };
   }
@@ -267,7 +270,7 @@ export function verifyIdentity(
   const status: Missing = isOtherCluster
     ? { missing: `${endpoint} is served by a member of another cluster`, kind: "otherCluster" }
     : { missing: `${endpoint} is served by another member`, kind: "otherMember" };
-  return { endpoint, status, about: undefined };
+  return { endpoint, status, about: undefined, ...(isOtherCluster && { isForeign: true }) };
 }
 
 function toMemberState(

@@ -32,6 +32,7 @@ import { withoutUnsafeAdvice } from "./unsafe-advice.ts";
 import { leases, watchers } from "./checks/workload.ts";
 import { settings, versions } from "./checks/configuration.ts";
 import { memory, memoryBudget, withoutMemorySymptoms } from "./checks/memory.ts";
+import { oldMembers } from "./checks/old-members.ts";
 import { overload, withOverloadAdvice } from "./checks/overload.ts";
 import { etcdFiles, migration, withoutIgnoredPeerSymptoms } from "./checks/migration.ts";
 
@@ -39,6 +40,7 @@ import { etcdFiles, migration, withoutIgnoredPeerSymptoms } from "./checks/migra
 export const CHECKS: readonly Check[] = [
   splitBrain,
   divergence,
+  oldMembers,
   agreement,
   overload,
   addresses,

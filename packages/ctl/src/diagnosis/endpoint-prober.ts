@@ -35,6 +35,8 @@ export interface EndpointView {
   readonly local?: LocalView;
   /** Why the Status RPC failed, if the member responded over HTTP. */
   readonly rpcError?: string;
+  /** Set if the status is missing because the endpoint belongs to another cluster. */
+  readonly isForeign?: true;
 }
 
 function fromLocal(endpoint: string, local: LocalView, rpc?: Missing): EndpointView {
@@ -66,6 +68,7 @@ export class EndpointProber {
         endpoint,
         status: { missing: "this address leads to another cluster" },
         about: undefined,
+        isForeign: true,
       };
     } finally {
       stop.abort();

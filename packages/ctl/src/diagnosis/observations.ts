@@ -156,6 +156,18 @@ export interface Responder {
   readonly hasRivalLeader: boolean;
 }
 
+/** An endpoint that leads to a member of another cluster. */
+export interface ForeignEndpoint {
+  readonly endpoint: string;
+  readonly clusterId: bigint;
+  readonly memberId: bigint;
+  readonly raftTerm: number;
+  readonly name?: string | undefined;
+  readonly isEtcd?: boolean | undefined;
+  /** True for an endpoint of the context that no member of the examined cluster advertises any more. */
+  readonly isFormer?: boolean;
+}
+
 /** Critical if a member's records differ from etcd's, and a warning if they could not be compared. */
 export interface RecordFinding {
   readonly where: string;
@@ -182,6 +194,7 @@ export interface ClusterState {
   /** `status` and `doctor` collect these if the quota is nearly full. */
   readonly largestPrefixes?: readonly Usage[] | undefined;
   readonly responders?: readonly Responder[];
+  readonly foreignEndpoints?: readonly ForeignEndpoint[];
   /** True if auth is enabled. This field and the following ones are collected only by `doctor`. */
   readonly isAuthEnabled: Observation<boolean>;
   readonly keys: Observation<number>;

@@ -5,6 +5,7 @@
 import { hasEffect } from "../advice/step.ts";
 import { agreement } from "./checks/agreement.ts";
 import { divergence } from "./checks/divergence.ts";
+import { findLaterRestore, oldMembers } from "./checks/old-members.ts";
 import { splitBrain } from "./checks/split-brain.ts";
 import type { Finding } from "./finding.ts";
 import type { ClusterState } from "./observations.ts";
@@ -13,6 +14,10 @@ const SPLITS = [
   { check: splitBrain, firstStep: "resolve the split brain first" },
   { check: divergence, firstStep: "resolve the divergent histories first" },
   { check: agreement, firstStep: "resolve the members' disagreement first" },
+  {
+    check: { ...oldMembers, examine: findLaterRestore },
+    firstStep: "decide which cluster to keep first",
+  },
 ];
 
 /** These checks assume that the members share one log and one member list. */
@@ -36,7 +41,8 @@ export function withoutUnsafeAdvice<T extends Finding & { readonly check: string
   if (split === undefined) return findings;
   // Members that disagree may still share a log, and a broken link may be the cause.
   const isReported =
-    split.check !== agreement && findings.some(({ check }) => check === split.check.name);
+    [splitBrain, divergence].includes(split.check) &&
+    findings.some(({ check }) => check === split.check.name);
   return findings
     .filter(({ check }) => !isReported || !COMPARING_CHECKS.has(check))
     .map((finding) => {

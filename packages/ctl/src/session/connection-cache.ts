@@ -1,6 +1,7 @@
 /** Lets the commands of a shell share connections and logins. */
 import type { Client, ClientOptions } from "@kvorum/client";
 import { readAuthentication } from "../connection/client-options.ts";
+import type { Probe } from "../contexts/probe.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import { CONTEXT_FLAGS } from "../grammar/global-flags.ts";
 import type { Io } from "../io/io.ts";
@@ -16,6 +17,8 @@ export interface Connection extends Pick<Authentication, "login"> {
   readonly isIntact: () => boolean;
   readonly verifies: (endpoint: string) => boolean;
   readonly client: Client;
+  /** Connects to an endpoint of any cluster, without the password or token. The caller must close the probe. */
+  readonly openProbe?: ((endpoint: string) => Promise<Probe>) | undefined;
   readonly createExtra: (overrides?: Partial<ClientOptions>) => Client;
   readonly checkWritable: () => Promise<void>;
   readonly close: () => void;

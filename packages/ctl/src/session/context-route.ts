@@ -38,6 +38,7 @@ export interface RouteRequest {
   readonly choice: MemberChoice | "explicit";
   readonly options: ClientOptions;
   readonly flags: FlagValues;
+  readonly isDiagnostic?: boolean;
 }
 
 async function responds({ options, flags }: RouteRequest, clusterId: bigint): Promise<boolean> {
@@ -64,14 +65,14 @@ function findOwn(
 }
 
 export function routeContext(request: RouteRequest, io: Io): ContextRoute {
-  const { context, choice, options, flags } = request;
+  const { context, choice, options, flags, isDiagnostic } = request;
   const warned = new Set<string>();
   const warn = (text: string): void => {
     if (!warned.has(text)) io.err(`Warning: ${text}\n`);
     warned.add(text);
   };
   const timeoutMs = flags.number("command-timeout") / MILLISECOND;
-  const follower = new MemberFollower(context, io.env, { options, timeoutMs, warn });
+  const follower = new MemberFollower(context, io.env, { options, timeoutMs, warn, isDiagnostic });
   const follows = choice === "any";
   const former = options.endpoints.filter((endpoint) => !follower.endpoints.includes(endpoint));
   if (choice === "given" && former.length > 0) {

@@ -92,6 +92,7 @@ export interface Session {
   readonly login?: Login | undefined;
   /** Reports whether a call to the endpoint fails with `clusterIdMismatch` if that belongs to another cluster. */
   readonly verifies?: (endpoint: string) => boolean;
+  readonly openProbe?: Connection["openProbe"];
   readonly client: Client;
   /**
    * Creates an additional client for the same cluster, with its own connections. It is closed with the session.
@@ -256,7 +257,9 @@ function chooseRoute(
 ): ContextRoute | undefined {
   if (context === undefined || flags.string("discovery-srv") !== "") return undefined;
   if (!flagsWithEnv.changed("endpoints")) {
-    return routeContext({ context, choice: chooseMembers(commandName, flags), options, flags }, io);
+    const choice = chooseMembers(commandName, flags);
+    const isDiagnostic = DIAGNOSTIC_COMMANDS.includes(commandName);
+    return routeContext({ context, choice, options, flags, isDiagnostic }, io);
   }
   // `checkConflict` decides on the endpoints that the user combines with a named context.
   if (named !== undefined && targetsOtherCluster(flagsWithEnv, named)) return undefined;
@@ -347,6 +350,10 @@ async function connect(
     ...describeEndpoints(client, baseOptions, route),
     ...(login && { login }),
     client,
+    openProbe: async (endpoint) => {
+      const { Probe } = await import("../contexts/probe.ts");
+      return new Probe({ ...baseOptions, authToken: undefined }, endpoint);
+    },
     createExtra,
     checkWritable,
     close,
@@ -393,6 +400,7 @@ function toSession(
     own: connection.getOwn?.(),
     login,
     verifies: connection.verifies,
+    openProbe: connection.openProbe,
     client,
     createExtraClient: (overrides) => {
       const extraClient = connection.createExtra(overrides);

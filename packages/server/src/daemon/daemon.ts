@@ -48,6 +48,7 @@ import { getHealthDetails } from "./diagnosis.ts";
 import { openTokenSigner } from "./jwt.ts";
 import { listenAddresses } from "./listen-addresses.ts";
 import { bootstrapOptions, getWalDirectory, memberSettings } from "./member-settings.ts";
+import { OldMembers } from "./old-members.ts";
 import { MetricsPorts } from "./client-ports.ts";
 import { pooledConnectionsMax, ResourceLimits } from "./resource-limits.ts";
 import { getSecurityDetails } from "./security-details.ts";
@@ -109,6 +110,7 @@ export class Daemon {
   #transport: PeerTransport | undefined;
   #peerHost: PeerHandler | undefined;
   #mover: Mover | undefined;
+  #oldMembers: OldMembers | undefined;
   #rootResets: FilePoller | undefined;
   #stopping: Promise<void> | undefined;
 
@@ -150,6 +152,7 @@ export class Daemon {
     this.#member = member;
     const mover = await this.#startMover(member);
     await this.#startPki(member, tls, mover);
+    this.#watchForOldMembers(member, tls);
     const service = await createClientService(member, {
       ...this.#options,
       onInvariantViolation: (error) => this.#options.onStopped(error),
@@ -168,6 +171,7 @@ export class Daemon {
         autoJoin: config.flags["auto-join"],
         security: getSecurityDetails(config, tls, this.#tokenKey),
         tls: config.tlsMode,
+        restore: this.#oldMembers?.details,
         unlistedPeers: this.#peers.unlistedPeers,
       }),
       pki: tls.pki,
@@ -222,6 +226,7 @@ export class Daemon {
     const { log } = this.#options.env;
     log.info("closing etcd server");
     this.#autoJoin?.stop();
+    this.#oldMembers?.close();
     const closed = this.#clients.close();
     await this.#member?.transferLeadership();
     await Promise.all([closed, this.#clients.stop(STOP_GRACE_MS)]);
@@ -382,6 +387,13 @@ export class Daemon {
     });
     await this.#mover.start();
     return this.#mover;
+  }
+
+  #watchForOldMembers(member: KvorumMember, tls: TlsConfigs): void {
+    const [host, transport] = [this.#peerHost, this.#transport];
+    if (host === undefined || transport === undefined || this.#stopping !== undefined) return;
+    const network = { server: this.#peers, transport, tls, localAddress: this.#localAddress };
+    this.#oldMembers = new OldMembers({ ...this.#options, ...network, member, host });
   }
 
   async #startPki(

@@ -60,6 +60,11 @@ export function memberDetailsMetrics(details: MemberDetails, pki: Pki | undefine
       [[labels({}), details.health?.faults.length ?? 0]],
     ),
     gauge(
+      "kvorum_old_members",
+      "The number of members from before a restore that this member has heard from in the last few seconds.",
+      [[labels({}), details.restore?.oldMembers.length ?? 0]],
+    ),
+    gauge(
       "kvorum_certificate_days_left",
       "Whole days until a certificate in use expires; negative once it has expired. Omits one whose renewal is on schedule.",
       certificates.map(({ side, use, daysLeft }) => [labels({ side, use }), daysLeft]),

@@ -22,11 +22,14 @@ import { NEWER_FLAGS } from "../config/flags/flag-scopes.ts";
 import { joinUrls } from "../lib/member-url.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { computeClusterId, computeMemberId, formatId } from "../membership/member.ts";
+import { findOldMembers, type OldMemberSearch } from "../lifecycle/old-members/find-old-members.ts";
+import { peerTimeoutMs } from "../peer/protocol.ts";
 import type { Survivor } from "../lifecycle/rescue/offline/survivor.ts";
 import { createClusterPki, restoreClusterPki } from "../pki/bootstrap.ts";
 import { STATE_FILE } from "../pki/managed-files.ts";
 import { restoreCa, type RestoredCa } from "../pki/restored-ca.ts";
 import type { PkiState } from "../pki/state.ts";
+import { UNKNOWN_SOURCE } from "../state/source-cluster.ts";
 import { checkEngine, createEngines, tryLock } from "../storage/engines.ts";
 import { ADMIN_USER, AdminContext, type AdminCredentials } from "./admin-context.ts";
 import { enableAuth, loadMemberConfig } from "./enable-auth.ts";
@@ -71,6 +74,7 @@ export interface InitResult {
   /** Present with `--restore`. */
   readonly restored?: RestoredRevision & {
     readonly keptCa: boolean;
+    readonly oldMembers: OldMemberSearch;
     readonly warnings: readonly string[];
   };
 }
@@ -197,20 +201,27 @@ class Initializer {
     const decryptor = await readIdentity(request);
     const saved = await readCaBackup(this.#options, decryptor, env);
     const journal = this.#createJournal(false, "");
-    const { plan, restored } = await this.#undoOnFailure(journal, async () => {
+    const { plan, restored, source } = await this.#undoOnFailure(journal, async () => {
       await writeJournal(env.fs, dataDir, journal);
       const data = await restoreData({ deps, request, decryptor }, { ...member, ...location });
       const ca = saved && restoreCa(saved.backup, data.records, { ...request, path: saved.path });
       if (ca !== undefined) await checkConfiguredCrls(env.fs, flags, ca.crls);
       const warnings = [...data.warnings, ...(ca?.warnings ?? [])];
+      const stored = await readMember(env, location);
       return {
-        plan: await this.#plan(member, await readMember(env, location), ca),
+        plan: await this.#plan(member, stored, ca),
+        source: stored?.source ?? UNKNOWN_SOURCE,
         restored: { ...data.point, keptCa: ca !== undefined, warnings },
       };
     });
     await this.#undoOnFailure(plan.journal, () => this.#apply(plan));
+    const oldMembers = await findOldMembers(source, {
+      tls: { cert: plan.files.get("peer-cert-file"), key: plan.files.get("peer-key-file") },
+      timeoutMs: peerTimeoutMs(flags.get("election-timeout", "uint")),
+    });
     await removeJournal(env.fs, dataDir);
-    return { outcome: "restored", dataDir, settings: plan.settings, restored };
+    const { settings } = plan;
+    return { outcome: "restored", dataDir, settings, restored: { ...restored, oldMembers } };
   }
 
   async #undoOnFailure<T>(journal: InitJournal, write: () => Promise<T>): Promise<T> {

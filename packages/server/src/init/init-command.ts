@@ -8,6 +8,7 @@ import { createNodeEnv } from "../env/node-env.ts";
 import { RootFileSystem } from "../env/root-file-system.ts";
 import { toError } from "../lib/error-code.ts";
 import { ADMIN_USER, AdminContext } from "./admin-context.ts";
+import { formatOldMembers, warnOfOldMembers } from "./format-old-members.ts";
 import { initCluster, type InitResult } from "./init-cluster.ts";
 import { type InitOptions, parseInitOptions, SERVICE_CONFIG_FILE } from "./init-options.ts";
 
@@ -79,7 +80,7 @@ export async function initCommand(
       ];
   return {
     output: `${lines.join("\n")}\n`,
-    warnings: restored?.warnings ?? [],
+    warnings: restored ? [...restored.warnings, ...warnOfOldMembers(restored.oldMembers)] : [],
     memberArgs: options.startsMember ? ["--config-file", configFile] : undefined,
   };
 }
@@ -133,6 +134,8 @@ function formatRestore({ restored }: Summary): string[] {
       ? "Clients keep their certificates. Those of the old members are rejected."
       : "The CA is new, so every client needs new files from kvorumctl cert issue. --ca-backup would keep the old CA.",
     "Changes after the backup are unknown: repeat any later revocation, CA rotation or change of users.",
+    "",
+    ...formatOldMembers(restored.oldMembers),
   ];
 }
 

@@ -6,9 +6,11 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Socket } from "node:net";
 import type { UnlistedPeer } from "@kvorum/proto";
 import type { Clock, Log, Timer } from "../env/env.ts";
+import { errorCode } from "../lib/error-code.ts";
 import { KVORUM_VERSION } from "../lib/version.ts";
 import type { PeerHandler } from "../member/interfaces.ts";
 import { formatId } from "../membership/member.ts";
+import { clientHost } from "../rpc/client-address.ts";
 import { trackRequest, getConnectionUsage } from "../rpc/connection-usage.ts";
 import { listen, type ListenAddress, type Listener } from "../rpc/listener.ts";
 import { getClientPurpose } from "../rpc/tls.ts";
@@ -244,6 +246,13 @@ export interface PeerExtension {
   isStream?(request: IncomingMessage): boolean;
 }
 
+export interface PeerObserver {
+  /** Called before a request is checked. */
+  onRequest(request: IncomingMessage): void;
+  /** Called for a connection that did not speak HTTP, such as one with TLS on a plaintext port. */
+  onMalformed(host: string): void;
+}
+
 export interface PeerServerEnv {
   readonly clock: Clock;
   /** Idle timeout for connections. Defaults to `IDLE_TIMEOUT_MS`; tests use a shorter one. */
@@ -255,6 +264,7 @@ export interface PeerServerEnv {
  * until `serve` is called.
  */
 export class PeerServer {
+  observer: PeerObserver | undefined;
   readonly #env: PeerServerEnv;
   readonly #listeners: Listener[] = [];
   /** Open connections. A connection has a timer while it waits for the headers of its next request. */
@@ -312,6 +322,7 @@ export class PeerServer {
     server.on("upgrade", (request: IncomingMessage, socket: Socket, head: Buffer) => {
       this.#cancelHeaderTimer(socket);
       socket.on("error", () => socket.destroy());
+      this.observer?.onRequest(request);
       if (this.#options !== undefined) return acceptUpgrade(request, socket, head, this.#options);
       this.#extension?.onEarlyStream?.(request);
       rejectUpgrade(socket, 503, STARTING_HEADERS);
@@ -336,6 +347,7 @@ export class PeerServer {
       });
       response.once("close", () => timer.cancel());
     }
+    this.observer?.onRequest(request);
     if (HEADERS.etcdVersion in request.headers) this.#options?.unlisted.record(request);
     if (this.#extension?.handles(request) === true) return this.#extension.serve(request, response);
     const options = this.#options;
@@ -370,7 +382,9 @@ export class PeerServer {
       return false;
     }
     this.#startHeaderTimer(socket, HEADER_TIMEOUT_MS);
+    const host = clientHost(socket) ?? "";
     socket.once("close", () => {
+      if (errorCode(socket.errored)?.startsWith("HPE_") === true) this.observer?.onMalformed(host);
       this.#sockets.get(socket)?.cancel();
       this.#sockets.delete(socket);
     });

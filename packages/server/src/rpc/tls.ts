@@ -22,6 +22,9 @@ export interface HandshakeRejection {
   /** `host:port`, or `unknown`. */
   readonly address: string;
   readonly reason: Error;
+  readonly host?: string | undefined;
+  /** Present if the client proved that it holds the key. The issuer may be untrusted. */
+  readonly certificate?: X509Certificate | undefined;
 }
 
 /** A client that has completed its handshake. Its certificate is valid, if one was required. */
@@ -197,7 +200,7 @@ export class TlsAcceptor {
     if (purpose !== undefined) PURPOSES.set(socket, purpose);
     port.checkClient({ socket, certificate, host: this.#getAddress(socket)?.host }).then(
       (reason) => {
-        if (reason !== undefined) return this.#reject(socket, reason);
+        if (reason !== undefined) return this.#reject(socket, reason, certificate);
         this.#removePending(socket);
         // The client may have disconnected during the check.
         if (!socket.destroyed) onSecure(socket);
@@ -206,10 +209,10 @@ export class TlsAcceptor {
     );
   }
 
-  #reject(socket: TLSSocket, reason: Error): void {
+  #reject(socket: TLSSocket, reason: Error, certificate = this.#certificates?.get(socket)): void {
     this.#removePending(socket);
-    const address = this.#getAddress(socket)?.address ?? "unknown";
-    this.#options.port.onRejected?.({ socket, address, reason });
+    const { address = "unknown", host } = this.#getAddress(socket) ?? {};
+    this.#options.port.onRejected?.({ socket, address, reason, host, certificate });
     socket.destroy();
   }
 
@@ -250,6 +253,11 @@ class ClientCertificates {
         this.#certificates.set(socket, socket.getPeerX509Certificate());
       });
     });
+  }
+
+  /** Returns undefined unless the handshake was completed. */
+  get(socket: TLSSocket): X509Certificate | undefined {
+    return this.#certificates.get(socket);
   }
 
   /** Returns the client's certificate, or undefined if it presented none. */

@@ -21,6 +21,7 @@ import { type Bucket, buckets } from "../storage/buckets.ts";
 import { backupOriginKey } from "../state/backup-store.ts";
 import { restoredPointKey } from "../state/restored-point.ts";
 import { clusterSettingsKey } from "../state/cluster-settings.ts";
+import { recordSourceMembers } from "../state/source-cluster.ts";
 import type { Backend } from "../storage/backend.ts";
 import { META_KEY } from "./buckets/meta-bucket.ts";
 
@@ -113,6 +114,7 @@ export class StoreImport implements BucketImport {
     if (bumpedRevision !== undefined) {
       this.#store.put(buckets.meta, bumpedRevisionKey, bumpedRevision);
     }
+    this.writeLast?.(this.#store);
     await this.#flush();
     await this.#store.finish();
     return { revision: this.#revision, storageVersion: this.#storageVersion };
@@ -121,6 +123,9 @@ export class StoreImport implements BucketImport {
   close(): Promise<void> {
     return this.#store.close();
   }
+
+  /** Adds records whose keys follow all others in their buckets, as a bulk load requires. */
+  protected writeLast?(store: ImportTarget): void;
 
   async #flush(): Promise<void> {
     this.#bufferedBytes = 0;
@@ -158,6 +163,22 @@ export class StoreImport implements BucketImport {
       this.#store.put(bucket, key, value);
       this.#digest?.add(name, [entry]);
     }
+  }
+}
+
+/** Also records the file's members as those of the cluster that is being restored. */
+export class RestoreImport extends StoreImport {
+  readonly #members: string[] = [];
+
+  override write(bucket: string, entries: readonly EntrySlice[]): Promise<void> {
+    if (bucket === BUCKET_NAME.members) {
+      for (const { value } of entries) this.#members.push(Buffer.from(value).toString());
+    }
+    return super.write(bucket, entries);
+  }
+
+  protected override writeLast(store: ImportTarget): void {
+    recordSourceMembers(store, this.#members);
   }
 }
 

@@ -18,12 +18,14 @@ import { parseInitialCluster } from "../lib/initial-cluster.ts";
 import { parseUrlList } from "../lib/member-url.ts";
 import { encodeApplied } from "../state/applied.ts";
 import { writeProvisionalRevision } from "../state/revision-bump.ts";
+import { recordSourceCas } from "../state/source-cluster.ts";
 import { bootstrap, type BootstrapState } from "../member/bootstrap/bootstrap.ts";
 import {
   type ImportResult,
   importSnapshot,
   importVerifiedSnapshot,
-  StoreImport,
+  RestoreImport,
+  type StoreImport,
 } from "../snapshot-file/store-import.ts";
 import { Cluster } from "../membership/cluster.ts";
 import { decodeMemberChange, type MemberChange } from "../membership/member-change.ts";
@@ -162,7 +164,7 @@ export async function importFile(
 }
 
 function createImport(engines: Engines, directory: string, digest?: ContentDigest): StoreImport {
-  return new StoreImport(new StoreBulkLoader(createBulkLoader(engines, directory)), digest);
+  return new RestoreImport(new StoreBulkLoader(createBulkLoader(engines, directory)), digest);
 }
 
 function importSource(
@@ -228,6 +230,7 @@ async function writeBootstrapState(
   );
   // Leave the cluster version unset. The first leader sets it, and that request also assigns the cluster's origin id.
   const cluster = await Cluster.load(backend);
+  recordSourceCas(backend);
   applyBump(backend, options, contents);
   for (const change of changes) {
     cluster.apply("add", change);

@@ -58,6 +58,12 @@ export interface CertificatePolicy {
   onClient(client: SecureClient): void;
 }
 
+export interface RejectionObserver {
+  onRejected(rejection: HandshakeRejection): void;
+  /** Called before a trusted client is rejected for not belonging to this restore. It may read from the socket. */
+  onOtherRestore(client: SecureClient, certificate: X509Certificate): Promise<void>;
+}
+
 type TlsEnv = Pick<Env, "clock" | "fs" | "log">;
 
 export class TlsConfig implements TlsListenerConfig {
@@ -80,6 +86,7 @@ export class TlsConfig implements TlsListenerConfig {
   readonly dialAnyMemberOptions: () => ConnectionOptions;
   readonly checkClient: TlsListenerConfig["checkClient"];
   onCertificateRejected: ((rejection: CertificateRejection) => void) | undefined;
+  observer: RejectionObserver | undefined;
 
   private constructor(
     settings: TlsSettings,
@@ -130,6 +137,7 @@ export class TlsConfig implements TlsListenerConfig {
 
   onRejected(rejection: HandshakeRejection): void {
     this.#rejections.add(rejection);
+    this.observer?.onRejected(rejection);
     const denial = this.onCertificateRejected && toCertificateRejection(rejection);
     if (denial !== undefined) this.onCertificateRejected?.(denial);
   }
@@ -279,6 +287,9 @@ export class TlsConfig implements TlsListenerConfig {
         ? this.#settings.side === "peer" && parseOpensslTime(certificate.validFrom) < restoredMs
         : purpose.kind === "member" && getRestoreTime(certificate) !== restoredMs;
     if (!isOldMember) return undefined;
+    if ((getRestoreTime(certificate) ?? 0) > restoredMs) {
+      return new Error("tls: the certificate belongs to a member of a later restore");
+    }
     return new Error(
       "tls: the certificate belongs to a member from before the cluster was restored",
     );
@@ -291,9 +302,12 @@ export class TlsConfig implements TlsListenerConfig {
   }
 
   /** Checks a client whose certificate is signed by a trusted CA. Returns the reason to reject it, if any. */
-  async #verifyClient({ certificate, host }: SecureClient): Promise<Error | undefined> {
+  async #verifyClient(client: SecureClient): Promise<Error | undefined> {
+    const { certificate, host } = client;
     if (certificate === undefined) return NOT_ALLOWED;
-    const revocation = this.#checkRevocation(certificate) ?? this.#checkRestore(certificate);
+    const otherRestore = this.#checkRestore(certificate);
+    if (otherRestore !== undefined) await this.observer?.onOtherRestore(client, certificate);
+    const revocation = this.#checkRevocation(certificate) ?? otherRestore;
     if (revocation !== undefined) return revocation;
     const kind = getPurpose(certificate)?.kind ?? "member";
     if (this.#settings.side === "peer") {

@@ -20,6 +20,7 @@ import type { AppliedState, Backend, FrozenView } from "../../storage/backend.ts
 import { type Bucket, buckets } from "../../storage/buckets.ts";
 import { entryBatches } from "../../storage/entry-batches.ts";
 import { backupRecordKey, BackupStore, readBackupOrigin } from "../../state/backup-store.ts";
+import { sourceClusterKey } from "../../state/source-cluster.ts";
 import { RestoreStore } from "../../state/restore-store.ts";
 import {
   toImportTarget,
@@ -42,7 +43,13 @@ export interface Switch {
 
 const CLUSTER_BUCKETS = [buckets.members, buckets.membersRemoved, buckets.cluster, buckets.alarm];
 const USER_BUCKETS = [buckets.authUsers, buckets.authRoles];
-const META_KEYS = [...CLUSTER_META_KEYS, invitationsKey, backupRecordKey, purgeLogKey];
+const META_KEYS = [
+  ...CLUSTER_META_KEYS,
+  invitationsKey,
+  backupRecordKey,
+  purgeLogKey,
+  sourceClusterKey,
+];
 
 /**
  * Fills an empty store, and resolves to the file's revision. Rejects if the file is invalid. `beforeWrite` is called

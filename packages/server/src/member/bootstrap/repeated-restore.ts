@@ -2,6 +2,7 @@
  * Keeps clusters that were restored from the same data separate. They have the same cluster ID, because each
  * member computes it offline, but differ in their terms and in the origin ID that the first leader commits.
  */
+import { getRestoreTerm } from "@kvorum/proto";
 import type { Log } from "../../env/env.ts";
 import { formatId, type Member } from "../../membership/member.ts";
 import type { StableLog } from "../log/stable-log.ts";
@@ -17,18 +18,13 @@ import {
 } from "./bootstrap.ts";
 import { howToReplace } from "./recovery-hints.ts";
 
-/** 2025-01-01T00:00:00Z. */
-const TERM_EPOCH_MS = 1_735_689_600_000;
-/** Terms derived from the clock must advance faster than elections can, yet fit a signed 32-bit integer until 2042. */
-const MS_PER_TERM = 250;
-
 /**
  * Returns the lowest term in which a member may campaign. A restored cluster derives its first term from the
  * clock, so that it exceeds the terms of earlier restores. Clients treat a lower term under the same cluster
  * ID as stale, and Raft assumes that entries with the same index and term are identical.
  */
 export function campaignTermMin(log: StableLog, wallMs: number): number {
-  return isNewlyRestored(log) ? Math.floor((wallMs - TERM_EPOCH_MS) / MS_PER_TERM) : 0;
+  return isNewlyRestored(log) ? getRestoreTerm(wallMs) : 0;
 }
 
 function isNewlyRestored(log: StableLog): boolean {

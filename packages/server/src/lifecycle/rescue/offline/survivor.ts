@@ -13,6 +13,7 @@ import {
 } from "../logged-members.ts";
 import type { LogHash } from "../../../state/log-hash.ts";
 import { getMemberName } from "../../../state/member-names.ts";
+import { readSourceCluster, type SourceCluster } from "../../../state/source-cluster.ts";
 import { StartError } from "../../../member/bootstrap/bootstrap.ts";
 import { findRecordedArchive, readArchiveFlag, type RecordedArchive } from "../recorded-archive.ts";
 import { readFence } from "../fence.ts";
@@ -45,6 +46,8 @@ export interface Survivor extends DataLocation {
    */
   readonly members: readonly Member[];
   readonly reached?: ReachedUrls;
+  /** The cluster that this one was restored from. */
+  readonly source?: SourceCluster | undefined;
   /** Also returns the name of a member that has not started. */
   readonly getName: (member: Member) => string;
   /** Reports whether, according to this survivor's data, the cluster has removed the given member. */
@@ -135,6 +138,7 @@ async function buildSurvivor(
     ...location,
     self,
     clusterId,
+    source: readSourceCluster(state.backend),
     originId: cluster.originId,
     members,
     reached: await ReachedUrls.read(env, location.dataDir),

@@ -1,0 +1,68 @@
+/**
+ * Keeps a context from using members from before a restore. Only the operator knows whether the restored cluster is a
+ * replacement or a rehearsal, so the command fails instead of choosing one.
+ */
+import type { ClientOptions } from "@kvorum/client";
+import { isLaterRestore } from "@kvorum/proto";
+import { kvorumctl } from "../advice/suggested-command.ts";
+import { CtlError } from "../ctl-error.ts";
+import { ExitCode } from "../exit-codes.ts";
+import { hasAddress } from "./address.ts";
+import { Probe } from "./probe.ts";
+
+interface Settings {
+  readonly name: string;
+  readonly options: ClientOptions;
+  readonly timeoutMs: number;
+}
+
+/** Sends no password or token. Resolves to undefined on failure. */
+async function ask<T>(
+  { options }: Settings,
+  endpoint: string,
+  request: (probe: Probe) => Promise<T>,
+): Promise<T | undefined> {
+  const probe = new Probe({ ...options, authToken: undefined }, endpoint);
+  return request(probe)
+    .catch(() => undefined)
+    .finally(() => probe.close());
+}
+
+async function readTerm(settings: Settings, endpoint: string): Promise<number | undefined> {
+  return (await ask(settings, endpoint, (probe) => probe.identify(settings.timeoutMs)))?.raftTerm;
+}
+
+/** Rejects if `rival` leads to a later restore than `endpoint`, whose cluster still expects a member there. */
+export async function checkNoLaterRestore(
+  settings: Settings,
+  endpoint: string,
+  rival: string,
+): Promise<void> {
+  const rivalTerm = (await readTerm(settings, rival)) ?? 0;
+  if (!isLaterRestore(rivalTerm, 0)) return;
+  const [term = Infinity, members] = await Promise.all([
+    readTerm(settings, endpoint),
+    ask(settings, endpoint, (probe) => probe.members(settings.timeoutMs)),
+  ]);
+  const isListed = members?.some(({ clientURLs }) => hasAddress(clientURLs, rival)) ?? true;
+  if (!isListed || !isLaterRestore(rivalTerm, term)) return;
+  throw new CtlError(
+    ExitCode.error,
+    `${rival} serves a restored cluster, and ${endpoint} an older one: stop one of them, or add context ` +
+      `${settings.name} again with only the right endpoints; for details: ${kvorumctl("status").toString()}`,
+  );
+}
+
+/** Rejects if `endpoint` leads back to the cluster from before the restore. A repeated restore has a higher term. */
+export async function checkNotReplaced(
+  settings: Settings,
+  endpoint: string,
+  restoredTerm: number,
+): Promise<void> {
+  if (!isLaterRestore(restoredTerm, (await readTerm(settings, endpoint)) ?? 0)) return;
+  throw new CtlError(
+    ExitCode.error,
+    `${endpoint} serves the cluster that context ${settings.name} used before a restore: ` +
+      "stop that old member, or add the context again to go back to its cluster",
+  );
+}

@@ -1,0 +1,21 @@
+/** A restored cluster derives its first Raft term from the clock, so every response header dates the restore. */
+
+/** 2025-01-01T00:00:00Z. */
+const TERM_EPOCH_MS = 1_735_689_600_000;
+/** Terms derived from the clock must advance faster than elections can, yet fit a signed 32-bit integer until 2042. */
+const MS_PER_TERM = 250;
+/** A member that campaigns without pause takes two years to reach this term. */
+const RESTORED_TERM_MIN = 50_000_000;
+
+export function getRestoreTerm(wallMs: number): number {
+  return Math.floor((wallMs - TERM_EPOCH_MS) / MS_PER_TERM);
+}
+
+export function isRestoredTerm(term: number): boolean {
+  return term >= RESTORED_TERM_MIN;
+}
+
+/** Reports whether the cluster in `term` was restored, and the one in `otherTerm` either earlier or never. */
+export function isLaterRestore(term: number, otherTerm: number): boolean {
+  return isRestoredTerm(term) && term > otherTerm;
+}

@@ -1,0 +1,57 @@
+/** Asks the server at a peer URL who it is. The request names no member or cluster, and changes nothing. */
+import type { X509Certificate } from "node:crypto";
+import type { ConnectionOptions } from "node:tls";
+import { Dialer } from "../../peer/dialer.ts";
+import { parseHex } from "../../peer/identity.ts";
+import { callPeer } from "../../peer/peer-client.ts";
+import { HEADERS, PATHS } from "../../peer/protocol.ts";
+import { type RemoteCluster, toRemoteCluster } from "../../peer/remote-cluster.ts";
+
+/** A probe connects, shakes hands in up to two round trips, and sends one request. */
+const STEPS = 4;
+
+export interface ProbeOptions {
+  /** Supplies the client certificate, without which a member with mTLS does not list its cluster. */
+  readonly tls: ConnectionOptions;
+  readonly localAddress?: string | undefined;
+  /** Limits each step. */
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal;
+}
+
+export interface ProbeResult {
+  /** The server has proved that it holds this certificate's key. The issuer is not verified. */
+  readonly certificate?: X509Certificate | undefined;
+  /** True if the server sent an HTTP response. */
+  readonly hasResponded?: boolean;
+  readonly cluster?: (RemoteCluster & { readonly originId: bigint | undefined }) | undefined;
+}
+
+/** Never rejects. */
+export async function probePeer(url: string, options: ProbeOptions): Promise<ProbeResult> {
+  const { tls, localAddress, timeoutMs, signal } = options;
+  const stop = new AbortController();
+  const abort = (): void => stop.abort();
+  // A server that trickles its response would never reach the idle timeout.
+  const timer = setTimeout(abort, STEPS * timeoutMs);
+  signal?.addEventListener("abort", abort);
+  let certificate: X509Certificate | undefined;
+  try {
+    const reply = await callPeer(url, {
+      dialer: new Dialer(() => ({ ...tls, rejectUnauthorized: false }), localAddress),
+      method: "GET",
+      path: PATHS.members,
+      timeoutMs,
+      signal: stop.signal,
+      onVerified: (socket) => (certificate = socket.getPeerX509Certificate()),
+    });
+    const cluster = toRemoteCluster(reply);
+    const originId = parseHex(reply.headers[HEADERS.originId]);
+    return { certificate, hasResponded: true, cluster: cluster && { ...cluster, originId } };
+  } catch {
+    return { certificate };
+  } finally {
+    clearTimeout(timer);
+    signal?.removeEventListener("abort", abort);
+  }
+}
