@@ -46,7 +46,11 @@ test("same CA: the old side keeps serving until the operator follows the advice"
   const finding = await site.waitForFinding(NEW, /later at https:.*, old1 at https:/);
   assert.ok(await site.find(NEW, "doctor"));
 
-  const files = ["cacert=home/prod/ca.pem", "cert=home/prod/root.pem", "key=home/prod/root-key.pem"];
+  const files = [
+    "cacert=home/prod/ca.pem",
+    "cert=home/prod/root.pem",
+    "key=home/prod/root-key.pem",
+  ];
   await site.out("context", "add", "old", site.endpoints(1), ...files.map((flag) => `--${flag}`));
   await site.out("put", "stray", "1", "--context=old");
   const { next } = await site.waitForFinding("--context=old", /two clusters are running/);

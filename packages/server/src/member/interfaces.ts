@@ -367,7 +367,7 @@ export interface PeerRequests {
   /** Resolves to false if the member's disk is nearly full. Members before 0.2.0 reject this request. */
   hasFreeSpace(): Promise<boolean>;
   /** Passes on the time of the last backup. Members before 0.7.0 reject this request. */
-  announceBackup?(timeMs: number): Promise<void>;
+  announceBackup(timeMs: number): Promise<void>;
   /** Members before 0.6.0 reject this request. */
   exchangeMemory(report: MemoryReport): Promise<MemoryReport>;
   /**

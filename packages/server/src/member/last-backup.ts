@@ -89,7 +89,7 @@ export class LastBackup {
   async #announce(id: bigint, announcement: Announcement, nowMs: number): Promise<void> {
     announcement.dueMs = Infinity;
     try {
-      await this.#options.transport.peer(id)?.announceBackup?.(this.#savedMs);
+      await this.#options.transport.peer(id)?.announceBackup(this.#savedMs);
     } catch {
       // A new member refuses until it knows the sender, and an earlier release always does.
       const delayMs = Math.min(RETRY_MS_MAX, RETRY_MS_MIN + nowMs - announcement.startMs);

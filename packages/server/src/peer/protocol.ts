@@ -14,6 +14,7 @@ export const PATHS = {
   hashKV: "/members/hashkv",
   freeSpace: "/members/room",
   memory: "/members/memory",
+  lastBackup: "/members/last-backup",
   restoreSpace: "/members/restore-space",
   diagnosis: "/members/diagnosis",
   erase: "/history/erase",

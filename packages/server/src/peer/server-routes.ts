@@ -81,6 +81,11 @@ const handlers: Record<string, Handler> = {
     const report = (await readMemberRequest(host, request)) as MemoryReport;
     return JSON.stringify(await host.exchangeMemory(report));
   },
+  [`POST ${PATHS.lastBackup}`]: async (host, request) => {
+    const { timeMs } = (await readMemberRequest(host, request)) as { timeMs: number };
+    await host.announceBackup(timeMs);
+    return "{}";
+  },
   [`POST ${PATHS.restoreSpace}`]: async (host, request) => {
     const { totalBytes } = (await readMemberRequest(host, request)) as { totalBytes: number };
     return JSON.stringify(await host.restoreSpace(totalBytes));

@@ -117,6 +117,10 @@ export class RecordingHost implements PeerHandler {
     return Promise.resolve([{ neededBytes: totalBytes, freeBytes: 0 }]);
   }
 
+  announceBackup(): Promise<void> {
+    return Promise.resolve();
+  }
+
   exchangeMemory<Report>(report: Report): Promise<Report> {
     return Promise.resolve(report);
   }

@@ -353,7 +353,7 @@ export class SimTransport implements Transport {
       hashKV: (request: HashKVRequest) =>
         this.#request<HashKVResponse>(id, (host) => host.hashKV(request)),
       hasFreeSpace: () => this.#request(id, (host) => host.hasFreeSpace()),
-      announceBackup: (timeMs) => this.#request(id, async (host) => host.announceBackup?.(timeMs)),
+      announceBackup: (timeMs) => this.#request(id, async (host) => host.announceBackup(timeMs)),
       exchangeMemory: (report) => this.#request(id, (host) => host.exchangeMemory(report)),
       restoreSpace: (bytes) => this.#request(id, (host) => host.restoreSpace(bytes)),
       diagnose: () => this.#request(id, (host) => host.diagnose()),
