@@ -57,8 +57,9 @@ export async function checkCurrentSnapshots(t: TestContext, kind: ServerKind): P
   assert.ok(readFileSync(file).equals(before));
   assert.equal(readdirSync(directory).length, 2);
   const unconfirmed = await status(JSON.parse(survivor.stdout).file);
+  // etcd's file does not name its member, and the relay's address might lead to any.
   assert.deepEqual(
     [unconfirmed.revision, unconfirmed.confirmed, unconfirmed.memberName],
-    [oldRevision, false, cutOff!.name],
+    [oldRevision, false, kind === "etcd" ? null : cutOff!.name],
   );
 }

@@ -6,6 +6,16 @@
  *     +128  "kvorum-snapshot-1\n", JSON, then zeros up to +1024
  */
 
+/** Names the files in a directory that a snapshot descends from, where `originId` cannot. */
+export interface SnapshotAncestors {
+  /** A random ID, which each file inherits from the last of its ancestors. */
+  readonly id: string;
+  /** The first and the last `timeMs` of each run of ancestors that lack the ID. */
+  readonly spans: readonly (readonly [number, number])[];
+  /** The other files up to this `timeMs` are not ancestors. */
+  readonly examinedMs: number;
+}
+
 export interface SnapshotProvenance {
   /** In milliseconds since the Unix epoch. */
   readonly timeMs: number;
@@ -22,6 +32,9 @@ export interface SnapshotProvenance {
   readonly isPartial: boolean;
   /** True if kvorumctl compressed the file. It tells `--keep` that an operator did not compress or unpack it. */
   readonly isCompressed?: boolean;
+  /** True if the member served a rehearsal of a restore. Such a file is never confirmed. */
+  readonly isRehearsal?: boolean;
+  readonly ancestors?: SnapshotAncestors;
   /** The file holds at least this revision and this Raft index. */
   readonly revision: number;
   readonly index: number;
@@ -29,6 +42,9 @@ export interface SnapshotProvenance {
 
 /** The record ends within this many bytes, which is bbolt's smallest page size. */
 export const PROVENANCE_END = 1024;
+
+/** The `memberId` of a file that does not name its member, from an endpoint that may lead to several. */
+export const UNKNOWN_MEMBER_ID = "0";
 
 const START = 128;
 const MAGIC = "kvorum-snapshot-1\n";
@@ -54,9 +70,14 @@ export function readProvenance(head: Buffer): SnapshotProvenance | undefined {
 
 type Origin = Pick<SnapshotProvenance, "originId">;
 
-/** Returns false if either origin is unknown. */
+/** Returns false if either origin is unknown, so false is no evidence of the same cluster. */
 export function hasOtherOrigin({ originId: a }: Origin, { originId: b }: Origin): boolean {
   return a !== undefined && b !== undefined && a !== b;
+}
+
+function areValid({ id, spans, examinedMs }: SnapshotAncestors): boolean {
+  const times = [examinedMs, ...spans.flatMap(([from, to]) => [from, to])];
+  return typeof id === "string" && times.every(Number.isSafeInteger);
 }
 
 /** The IDs and the time become parts of file names. */
@@ -67,6 +88,7 @@ function isValid(record: SnapshotProvenance): boolean {
     [timeMs, revision, index].every(Number.isSafeInteger) &&
     Math.abs(timeMs) <= TIME_MS_MAX &&
     [isConfirmed, isPartial].every((flag) => typeof flag === "boolean") &&
-    typeof release === "string"
+    typeof release === "string" &&
+    (record.ancestors === undefined || areValid(record.ancestors))
   );
 }

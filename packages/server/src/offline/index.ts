@@ -10,6 +10,7 @@ import type { MoveOptions, MoveResult } from "../lifecycle/move/record-moves.ts"
 import type { TlsHost } from "../lifecycle/secure/tls-host.ts";
 import type { IssuedClientCertificate } from "../pki/issuer.ts";
 import type { ArchiveOptions, BackupArchive, RestoredState } from "../backup/restore/api.ts";
+import type { Ancestry, AncestryOptions } from "../snapshot-file/offline/compare-ancestry.ts";
 import type { FileDifference } from "../snapshot-file/offline/compare-files.ts";
 import type { DefragmentResult } from "./defragment.ts";
 import type { SnapshotDescription } from "../snapshot-file/offline/describe-snapshot.ts";
@@ -24,6 +25,7 @@ import { addDeprecatedFields, type RecoverableData } from "./deprecated.ts";
 import type { DataLocation } from "../lifecycle/rescue/offline/opened-directory.ts";
 import type { RestoreDeps, RestoreOptions } from "../snapshot-restore/restore.ts";
 import type { SnapshotContents } from "../snapshot-file/offline/snapshot-contents.ts";
+import type { PositionScanner } from "../snapshot-file/offline/position-scanner.ts";
 import type { SnapshotStatus } from "../snapshot-file/offline/status.ts";
 
 export { dumpWal, type WalDumpItem } from "../wal/dump-wal.ts";
@@ -36,6 +38,7 @@ export type { RestoreTarget } from "../backup/format/restore-plan.ts";
 export type { RetentionPolicy } from "../backup/format/retention.ts";
 export type { TimelineSummary } from "../backup/format/summary.ts";
 export type * from "../backup/restore/api.ts";
+export type { Ancestry } from "../snapshot-file/offline/compare-ancestry.ts";
 export type { FileDifference } from "../snapshot-file/offline/compare-files.ts";
 export type { DefragmentResult } from "./defragment.ts";
 export type { SnapshotDescription } from "../snapshot-file/offline/describe-snapshot.ts";
@@ -49,6 +52,7 @@ export type {
   PurgedVersions,
   SnapshotContents,
 } from "../snapshot-file/offline/snapshot-contents.ts";
+export type { ScannedPosition } from "../snapshot-file/offline/position-scanner.ts";
 export type { SnapshotStatus } from "../snapshot-file/offline/status.ts";
 
 const ROOT = 0;
@@ -90,6 +94,11 @@ export async function describeSnapshot(path: string): Promise<SnapshotDescriptio
   return readDescription(createNodeEnv({ logLevel: "warn" }).fs, path);
 }
 
+/** Returns a scanner that finds the revision and the Raft index of a snapshot while it is streamed. */
+export async function createPositionScanner(): Promise<PositionScanner> {
+  return new (await import("../snapshot-file/offline/position-scanner.ts")).PositionScanner();
+}
+
 /** Returns a snapshot file's users and roles, and its versions that the purges cover. Ignores the digest. */
 export async function snapshotContents(
   path: string,
@@ -97,6 +106,16 @@ export async function snapshotContents(
 ): Promise<SnapshotContents> {
   const { readFileContents } = await import("../snapshot-file/offline/snapshot-contents.ts");
   return readFileContents(createNodeEnv({ logLevel: "warn" }).fs, path, purges);
+}
+
+/** Decides from their records whether one snapshot file continues the history of another. Verifies both digests. */
+export async function compareAncestry(
+  earlier: string,
+  later: string,
+  options: AncestryOptions,
+): Promise<Ancestry> {
+  const { compareAncestry: compare } = await import("../snapshot-file/offline/compare-ancestry.ts");
+  return compare(createNodeEnv({ logLevel: "warn" }).fs, earlier, later, options);
 }
 
 /** Returns the keys that differ between two snapshot files, in order. Throws like `snapshotStatus`. */

@@ -32,12 +32,15 @@ export async function openSnapshotStream(
   buckets: readonly BucketSource[],
   chunkBytes?: number,
   provenance?: SnapshotProvenance,
+  omitted: readonly VersionId[] = [],
 ): Promise<SnapshotStream> {
   const plan = await planImage(buckets);
   const slabs = new PageSlabs(chunkBytes);
+  // Planning has filled `omitted`. The response metadata names the records too, but a proxy may drop it.
+  const record = provenance && omitted.length > 0 ? { ...provenance, isPartial: true } : provenance;
   return {
     totalBytes: plan.bytes + DIGEST_BYTES,
-    chunks: withDigest(writeImage(buckets, plan, slabs), provenance),
+    chunks: withDigest(writeImage(buckets, plan, slabs), record),
     release: (chunk) => slabs.release(chunk),
   };
 }

@@ -90,7 +90,7 @@ async function send(
   const throttled = buckets.map((bucket) =>
     throttledSource(bucket, requestCounter, shutdown.signal),
   );
-  const stream = await openSnapshotStream(throttled, CHUNK_BYTES, provenance);
+  const stream = await openSnapshotStream(throttled, CHUNK_BYTES, provenance, omitted);
   chunksInFlight = 0;
   release = (chunk) => stream.release(chunk);
   const header = { totalBytes: stream.totalBytes, position: readCheckpointPosition(view) };

@@ -5,7 +5,7 @@ import type { Session } from "../../session/session.ts";
 import { formatMembers, provenanceWarnings } from "./snapshot-summary.ts";
 
 export interface OriginComparison {
-  /** Null if the file records neither its cluster nor its members. */
+  /** Null if the file records neither its cluster nor its members, or if the IDs match but an origin is unknown. */
   readonly isOtherCluster: boolean | null;
   readonly warnings: readonly string[];
 }
@@ -26,11 +26,11 @@ function readDetails(
   return Promise.any(endpoints.map(read)).catch(() => undefined);
 }
 
-/** Resolves to undefined if the file comes from the session's cluster. */
+/** Resolves to undefined if the file comes from the session's cluster, and to null if that is unknown. */
 async function findDifference(
   session: Session,
   description: SnapshotDescription,
-): Promise<string | undefined> {
+): Promise<string | null | undefined> {
   const { provenance } = description;
   const names = formatMembers(description);
   const { header, members } = await session.call((options) =>
@@ -45,7 +45,9 @@ async function findDifference(
   if (provenance.clusterId !== clusterId) {
     return `comes from another cluster, ${provenance.clusterId}${names && ` (${names})`}; this is cluster ${clusterId}`;
   }
-  if (!hasOtherOrigin(provenance, (await readDetails(session, clusterId)) ?? {})) return undefined;
+  const { originId } = (await readDetails(session, clusterId)) ?? {};
+  if (originId === undefined || provenance.originId === undefined) return null;
+  if (!hasOtherOrigin(provenance, { originId })) return undefined;
   return "comes from another cluster, which has the same ID because it was bootstrapped with the same flags";
 }
 
@@ -58,6 +60,7 @@ export async function compareOrigin(
   const warnings = provenanceWarnings(provenance);
   if (provenance === undefined && members.length === 0) return { isOtherCluster: null, warnings };
   const difference = await findDifference(session, description);
+  if (difference === null) return { isOtherCluster: null, warnings };
   if (difference === undefined) return { isOtherCluster: false, warnings };
   return { isOtherCluster: true, warnings: [`${name} ${difference}`, ...warnings] };
 }

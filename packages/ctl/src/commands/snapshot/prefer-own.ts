@@ -4,14 +4,14 @@ import {
   type DownloadedSnapshot,
   type DownloadOptions,
   downloadSnapshot,
-  isSourceFailure,
 } from "../shared/snapshot/download-snapshot.ts";
+import { isSourceFailure } from "../shared/snapshot/source-error.ts";
 
 export async function downloadPreferringOwn(
   session: Session,
   options: Omit<DownloadOptions, "signal">,
 ): Promise<DownloadedSnapshot> {
-  const { client, own } = session;
+  const { own } = session;
   if (own === undefined) return downloadSnapshot(session, options);
   const unreachable = new AbortController();
   const { signal } = unreachable;
@@ -26,7 +26,7 @@ export async function downloadPreferringOwn(
   };
   const { endpoints } = own;
   try {
-    return await downloadSnapshot({ client, endpoints }, { ...options, open, signal });
+    return await downloadSnapshot({ ...session, endpoints }, { ...options, open, signal });
   } catch (error) {
     await probed;
     const acceptsOthers = options.requiresQuorum && canRestart && isSourceFailure(error);

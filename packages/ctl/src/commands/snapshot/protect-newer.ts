@@ -7,13 +7,21 @@ import { tryStat } from "../../io/file-identity.ts";
 import type { Io } from "../../io/io.ts";
 import { withOffline } from "../../offline.ts";
 
-/** Resolves to the file's revision if the file is newer. */
-function findNewerRevision(file: string, saved: SnapshotProvenance): Promise<number | undefined> {
+/** Resolves to the file's revision if the file is newer. Real data always outranks a rehearsal's. */
+function findNewerRevision(
+  file: string,
+  saved: SnapshotProvenance,
+  memberIds: readonly string[],
+): Promise<number | undefined> {
   return withOffline(async (offline) => {
     const { provenance, members, removedMemberIds, index } = await offline.describeSnapshot(file);
+    if (saved.isRehearsal === true) return provenance?.isRehearsal === true ? undefined : Infinity;
     // Older files have no cluster ID, and a restore changes it.
     const knownIds = [...members.map(({ id }) => id), ...removedMemberIds];
-    if (provenance?.clusterId !== saved.clusterId && !knownIds.includes(saved.memberId)) {
+    if (
+      provenance?.clusterId !== saved.clusterId &&
+      ![saved.memberId, ...memberIds].some((id) => knownIds.includes(id))
+    ) {
       return undefined;
     }
     const status = await offline.snapshotStatus(file);
@@ -25,10 +33,15 @@ function findNewerRevision(file: string, saved: SnapshotProvenance): Promise<num
 }
 
 /** Also rejects if the existing file cannot be read, because it may be the newer one. */
-export async function protectNewer(io: Io, path: string, saved: SnapshotProvenance): Promise<void> {
+export async function protectNewer(
+  io: Io,
+  path: string,
+  saved: SnapshotProvenance,
+  memberIds: readonly string[] = [],
+): Promise<void> {
   if (saved.isConfirmed || (!isObjectUrl(path) && !(await tryStat(path))?.size)) return;
   const revision = await withSnapshotFile({ io, path, operation: "open" }, (file) =>
-    findNewerRevision(file, saved),
+    findNewerRevision(file, saved, memberIds),
   ).catch((error: unknown) => {
     if ((error as { cause?: { kind?: string } }).cause?.kind === "not-found") return undefined;
     const [reason] = formatError(error).split(";");
@@ -37,6 +50,11 @@ export async function protectNewer(io: Io, path: string, saved: SnapshotProvenan
     );
   });
   if (revision === undefined) return;
+  if (saved.isRehearsal === true) {
+    throw new Error(
+      `${path} was kept, because the snapshot comes from a rehearsal; save it under another name`,
+    );
+  }
   const difference =
     revision > saved.revision
       ? `revision ${revision}, not ${saved.revision}`

@@ -34,7 +34,7 @@ async function writeState(
   provenance: SnapshotProvenance,
 ): Promise<void> {
   const { chunks, totalBytes } = await state.snapshot(0);
-  const destination = await target.open(provenance);
+  const destination = await target.open(provenance, totalBytes);
   try {
     const writer = new SnapshotWriter(destination, provenance);
     for await (const chunk of chunks) await writer.write(Buffer.from(chunk), totalBytes);

@@ -1,7 +1,9 @@
 /** The destinations of `snapshot save`: a file, an S3 object, a directory of either, or a stream. */
 import type { SnapshotProvenance } from "@kvorum/proto";
+import type { FreeSpaceOptions } from "@kvorum/proto/disk";
 import type { CommandContext } from "../../command.ts";
 import { formatError } from "../../format-error.ts";
+import { humanizeBytes } from "../../go/humanize.ts";
 import { isObjectUrl, openObjectUrl } from "../../input/object-url.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
 import { tryStat } from "../../io/file-identity.ts";
@@ -9,9 +11,12 @@ import { openOutputStream, type OutputStream } from "../../io/output-stream.ts";
 import { badArguments } from "../shared/arguments.ts";
 import type { SnapshotDestination } from "../shared/snapshot/snapshot-writer.ts";
 import { ObjectUpload } from "./object-upload.ts";
+import { Retention } from "./retention.ts";
 import {
+  isBackup,
   openLocalDirectory,
   openObjectPrefix,
+  removeLeftovers,
   type SnapshotDirectory,
   snapshotName,
 } from "./snapshot-directory.ts";
@@ -19,15 +24,19 @@ import {
 export interface SaveTarget {
   readonly stream?: OutputStream;
   readonly directory?: SnapshotDirectory;
+  readonly retention?: Retention | undefined;
   readonly pathOf: (provenance: SnapshotProvenance) => string;
   /** Creates the temporary file before a member does any work, and resolves to its path. */
   readonly prepare?: () => Promise<string>;
-  readonly open: (provenance: SnapshotProvenance) => Promise<SnapshotDestination>;
+  readonly open: (
+    provenance: SnapshotProvenance,
+    totalBytes: number,
+  ) => Promise<SnapshotDestination>;
   readonly close: () => Promise<void> | void;
 }
 
-function createFile(path: string): Promise<AtomicFile> {
-  return AtomicFile.create(path).catch((error: unknown) => {
+function createFile(path: string, space?: FreeSpaceOptions): Promise<AtomicFile> {
+  return AtomicFile.create(path, space).catch((error: unknown) => {
     throw new Error(`could not open ${path}.part (${formatError(error)})`, { cause: error });
   });
 }
@@ -55,19 +64,43 @@ async function objectTarget(url: string, env: NodeJS.ProcessEnv): Promise<SaveTa
   };
 }
 
-async function directoryTarget(path: string, env: NodeJS.ProcessEnv): Promise<SaveTarget> {
+/** A lower `--keep` frees space only if the old files are known to be the snapshot's ancestors. */
+function describeRemedy(saved: SnapshotProvenance, totalBytes: number, keep: number): string {
+  const canReclaim =
+    keep > 2 && isBackup(saved) && (saved.originId ?? saved.ancestors) !== undefined;
+  const fewer = canReclaim ? "lower --keep" : "move old snapshots away";
+  return saved.isCompressed === true
+    ? `${fewer}, or save to another disk (the snapshot has ${humanizeBytes(totalBytes)} before compression)`
+    : `${fewer}, add --compress, or save to another disk`;
+}
+
+/** `keep` is 0 to keep all files. */
+async function directoryTarget(
+  path: string,
+  env: NodeJS.ProcessEnv,
+  keep: number,
+): Promise<SaveTarget> {
   const isRemote = isObjectUrl(path);
   const directory = await (isRemote ? openObjectPrefix(path, env) : openLocalDirectory(path));
   const pathOf: SaveTarget["pathOf"] = (provenance) => directory.pathOf(snapshotName(provenance));
+  const retention = keep === 0 ? undefined : await Retention.open(directory, keep);
   let current: SaveTarget | undefined;
   return {
     directory,
+    retention,
     pathOf,
-    open: async (provenance) => {
+    open: async (provenance, totalBytes) => {
       await current?.close();
       const file = pathOf(provenance);
-      current = isRemote ? await objectTarget(file, env) : fileTarget(file);
-      return current.open(provenance);
+      if (isRemote) {
+        current = await objectTarget(file, env);
+        return current.open(provenance, totalBytes);
+      }
+      const reclaim = async (): Promise<void> => {
+        await removeLeftovers(directory, provenance);
+        await retention?.reclaim(provenance);
+      };
+      return createFile(file, { remedy: describeRemedy(provenance, totalBytes, keep), reclaim });
     },
     close: () => {
       directory.close();
@@ -106,7 +139,8 @@ export async function openTarget({ flags, io }: CommandContext, path: string): P
   if (flags.bool("directory") && (path === "" || path === "-")) {
     throw badArguments("--directory needs the name of a directory, or an S3 prefix");
   }
-  if (isDirectory || flags.bool("directory")) return directoryTarget(path, io.env);
+  if (isDirectory || flags.bool("directory"))
+    return directoryTarget(path, io.env, flags.number("keep"));
   if (hasKeep) throw badArguments("--keep needs a directory; end its name with /");
   if (isObjectUrl(path)) return objectTarget(path, io.env);
   const stream = await openOutputStream(path);

@@ -14,11 +14,12 @@ import { openProgress } from "../../io/progress.ts";
 import type { Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { elapsedSince, printResult } from "../shared/print-result.ts";
+import { reportStoredSnapshot } from "../shared/report-stored-snapshot.ts";
 import type { DownloadedSnapshot } from "../shared/snapshot/download-snapshot.ts";
+import { openSpool } from "./open-spool.ts";
 import { downloadPreferringOwn } from "./prefer-own.ts";
 import { protectNewer } from "./protect-newer.ts";
 import { openTarget, type SaveTarget } from "./save-target.ts";
-import { pruneDirectory } from "./snapshot-directory.ts";
 import {
   acceptsNewFields,
   printSummary,
@@ -33,6 +34,7 @@ import { withQuiet } from "./with-quiet.ts";
 /** The log lines are etcdctl's. */
 async function download(session: Session, io: Io, target: SaveTarget): Promise<DownloadedSnapshot> {
   const { flags } = session;
+  const { directory, retention } = target;
   const { endpoints } = session.own ?? session;
   const progress = await openProgress(io, `saving snapshot of ${endpoints.join(",")}`);
   const start = process.hrtime.bigint();
@@ -41,16 +43,19 @@ async function download(session: Session, io: Io, target: SaveTarget): Promise<D
   try {
     if (target.prepare) progress.log("created temporary db file", { path: await target.prepare() });
     const snapshot = await downloadPreferringOwn(session, {
-      open: (provenance, endpoint) => {
+      open: (provenance, endpoint, totalBytes) => {
         progress.log("opened snapshot stream; downloading", {});
         progress.log("fetching snapshot", { endpoint });
-        return target.open(provenance);
+        return target.open(provenance, totalBytes);
       },
-      beforeCommit: async ({ endpoint, bytes, version, provenance }) => {
+      amend: retention && ((provenance, copy) => retention.amend(provenance, copy)),
+      openSpool: (bytes) => openSpool(bytes, directory?.localPath, bytes).catch(() => undefined),
+      beforeCommit: async ({ endpoint, bytes, version, provenance, index, memberIds }) => {
         progress.log("completed snapshot read; closing", {});
         const [size, took] = [humanizeBytes(bytes), elapsedSince(start)];
         progress.log("fetched snapshot", { endpoint, size, took, "etcd-version": version });
-        if (!target.stream) await protectNewer(io, target.pathOf(provenance), provenance);
+        if (!target.stream)
+          await protectNewer(io, target.pathOf(provenance), { ...provenance, index }, memberIds);
       },
       canRestart: target.stream === undefined,
       requiresQuorum: flags.bool("require-quorum"),
@@ -63,6 +68,7 @@ async function download(session: Session, io: Io, target: SaveTarget): Promise<D
     progress.log("saved", { path: target.pathOf(snapshot.provenance) });
     return snapshot;
   } catch (error) {
+    for (const path of retention?.deleted ?? []) progress.warn(`deleted ${path} to make room`);
     const isCorrupt = error instanceof EtcdError && error.code === GrpcCode.DataLoss;
     if (timeout === 0 && error instanceof EtcdError && error.code === GrpcCode.DeadlineExceeded) {
       progress.warn(
@@ -78,22 +84,31 @@ async function download(session: Session, io: Io, target: SaveTarget): Promise<D
   }
 }
 
-/** Resolves to the deleted files. */
+/** Resolves to the files that `--keep` neither counted nor deleted. */
 async function prune(
-  { flags, io }: CommandContext,
-  { directory, pathOf }: SaveTarget,
+  io: Io,
+  { retention, pathOf }: SaveTarget,
   { provenance }: DownloadedSnapshot,
 ): Promise<readonly string[]> {
-  if (directory === undefined || !flags.changed("keep")) return [];
+  if (retention === undefined) return [];
   try {
-    const { deleted, ahead } = await pruneDirectory(directory, provenance, flags.number("keep"));
+    const { ahead, unrelated, corrupt } = await retention.prune(provenance);
+    for (const path of corrupt)
+      logWarning(io, `${path} is truncated or corrupt, and does not count as a backup; delete it`);
+    if (unrelated.length > 0) {
+      const others = unrelated.length > 1 ? ` and ${unrelated.length - 1} more` : "";
+      logWarning(
+        io,
+        `kept ${unrelated.at(-1)}${others}: the new snapshot is not known to continue that data, so the cluster may have been emptied or restored; move or delete such files yourself`,
+      );
+    }
     for (const path of ahead) {
       logWarning(
         io,
         `${path} has a higher revision than the new snapshot, and was kept; if the cluster was recreated or reverted, move it elsewhere`,
       );
     }
-    return deleted;
+    return [...ahead, ...unrelated, ...corrupt].toSorted();
   } catch (error) {
     const text = `${pathOf(provenance)} is saved, but older snapshots could not be deleted: ${formatError(error)}`;
     throw new CtlError(ExitCode.io, text, { cause: error });
@@ -102,12 +117,15 @@ async function prune(
 
 async function save(context: CommandContext, target: SaveTarget): Promise<void> {
   const { io } = context;
-  const snapshot = await download(await context.session(target.stream && io), io, target);
+  const session = await context.session(target.stream && io);
+  const snapshot = await download(session, io, target);
   const { endpoint, provenance, bytes, version, skipped } = snapshot;
   const file = target.pathOf(provenance);
   for (const warning of provenanceWarnings(provenance)) logWarning(io, warning);
   if (skipped !== "") io.err(`Skipped corrupt records: ${skipped}\n`);
-  const deleted = await prune(context, target, snapshot);
+  await reportStoredSnapshot(session, io, { endpoint, provenance });
+  const kept = await prune(io, target, snapshot);
+  const deleted = target.retention?.deleted ?? [];
   if (target.stream?.isStdout === true) return;
   const title = `Snapshot saved at ${file}`;
   if (wantsSummary(context)) {
@@ -134,7 +152,11 @@ async function save(context: CommandContext, target: SaveTarget): Promise<void> 
     ...deleted.map((path) => `Deleted ${path}`),
   ];
   // An empty array would be taken for the list of results, for which a template prints nothing.
-  const details = { ...provenanceFields(provenance), ...(deleted.length > 0 && { deleted }) };
+  const details = {
+    ...provenanceFields(provenance),
+    ...(deleted.length > 0 && { deleted }),
+    ...(kept.length > 0 && { kept }),
+  };
   const fields = { file, version, ...(acceptsNewFields(context) && details) };
   await printResult(context, lines.join(LINE_BREAK), fields);
 }

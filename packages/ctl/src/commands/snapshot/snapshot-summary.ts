@@ -1,5 +1,5 @@
 /** Describes snapshots to people and to scripts. */
-import type { SnapshotProvenance } from "@kvorum/proto";
+import { type SnapshotProvenance, UNKNOWN_MEMBER_ID } from "@kvorum/proto";
 import type { SnapshotDescription } from "@kvorum/server/offline";
 import type { CommandContext } from "../../command.ts";
 import { alignLines } from "../../printers/columns.ts";
@@ -34,20 +34,26 @@ export function formatMembers({ members }: SnapshotDescription): string {
   return members.map(({ id, name }) => name || id).join(", ");
 }
 
+function findMemberId(provenance: SnapshotProvenance | undefined): string | undefined {
+  return provenance?.memberId === UNKNOWN_MEMBER_ID ? undefined : provenance?.memberId;
+}
+
 function findMemberName({ provenance, members }: SnapshotDescription): string | undefined {
   return members.find(({ id }) => id === provenance?.memberId)?.name || undefined;
 }
 
 /** `member` is a name or an address. */
 export function provenanceRows(provenance: SnapshotProvenance, member?: string): SummaryRow[] {
-  const { timeMs, clusterId, memberId, release, isConfirmed } = provenance;
+  const { timeMs, clusterId, release, isConfirmed } = provenance;
+  const memberId = findMemberId(provenance) ?? "ID not recorded";
+  const doubt = provenance.isRehearsal ? "comes from a rehearsal" : "may lack acknowledged writes";
   const age = formatAge(timeMs, Date.now());
   return [
     ["taken", formatZonedTime(timeMs - (timeMs % 1000)) + (age === "now" ? "" : ` (${age} ago)`)],
     ["cluster", clusterId],
     ["member", member === undefined ? memberId : `${member} (${memberId})`],
     ["release", release],
-    ["confirmed", isConfirmed ? "yes, by a quorum" : "NO: it may lack acknowledged writes"],
+    ["confirmed", isConfirmed ? "yes, by a quorum" : `NO: it ${doubt}`],
   ];
 }
 
@@ -67,7 +73,7 @@ export function provenanceFields(provenance?: SnapshotProvenance): Record<string
   return {
     time: provenance === undefined ? null : new Date(provenance.timeMs).toISOString(),
     clusterId: provenance?.clusterId ?? null,
-    memberId: provenance?.memberId ?? null,
+    memberId: findMemberId(provenance) ?? null,
     release: provenance?.release ?? null,
     confirmed: provenance?.isConfirmed ?? null,
     partial: provenance?.isPartial ?? null,
@@ -86,7 +92,11 @@ export function descriptionFields(description: SnapshotDescription): Record<stri
 /** Returns the reasons why a snapshot may lack data. */
 export function provenanceWarnings(provenance: SnapshotProvenance | undefined): string[] {
   const warnings: string[] = [];
-  if (provenance?.isConfirmed === false) {
+  if (provenance?.isRehearsal === true) {
+    warnings.push(
+      "the snapshot is unconfirmed: it comes from a rehearsal, not from the real cluster",
+    );
+  } else if (provenance?.isConfirmed === false) {
     warnings.push(
       `the snapshot is unconfirmed: it was taken without a quorum, and lacks any writes that the cluster acknowledged after revision ${provenance.revision}`,
     );

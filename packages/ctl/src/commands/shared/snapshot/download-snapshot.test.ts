@@ -55,14 +55,28 @@ function fakeSession(states: readonly State[]): Session {
     if (state === "denies") throw EtcdError.from(EtcdErrors.permissionDenied);
     const image = Buffer.alloc(8192).fill(endpoint, 4096);
     yield { blob: Buffer.from(image.subarray(0, 4096)), remainingBytes: 4096 };
+    // The writer holds back the first MiB.
+    if (state === "breaks") yield { blob: Buffer.alloc(1024 * 1024), remainingBytes: 4096 };
     if (state === "breaks") throw EtcdError.from(EtcdErrors.stopped);
     if (state === "stalls") await hang(signal);
     yield { blob: image.subarray(4096), remainingBytes: 0 };
     yield { blob: sha256(state === "corrupts" ? Buffer.of(1) : image), remainingBytes: 0 };
   }
-  const memberList = async () => ({ header: headerOf("0") });
-  const client = { maintenance: { status, snapshot }, kv: { range }, cluster: { memberList } };
-  return { client, endpoints: Object.keys(states) } as unknown as Session;
+  const memberList = async () => ({
+    header: headerOf("0"),
+    members: states.map((_, i) => ({ ID: BigInt(i + 1), clientURLs: [String(i)] })),
+  });
+  const client = {
+    maintenance: { status, snapshot },
+    kv: { range },
+    cluster: { memberList },
+    close: () => undefined,
+  };
+  return {
+    client,
+    createExtraClient: () => client,
+    endpoints: Object.keys(states),
+  } as unknown as Session;
 }
 
 function download(states: readonly State[], options: Partial<DownloadOptions> = {}) {

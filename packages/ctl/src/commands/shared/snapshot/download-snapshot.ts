@@ -1,22 +1,43 @@
 /** Downloads a snapshot from the best member, and from the next one if that fails. */
+import { createReadStream } from "node:fs";
 import { CallError, UnreachableError } from "@kvorum/client";
 import {
+  Backoff,
   EtcdError,
-  GrpcCode,
   readProvenance,
   type SnapshotProvenance,
   type SnapshotResponse,
+  toBuffer,
+  UNKNOWN_MEMBER_ID,
 } from "@kvorum/proto";
+import type { ScannedPosition } from "@kvorum/server/offline";
 import { kvorumctl } from "../../../advice/suggested-command.ts";
 import { formatError } from "../../../format-error.ts";
+import type { SpoolFile } from "../../../input/spool-file.ts";
+import { pause } from "../../../io/pause.ts";
+import { withOffline } from "../../../offline.ts";
 import type { Session } from "../../../session/session.ts";
-import { DigestError } from "../snapshot-digest.ts";
-import { type SnapshotSource, type Survey, surveySources } from "./choose-source.ts";
+import { type Survey, surveySources } from "./choose-source.ts";
+import {
+  type Expectation,
+  findExpectation,
+  lowerExpectation,
+  meetsExpectation,
+} from "./expected-position.ts";
+import type { Clients, MemberStatus, SnapshotSource } from "./probe-endpoint.ts";
+import { receiveSnapshot } from "./receive-snapshot.ts";
 import { type SnapshotDestination, SnapshotWriter } from "./snapshot-writer.ts";
+import { isSourceFailure, MixedClustersError, SourceError, StaleError } from "./source-error.ts";
+
+export { SourceError } from "./source-error.ts";
 
 export interface DownloadedSnapshot {
   readonly endpoint: string;
   readonly provenance: SnapshotProvenance;
+  /** The members of the cluster, as far as they are known. */
+  readonly memberIds: readonly string[];
+  /** The file holds at least this Raft index, which may exceed that of its provenance. */
+  readonly index: number;
   readonly bytes: number;
   /** The size after any compression. */
   readonly storedBytes: number;
@@ -28,7 +49,17 @@ export interface DownloadedSnapshot {
 
 export interface DownloadOptions {
   /** Each attempt that receives data opens a destination, and closes it. */
-  readonly open: (provenance: SnapshotProvenance, endpoint: string) => Promise<SnapshotDestination>;
+  readonly open: (
+    provenance: SnapshotProvenance,
+    endpoint: string,
+    totalBytes: number,
+  ) => Promise<SnapshotDestination>;
+  /** Completes the record. If it resolves to undefined, it is called again with a temporary copy of the snapshot. */
+  readonly amend?:
+    | ((provenance: SnapshotProvenance, copy?: string) => Promise<SnapshotProvenance | undefined>)
+    | undefined;
+  /** Resolves to undefined if there is no room for a temporary copy. The download then does without one. */
+  readonly openSpool?: (bytes: number) => Promise<SpoolFile | undefined>;
   /** Runs between the verification and the commit, which it prevents by rejecting. */
   readonly beforeCommit: (snapshot: DownloadedSnapshot) => Promise<void>;
   /** False for a stream, which cannot take back what it has sent. */
@@ -45,26 +76,21 @@ export interface DownloadOptions {
   readonly onWarning: (text: string) => void;
 }
 
+type DownloadSession = Clients & Pick<Session, "endpoints">;
+
+interface Incoming {
+  readonly chunks: AsyncIterable<Uint8Array>;
+  readonly totalBytes: number;
+  readonly fields: Omit<DownloadedSnapshot, "index" | "bytes" | "storedBytes">;
+}
+
 const STALL_MS = 30_000;
 const CONFIRM_MS = 5000;
-/** A member may read its whole store before the first chunk, and is assumed to do so at least this fast. */
-const SCAN_BYTES_PER_MS = 10_000;
-/** The other members would reject the caller too. */
-const CALLER_ERRORS: readonly number[] = [
-  GrpcCode.PermissionDenied,
-  GrpcCode.Unauthenticated,
-  GrpcCode.InvalidArgument,
-];
-
-/** A failure of one member, which another may not share. */
-export class SourceError extends Error {
-  override readonly name = "SourceError";
-}
-
-export function isSourceFailure(error: unknown): boolean {
-  if (error instanceof EtcdError) return !CALLER_ERRORS.includes(error.code);
-  return error instanceof SourceError || error instanceof DigestError;
-}
+/** Consecutive calls reach the members behind a proxy in turn. Other calls in between could always skip the same ones. */
+const CALLS_PER_ROUND = 4;
+const ROUNDS = 4;
+const RETRY_BACKOFF = new Backoff(50);
+const SPOOL_READ_BYTES = 1024 * 1024;
 
 function describeFailure(endpoint: string, error: unknown): string {
   const { cause } = error as Error;
@@ -73,20 +99,17 @@ function describeFailure(endpoint: string, error: unknown): string {
   return `${endpoint}: ${fault ?? formatError(error)}`;
 }
 
-/** Combines the member's own record, if it writes one, with the result of the survey. */
-function findProvenance(head: Uint8Array, surveyed: SnapshotProvenance): SnapshotProvenance {
-  const own = readProvenance(Buffer.from(head));
-  if (own === undefined) return surveyed;
-  if (own.clusterId !== surveyed.clusterId) {
-    throw new SourceError("the endpoint leads to several clusters; use a member's own address");
-  }
-  // A load balancer may have sent the read and the snapshot to different members.
-  const hasRead = surveyed.isConfirmed && own.memberId === surveyed.memberId;
-  return { ...own, isConfirmed: own.isConfirmed || hasRead };
+function describeStale(endpoint: string): string {
+  return `no quorum confirmed that ${endpoint} has the latest writes, so nothing was saved; check ${kvorumctl("status")}`;
+}
+
+/** Opens the file only if it is read, so that a failure before that leaks no descriptor. */
+async function* readSpool({ path }: SpoolFile): AsyncGenerator<Uint8Array> {
+  yield* createReadStream(path, { highWaterMark: SPOOL_READ_BYTES });
 }
 
 class Download {
-  readonly #session: Pick<Session, "client" | "endpoints">;
+  readonly #session: DownloadSession;
   readonly #options: DownloadOptions;
   readonly #signal: AbortSignal;
   readonly #deadline: number;
@@ -95,8 +118,10 @@ class Download {
   readonly #failures = new Map<string, unknown>();
   #requiresQuorum: boolean;
   #canRestart = true;
+  /** The position of the last file if it had no provenance of its own. */
+  #scanned: ScannedPosition | undefined;
 
-  constructor(session: Pick<Session, "client" | "endpoints">, options: DownloadOptions) {
+  constructor(session: DownloadSession, options: DownloadOptions) {
     const { timeoutMs, stallMs = STALL_MS } = options;
     this.#session = session;
     this.#options = options;
@@ -111,18 +136,21 @@ class Download {
     for (;;) {
       const source = await this.#choose(clusterId);
       // The cluster has a quorum, so a member without one has old data.
-      this.#requiresQuorum ||= source.provenance.isConfirmed;
+      this.#requiresQuorum ||= source.read !== undefined;
       try {
-        return await this.#transfer(source);
+        return await this.#tryEndpoint(source);
       } catch (error) {
         this.#failures.set(source.endpoint, error);
-        const isOver = this.#signal.aborted || performance.now() >= this.#deadline;
-        if (isOver || !this.#canRestart || !isSourceFailure(error)) throw error;
-        if (this.#untried().length === 0) throw error;
+        if (!this.#canRetry(error) || this.#untried().length === 0) throw error;
         const failure = describeFailure(source.endpoint, error);
         this.#options.onWarning(`${failure}; trying another member`);
       }
     }
+  }
+
+  #canRetry(error: unknown): boolean {
+    const isOver = this.#signal.aborted || performance.now() >= this.#deadline;
+    return !isOver && this.#canRestart && isSourceFailure(error);
   }
 
   #untried(): string[] {
@@ -143,21 +171,21 @@ class Download {
   }
 
   async #choose(clusterId: string | undefined): Promise<SnapshotSource> {
-    const isOwn = ({ provenance }: SnapshotSource): boolean =>
-      clusterId === undefined || provenance.clusterId === clusterId;
-    const survey = await surveySources(this.#session.client, this.#untried(), isOwn, {
+    const isOwn = (status: MemberStatus): boolean =>
+      clusterId === undefined || status.clusterId === clusterId;
+    const survey = await surveySources(this.#session, this.#untried(), isOwn, {
       signal: this.#signal,
       stallMs: this.#limit(this.#stallMs),
       confirmMs: this.#limit(2 * CONFIRM_MS) / 2,
     });
-    const foreign = survey.sources.filter((source) => !isOwn(source));
-    for (const { endpoint, provenance } of foreign) {
-      const text = `${endpoint} belongs to cluster ${provenance.clusterId}, not to ${clusterId}; list the endpoints of one cluster`;
+    const foreign = survey.sources.filter(({ status }) => !isOwn(status));
+    for (const { endpoint, status } of foreign) {
+      const text = `${endpoint} belongs to cluster ${status.clusterId}, not to ${clusterId}; list the endpoints of one cluster`;
       if (2 * foreign.length >= this.#session.endpoints.length) throw new Error(text);
       this.#failures.set(endpoint, new SourceError(text));
       this.#options.onWarning(text);
     }
-    return survey.sources.find(isOwn) ?? this.#fail(survey);
+    return survey.sources.find(({ status }) => isOwn(status)) ?? this.#fail(survey);
   }
 
   #fail({ failures }: Survey): never {
@@ -168,86 +196,191 @@ class Download {
     throw new SourceError(`no member provided a snapshot: ${causes.join("; ")}`);
   }
 
-  async #transfer(source: SnapshotSource): Promise<DownloadedSnapshot> {
-    const { open, beforeCommit, canRestart, onProgress } = this.#options;
+  /** The last endpoint gets several rounds, because it may be a proxy with other members behind it. */
+  async #tryEndpoint(first: SnapshotSource): Promise<DownloadedSnapshot> {
+    for (let [source, round] = [first, 1]; ; round++) {
+      const limits = { signal: this.#signal, timeoutMs: this.#limit(this.#stallMs) };
+      const expectation = await findExpectation(source, limits);
+      try {
+        return await this.#runRound(source, expectation);
+      } catch (error) {
+        const isLast = this.#untried().length === 1;
+        if (!isLast || round === ROUNDS || !this.#canRetry(error)) throw error;
+        const next = await this.#reconnect(source, expectation, error);
+        if (next === undefined) throw error;
+        this.#requiresQuorum = true;
+        source = next;
+      }
+    }
+  }
+
+  /** Resolves to undefined unless the endpoint leads to a quorum, and another round can end differently. */
+  async #reconnect(
+    { endpoint, status }: SnapshotSource,
+    { provenance, isBalanced }: Expectation,
+    error: unknown,
+  ): Promise<SnapshotSource | undefined> {
+    const mayBeSameMember = isBalanced || error instanceof StaleError;
+    const isDirect = provenance.memberId !== UNKNOWN_MEMBER_ID;
+    if (error instanceof MixedClustersError || (isDirect && !mayBeSameMember)) return undefined;
+    const { createExtraClient } = this.#session;
+    const confirmMs = this.#limit(CONFIRM_MS);
+    const { sources } = await surveySources(
+      { client: createExtraClient({ onWait: undefined }), createExtraClient },
+      [endpoint],
+      ({ clusterId, memberId }) =>
+        clusterId === status.clusterId && (mayBeSameMember || memberId !== status.memberId),
+      { signal: this.#signal, stallMs: confirmMs, confirmMs },
+    );
+    return sources.find(({ read }) => read !== undefined);
+  }
+
+  /** The expectation does not advance within a round, so a member that merely lags under load reaches it. */
+  async #runRound(source: SnapshotSource, first: Expectation): Promise<DownloadedSnapshot> {
+    for (let [expectation, call] = [first, 1]; ; call++) {
+      try {
+        return await this.#transfer(source, expectation);
+      } catch (error) {
+        const isWorthRetry =
+          error instanceof StaleError ||
+          (first.isBalanced && !(error instanceof MixedClustersError));
+        if (!isWorthRetry || !this.#canRetry(error)) throw error;
+        if (call >= CALLS_PER_ROUND) {
+          if (this.#requiresQuorum || call === 2 * CALLS_PER_ROUND) throw error;
+          // Without a quorum, any member's data is better than none.
+          expectation = lowerExpectation(first, this.#scanned);
+        }
+        await pause(RETRY_BACKOFF.delayMs(call % CALLS_PER_ROUND), this.#signal);
+      }
+    }
+  }
+
+  async #transfer(source: SnapshotSource, expectation: Expectation): Promise<DownloadedSnapshot> {
+    const { compresses, skipsCorrupt } = this.#options;
     const { endpoint } = source;
     let skipped = "";
-    const parts = this.#receive(source, (names) => (skipped = names));
-    let destination: SnapshotDestination | undefined;
+    this.#scanned = undefined;
+    const parts = receiveSnapshot(source, {
+      signal: this.#signal,
+      timeoutMs: this.#deadline === Infinity ? 0 : this.#limit(Infinity),
+      stallMs: this.#stallMs,
+      onSkipped: skipsCorrupt === true ? (names) => (skipped = names) : undefined,
+    });
     try {
-      let next = await parts.next();
-      if (next.done === true) throw new SourceError("the member sent an empty snapshot");
-      const { blob, version } = next.value;
+      const { done, value: first } = await parts.next();
+      if (done === true) throw new SourceError("the member sent an empty snapshot");
+      const own = readProvenance(toBuffer(first.blob));
+      const record = own ?? expectation.provenance;
+      this.#checkRecord(record, source);
+      const isPartial = record.isPartial || skipped !== "";
       const provenance = {
-        ...findProvenance(blob, source.provenance),
-        isPartial: skipped !== "",
-        ...(this.#options.compresses === true && { isCompressed: true }),
+        ...record,
+        isPartial,
+        ...(compresses === true && { isCompressed: true }),
       };
-      if (this.#requiresQuorum && !provenance.isConfirmed) {
-        // This was the best member, so the others have no quorum either.
-        this.#canRestart &&= source.provenance.isConfirmed;
-        throw new SourceError(
-          `no quorum confirmed that ${endpoint} has the latest writes, so nothing was saved; check ${kvorumctl("status")}`,
-        );
+      const { memberIds, isBalanced } = expectation;
+      const fields = { endpoint, provenance, memberIds, version: first.version, skipped };
+      const received = this.#readChunks(first, parts);
+      const chunks = own ? received : this.#checkPosition(received, fields, expectation);
+      const totalBytes = first.blob.length + first.remainingBytes;
+      return await this.#stage({ chunks, totalBytes, fields }, own === undefined && isBalanced);
+    } finally {
+      await parts.return();
+    }
+  }
+
+  #checkRecord(record: SnapshotProvenance, { endpoint, read, status }: SnapshotSource): void {
+    if (record.clusterId !== status.clusterId) throw new MixedClustersError();
+    const { requiresQuorum } = this.#options;
+    if (record.isConfirmed || !(record.isRehearsal ? requiresQuorum : this.#requiresQuorum)) return;
+    if (record.isRehearsal === true)
+      throw new Error(
+        `the snapshot of ${endpoint} comes from a rehearsal, so nothing was saved; use the endpoints of the real cluster`,
+      );
+    // This was the best endpoint, so if it has no quorum, the others have none either.
+    this.#canRestart &&= read !== undefined;
+    throw new StaleError(describeStale(endpoint));
+  }
+
+  async *#readChunks(
+    first: SnapshotResponse,
+    rest: AsyncIterable<SnapshotResponse>,
+  ): AsyncGenerator<Uint8Array> {
+    let bytes = 0;
+    for (const parts of [[first], rest]) {
+      for await (const { blob, remainingBytes } of parts) {
+        bytes += blob.length;
+        yield blob;
+        this.#options.onProgress(bytes, bytes + remainingBytes);
       }
-      this.#canRestart = canRestart;
-      destination = await open(provenance, endpoint);
-      const writer = new SnapshotWriter(destination, provenance);
-      for (; next.done !== true; next = await parts.next()) {
-        const totalBytes = writer.size + next.value.blob.length + next.value.remainingBytes;
-        await writer.write(next.value.blob, totalBytes);
-        onProgress(writer.size, totalBytes);
-      }
+    }
+  }
+
+  /** Throws after the last chunk, and so before the digest is written. */
+  async *#checkPosition(
+    chunks: AsyncIterable<Uint8Array>,
+    { endpoint, provenance }: Incoming["fields"],
+    expectation: Expectation,
+  ): AsyncGenerator<Uint8Array> {
+    const scanner = await withOffline((offline) => offline.createPositionScanner());
+    for await (const chunk of chunks) {
+      scanner.add(chunk);
+      yield chunk;
+    }
+    const position = scanner.finish();
+    this.#scanned = position;
+    if (meetsExpectation(position, provenance, expectation)) return;
+    throw new StaleError(`${describeStale(endpoint)}, or list the members' own addresses`);
+  }
+
+  /** Takes a temporary copy first if `amend` needs one, or if a stream might otherwise receive a stale snapshot. */
+  async #stage(incoming: Incoming, mayBeStale: boolean): Promise<DownloadedSnapshot> {
+    const { amend, canRestart, openSpool } = this.#options;
+    const { provenance } = incoming.fields;
+    let amended = amend ? await amend(provenance) : provenance;
+    const needsCopy = amended === undefined || (mayBeStale && !canRestart);
+    const spool = needsCopy ? await openSpool?.(incoming.totalBytes) : undefined;
+    if (spool === undefined) return this.#store(incoming, amended ?? provenance);
+    try {
+      for await (const chunk of incoming.chunks) await spool.append(chunk);
+      amended ??= await amend?.(provenance, spool.path);
+      return await this.#store({ ...incoming, chunks: readSpool(spool) }, amended ?? provenance);
+    } finally {
+      await spool.close();
+    }
+  }
+
+  async #store(
+    { chunks, totalBytes, fields }: Incoming,
+    provenance: SnapshotProvenance,
+  ): Promise<DownloadedSnapshot> {
+    const { open, beforeCommit, canRestart } = this.#options;
+    const destination = await open(provenance, fields.endpoint, totalBytes);
+    const writer = new SnapshotWriter(destination, provenance);
+    try {
+      for await (const chunk of chunks) await writer.write(chunk, totalBytes);
       await writer.finish();
       const snapshot = {
-        endpoint,
+        ...fields,
         provenance,
+        index: Math.max(provenance.index, this.#scanned?.index ?? 0),
         bytes: writer.size,
         storedBytes: writer.storedBytes,
-        version,
-        skipped,
       };
       await beforeCommit(snapshot);
       await destination.commit();
       return snapshot;
     } finally {
-      await parts.return();
-      await destination?.close();
-    }
-  }
-
-  /** Only the time spent waiting for the member counts as a stall, not that spent on a slow destination. */
-  async *#receive(
-    { endpoint, storeBytes }: SnapshotSource,
-    onSkipped: (names: string) => void,
-  ): AsyncGenerator<SnapshotResponse, void, void> {
-    const stalled = new AbortController();
-    const startTimer = (ms: number): NodeJS.Timeout => setTimeout(() => stalled.abort(ms), ms);
-    let timer = startTimer(this.#stallMs + storeBytes / SCAN_BYTES_PER_MS);
-    try {
-      for await (const part of this.#session.client.maintenance.snapshot(endpoint, {
-        timeoutMs: this.#deadline === Infinity ? 0 : this.#limit(Infinity),
-        signal: AbortSignal.any([this.#signal, stalled.signal]),
-        onSkipped: this.#options.skipsCorrupt === true ? onSkipped : undefined,
-      })) {
-        clearTimeout(timer);
-        yield part;
-        timer = startTimer(this.#stallMs);
-      }
-    } catch (error) {
-      if (!stalled.signal.aborted) throw error;
-      const seconds = Math.round(Number(stalled.signal.reason) / 1000);
-      throw new SourceError(
-        `the member sent no data for ${seconds}s; check it with ${kvorumctl("doctor")}, or wait longer with --command-timeout`,
-      );
-    } finally {
-      clearTimeout(timer);
+      writer.abort();
+      // A stream can still change to another member if the writer has held everything back.
+      this.#canRestart = canRestart || writer.storedBytes === 0;
+      await destination.close();
     }
   }
 }
 
 export function downloadSnapshot(
-  session: Pick<Session, "client" | "endpoints">,
+  session: DownloadSession,
   options: DownloadOptions,
 ): Promise<DownloadedSnapshot> {
   return new Download(session, options).run();

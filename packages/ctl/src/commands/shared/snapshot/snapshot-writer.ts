@@ -27,6 +27,7 @@ export class SnapshotWriter {
   #flushedSize = 0;
   #storedBytes = 0;
   #totalBytes = 0;
+  #isAborted = false;
 
   constructor(destination: SnapshotDestination, provenance: SnapshotProvenance) {
     this.#destination = destination;
@@ -46,6 +47,7 @@ export class SnapshotWriter {
   /** The first chunk must hold the first page. The writer takes ownership of the chunks. */
   async write(chunk: Uint8Array, totalBytes: number): Promise<void> {
     const isFirst = this.size === 0;
+    if (isFirst) await this.#destination.reserve?.(this.#encoder ? 0 : totalBytes);
     const parts = this.#verifier.add(chunk);
     if (isFirst && !isDeepStrictEqual(readProvenance(toBuffer(chunk)), this.#provenance)) {
       writeProvenance(toBuffer(chunk), this.#provenance);
@@ -65,6 +67,11 @@ export class SnapshotWriter {
     await this.#writing;
   }
 
+  /** Discards the batch that is being compressed, so that the destination can be closed. */
+  abort(): void {
+    this.#isAborted = true;
+  }
+
   async #flush(isLast: boolean): Promise<void> {
     const parts = this.#batch.splice(0);
     this.#flushedSize = this.size;
@@ -77,7 +84,7 @@ export class SnapshotWriter {
   async #store(input: readonly Uint8Array[], isLast: boolean): Promise<void> {
     const destination = this.#destination;
     const parts = this.#encoder ? await this.#encoder.encode(Buffer.concat(input), isLast) : input;
-    if (parts.length === 0) return;
+    if (parts.length === 0 || this.#isAborted) return;
     for (const { length } of parts) this.#storedBytes += length;
     await (destination.appendAll?.(parts) ??
       destination.append(Buffer.concat(parts), this.#totalBytes));
