@@ -1,6 +1,6 @@
 /** Continuous backup that is configured with `config set`, on three members. The tests build on one another. */
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { pathToFileURL } from "node:url";
@@ -31,26 +31,6 @@ test("config set refuses a location that cannot be written, and starts the backu
   await ctl.out("config", "set", "backup-to", ARCHIVE, "backup-retention", "2d");
   await waitForStatus(0, /All is well/);
   assert.match(await ctl.out("config", "list"), /^backup-retention +48h +cluster, not 168h/m);
-});
-
-test("neither a snapshot nor the archived log passes the location on", async () => {
-  // This entry follows the first snapshot, so a restore replays it.
-  await ctl.out("config", "set", "backup-to", `${ARCHIVE}/`);
-  await ctl.out("put", "a", "1");
-  await waitForStatus(0, /Restorable to +revision 2\b/);
-  const [saved, replayed] = [join(directory, "saved"), join(directory, "replayed")];
-  await ctl.withEndpoints(cluster.member(0).endpoint).out("snapshot", "save", `${saved}.db`);
-  await ctl.out("snapshot", "restore", `${saved}.db`, "--data-dir", saved);
-  const output = await ctl.out("backup", "restore", "--from", ARCHIVE, "--data-dir", replayed);
-  assert.match(output, /config set backup-to URL/);
-  for (const dataDir of [saved, replayed]) {
-    const files = readdirSync(dataDir, { recursive: true, withFileTypes: true });
-    const contents = files.flatMap((file) =>
-      file.isFile() ? readFileSync(join(file.parentPath, file.name)) : [],
-    );
-    assert.ok(contents.length > 0);
-    assert.ok(!Buffer.concat(contents).includes("production-archive"), dataDir);
-  }
 });
 
 test("a member that is down is unknown, and one with other flags is named", async () => {

@@ -27,6 +27,9 @@ export const BACKUP_SETTINGS = [
 
 export type BackupSetting = (typeof BACKUP_SETTINGS)[number];
 
+/** The values with which a cluster has archived, as `config set` takes them. An absent one is unknown. */
+export type RecordedBackupSettings = Readonly<Partial<Record<BackupSetting, string>>>;
+
 /** The same for the flags and the settings. */
 export const BACKUP_INTERVAL_LIMITS = {
   snapshotMsMin: 1_000,

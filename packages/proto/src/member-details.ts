@@ -3,6 +3,7 @@
  * key `DETAILS_REQUEST` in its `Status` call. The member returns JSON under `DETAILS_RESPONSE` in the response
  * metadata. etcd ignores the key, and etcd's clients never send it.
  */
+import type { RecordedBackupSettings } from "./cluster-settings.ts";
 import type { BackupStatus } from "./gen/backup.ts";
 import type { PkiDetails } from "./pki-details.ts";
 import type { RescueDetails } from "./rescue-details.ts";
@@ -52,6 +53,8 @@ export interface MemberDetails {
   readonly backup?: BackupStatus;
   /** Present if the data was restored from a cluster with continuous backup, and this one has no location for it. */
   readonly hasEndedBackup?: true;
+  /** The last archiver's settings, also after a restore. Long recipients are omitted. Absent before 0.7.0. */
+  readonly backupSettings?: RecordedBackupSettings;
   /** Why the member cannot serve requests, if it knows. */
   readonly unavailable?: string;
   /** Absent before 0.4.0. */

@@ -1,11 +1,13 @@
 /** Checks that continuous backup would go on unchanged, whichever member became the archiver. Read replicas never do. */
 import { type BackupMember, BackupState, type BackupStatus } from "@kvorum/proto";
+import { adviseResume, formatResumeCaveat } from "@kvorum/proto/text";
 import { type Step, step } from "../advice/step.ts";
 import { kvorumctl } from "../advice/suggested-command.ts";
 import { CLUSTER, type Finding, type Gap } from "./finding.ts";
 import { groupBy } from "./group-by.ts";
 import { isKnownOnlyByLinks } from "./liveness.ts";
 import { type ClusterState, type MemberState, responsiveMembers } from "./observations.ts";
+import { findRecordedSettings } from "./recorded-settings.ts";
 
 interface BackupView {
   readonly member: MemberState;
@@ -74,6 +76,7 @@ export function examineMembers(
   }
   // Without these, the members have nothing to check yet, and the state says why.
   const isSettled = status.state === BackupState.RESTORABLE;
+  const shareStep = setLocationStep(state, status);
   const candidates: Candidate[] = [];
   const eligible = state.members.filter(({ isReadReplica }) => !isReadReplica);
   for (const member of eligible) {
@@ -85,7 +88,7 @@ export function examineMembers(
       } else addUnknown(name, response.missing);
     } else if (about === undefined || /^0\.[123]\./.test(about.version)) {
       results.push({ where: name, reason: "its release does not report its backup settings" });
-    } else if (own === undefined) results.push(withoutLocation(name, status));
+    } else if (own === undefined) results.push(withoutLocation(name, shareStep));
     else {
       candidates.push({ name, own });
       const isPending = [own.access, own.snapshot].some((check) => check?.passed !== true);
@@ -96,20 +99,31 @@ export function examineMembers(
     }
   }
   return [
-    ...candidates.flatMap((candidate) => examineLocation(candidate, status, candidates)),
+    ...candidates.flatMap((candidate) => examineLocation(candidate, status, candidates, shareStep)),
     ...Object.keys(COMPARED).flatMap((setting) => findDifference(setting, candidates)),
     ...results,
   ];
 }
 
-function withoutLocation(where: string, status: BackupStatus): Finding {
+function withoutLocation(where: string, shareStep: Step): Finding {
   const problem = "has no backup location, so it cannot take over continuous backup";
-  return { where, severity: "warning", problem, next: [setLocationStep(status)] };
+  return { where, severity: "warning", problem, next: [shareStep] };
 }
 
-function setLocationStep({ progress }: BackupStatus): Step {
-  const url = progress?.url || "URL";
-  return step`use one location on all members: ${kvorumctl("config set", ["backup-to", url])}`;
+/** With only the location, a member that takes over would prune the archive by its own retention. */
+function setLocationStep(state: ClusterState, { progress, member }: BackupStatus): Step {
+  // An archiver of an older release records nothing, and reports only abbreviated recipients.
+  const reported = Object.entries(COMPARED).flatMap(([name, format]) =>
+    member?.isArchiver === true && (name !== "backup-recipients" || member.recipients.length === 0)
+      ? [[name, format(member)] as const]
+      : [],
+  );
+  const advice = adviseResume({
+    ...findRecordedSettings(state),
+    ...Object.fromEntries(reported),
+    ...(progress?.url && { "backup-to": progress.url }),
+  });
+  return step`use one location on all members${formatResumeCaveat(advice)}: ${kvorumctl("config set", advice.args)}`;
 }
 
 /** A fault that the archiver has too is the archive's, and is reported once for the cluster. */
@@ -117,6 +131,7 @@ function examineLocation(
   { name: where, own }: Candidate,
   status: BackupStatus,
   candidates: readonly Candidate[],
+  shareStep: Step,
 ): Finding[] {
   const archiver = candidates.find((candidate) => candidate.own.isArchiver)?.own;
   const findings: Finding[] = [];
@@ -128,7 +143,7 @@ function examineLocation(
       problem: isSameUrl
         ? `its backup location differs from the archiver's despite the same URL: ${own.snapshot.error}`
         : `its backup location is ${own.url}, but the archive is in ${status.progress?.url}`,
-      next: [isSameUrl ? "use storage that all members share" : setLocationStep(status)],
+      next: [isSameUrl ? "use storage that all members share" : shareStep],
     });
   }
   const isShared =

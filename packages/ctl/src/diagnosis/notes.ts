@@ -1,8 +1,10 @@
 /** Lists what an operator has chosen and others may not know. A blocked or limited client sees only "too many requests". */
+import { resumeStep } from "../advice/resume-backup.ts";
 import { step } from "../advice/step.ts";
 import { kvorumctl } from "../advice/suggested-command.ts";
 import { formatAge } from "../printers/format-age.ts";
 import { formatKey } from "../printers/format-key.ts";
+import { findRecordedSettings } from "./recorded-settings.ts";
 import type { Diagnosis } from "./diagnose.ts";
 import type { Note } from "./finding.ts";
 import { groupBy } from "./group-by.ts";
@@ -87,8 +89,13 @@ function backupNotes(state: ClusterState): Note[] {
   const flags = responsiveMembers(state).map(([{ about }]) => about?.hasEndedBackup === true);
   if (flags.length === 0 || flags.includes(false)) return [];
   const text = "continuous backup is off, although the cluster was restored from one that had it";
+  const recorded = findRecordedSettings(state);
+  // A member's details omit long recipients.
+  const isAbridged = recorded !== undefined && recorded["backup-recipients"] === undefined;
   const next = [
-    step`to resume it: ${kvorumctl("config set", ["backup-to", "URL"])}`,
+    isAbridged
+      ? step`to see how to resume it: ${kvorumctl("backup status")}`
+      : resumeStep(recorded),
     step`to do without: ${kvorumctl("config set", ["backup-to", "none"])}`,
   ];
   return [{ kind: "backup", text, next }];

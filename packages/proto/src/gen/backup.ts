@@ -81,7 +81,7 @@ function writeBackupStatusResponse(m: BackupStatusResponse, w: BinaryWriter): vo
   }
   if (m.status !== undefined) {
     w.byte(18);
-    const mark = w.fork(0);
+    const mark = w.fork(m.status.recordedSettings.length * 32 + 24);
     writeBackupStatus(m.status, w);
     w.join(mark);
   }
@@ -130,6 +130,8 @@ export interface BackupStatus {
   /** The timeline that the cluster has left because it holds another history, and when. Empty and 0 otherwise. */
   divergedFrom: string;
   divergedTime: number;
+  /** The last archiver's settings, also after a restore. Only Backup.Status reports them, from release 0.7.0 on. */
+  recordedSettings: Setting[];
 }
 
 export const BackupStatus: MessageType<BackupStatus> = {
@@ -152,6 +154,7 @@ export const BackupStatus: MessageType<BackupStatus> = {
     { name: "member", localName: "member", number: 10, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: BackupMember as MessageType<unknown>, enumType: undefined },
     { name: "diverged_from", localName: "divergedFrom", number: 11, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "diverged_time", localName: "divergedTime", number: 12, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "recorded_settings", localName: "recordedSettings", number: 13, kind: "message", repeated: true, bigint: false, oneof: undefined, messageType: Setting as MessageType<unknown>, enumType: undefined },
   ],
 };
 
@@ -169,6 +172,7 @@ function emptyBackupStatus(): BackupStatus {
     member: undefined,
     divergedFrom: "",
     divergedTime: 0,
+    recordedSettings: [],
   };
 }
 
@@ -189,6 +193,7 @@ function createBackupStatus(init?: Partial<BackupStatus>): BackupStatus {
     member: init.member,
     divergedFrom: init.divergedFrom ?? "",
     divergedTime: init.divergedTime ?? 0,
+    recordedSettings: init.recordedSettings ?? [],
   };
 }
 
@@ -245,6 +250,13 @@ function writeBackupStatus(m: BackupStatus, w: BinaryWriter): void {
     w.byte(96);
     w.uint64Number(m.divergedTime);
   }
+  for (let i = 0; i < m.recordedSettings.length; i++) {
+    const value = m.recordedSettings[i] as Setting;
+    w.byte(106);
+    const mark = w.fork(0);
+    Setting.write(value, w);
+    w.join(mark);
+  }
 }
 
 function readBackupStatus(r: BinaryReader, end: number, target?: BackupStatus): BackupStatus {
@@ -289,6 +301,10 @@ function readBackupStatus(r: BinaryReader, end: number, target?: BackupStatus): 
         break;
       case 96:
         m.divergedTime = r.uint64Number();
+        break;
+      case 106:
+        m.recordedSettings.push(Setting.read(r, r.enter()));
+        r.leave();
         break;
       default:
         r.skip(tag);

@@ -1,7 +1,15 @@
 /** Connects `--auto-join` to the configuration, the peer port and the backup archive. */
 import { resolve } from "node:path";
-import { chooseRestoreRevision } from "@kvorum/proto";
-import { shellQuote } from "@kvorum/proto/text";
+import {
+  chooseRestoreRevision,
+  type RecordedBackupSettings,
+} from "@kvorum/proto";
+import {
+  adviseResume,
+  formatResumeCaveat,
+  formatResumeCommand,
+  RESUME_CONDITION,
+} from "@kvorum/proto/text";
 import {
   AutoJoin,
   type AutoJoinOptions,
@@ -40,8 +48,8 @@ export function createAutoJoin(context: AutoJoinContext): AutoJoin {
   const initialData: InitialData = {
     observe: () => observeInitialData(config, env),
     async restore(token, workDirectory) {
-      await restore(config, env, token, workDirectory);
-      warnOfBackupSettings(config, env);
+      const recorded = await restore(config, env, token, workDirectory);
+      if (recorded !== undefined) warnOfBackupSettings(config, env, recorded);
     },
   };
   const settings = getSettings(config);
@@ -151,16 +159,19 @@ export async function holdsTimelines(url: StoreUrl, env: Env): Promise<boolean> 
   }
 }
 
-/** The revision is raised and marked compacted, because clients may have seen later ones. */
+/**
+ * The revision is raised and marked compacted, because clients may have seen later ones. Returns the settings of the
+ * source's continuous backup, if it had one.
+ */
 async function restore(
   config: Config,
   env: Env,
   token: string,
   workDirectory: string,
-): Promise<void> {
+): Promise<RecordedBackupSettings | undefined> {
   const { flags, name, dataDir, storageEngine, initialRestore: source } = config;
   const { log } = env;
-  if (source === undefined) return;
+  if (source === undefined) return undefined;
   const offline = await import("../offline/index.ts");
   const peerUrls = flags["initial-advertise-peer-urls"].map(({ text }) => text);
   const member = {
@@ -175,7 +186,8 @@ async function restore(
   if (source.kind === "file") {
     const bump = { bumpRevision: 0n, markCompacted: false, autoBump: true };
     const file = { snapshotPath: source.path, skipHashCheck: false, storageEngine };
-    return offline.restoreSnapshot({ ...member, ...bump, ...file });
+    await offline.restoreSnapshot({ ...member, ...bump, ...file });
+    return (await offline.describeSnapshot(source.path)).backupSettings;
   }
   const archive = await openRestoreArchive(config, env, source.url);
   try {
@@ -183,7 +195,7 @@ async function restore(
     const { timeline } = plan;
     const warn = (message: string): void => log.warn(message);
     if (plan.isSuspect) log.warn("the last verification of this timeline failed", { timeline });
-    const { revision, timeMs } = await archive.restoreDataDir(plan, {
+    const { revision, timeMs, backupSettings } = await archive.restoreDataDir(plan, {
       ...member,
       workDirectory,
       newRevision: chooseRestoreRevision(plan.highestRevision, env.clock.wallMs(), warn),
@@ -191,16 +203,26 @@ async function restore(
       warn,
     });
     log.info("restored the archive", { timeline, revision, time: formatTimestamp(timeMs) });
+    return backupSettings;
   } finally {
     archive.close();
   }
 }
 
 /** Backups do not resume by themselves, because a trial restore would then write to the production archive. */
-function warnOfBackupSettings({ backup, initialRestore }: Config, { log }: Env): void {
-  const url = backup.url ?? (initialRestore?.kind === "archive" ? initialRestore.url : undefined);
+function warnOfBackupSettings(
+  { backup }: Config,
+  { log }: Env,
+  recorded: RecordedBackupSettings,
+): void {
+  // The operator has chosen any location and recipients in the flags for the restored cluster.
+  const advice = adviseResume({
+    ...recorded,
+    ...(backup.url && { "backup-to": backup.url.text }),
+    ...(backup.recipients.length > 0 && { "backup-recipients": backup.recipients.join() }),
+  });
   const effect = backup.url === undefined ? "the cluster makes no backups" : "only the flags apply";
   log.warn(`backup settings from config set are not restored, so ${effect}`, {
-    remedy: `run \`kvorumctl config set backup-to ${shellQuote(url?.text ?? "URL")}\`; for an encrypted archive, add backup-recipients KEYS`,
+    remedy: `run \`${formatResumeCommand(advice)}\` ${RESUME_CONDITION}${formatResumeCaveat(advice)}`,
   });
 }

@@ -3,7 +3,7 @@
  * changes only when log entries are applied. It also holds the limits and protected prefixes.
  *
  * It is stored in etcd's `cluster` bucket, so backups include it. etcd ignores unknown keys in that bucket. The
- * settings of continuous backup must stay out of backups, so `BackupStore` holds those.
+ * settings of continuous backup must not apply to a restored cluster, so `BackupStore` holds those.
  */
 import { isBackupSetting, type SettingsChangeRequest } from "@kvorum/proto";
 import type { Backend } from "../storage/backend.ts";
@@ -16,6 +16,8 @@ export const clusterSettingsKey: Buffer = Buffer.from("kvorumSettings");
 export const MEMBER_SETTINGS_PREFIX = "member-settings/";
 /** Followed by a member's ID. It extends the prefix above, which release 0.5.0 also hides from its settings. */
 export const TRUST_RECORD_PREFIX: string = `${MEMBER_SETTINGS_PREFIX}/trust/`;
+/** Holds the archiver's settings, which the same prefix hides. */
+export const BACKUP_SETTINGS_RECORD: string = `${MEMBER_SETTINGS_PREFIX}/backup`;
 /** Followed by a host name or address that every member serves to clients. */
 export const SHARED_NAME_PREFIX = "shared-name/";
 
@@ -28,7 +30,7 @@ export class ClusterSettings {
   constructor(backend: Backend) {
     const stored = backend.get(buckets.cluster, clusterSettingsKey);
     this.#backend = backend;
-    this.#rawValues = stored === undefined ? new Map() : decode(stored);
+    this.#rawValues = stored === undefined ? new Map() : decodeSettings(stored);
     this.#values = parseSettings(this.#rawValues);
     this.#rules = parseRules(this.#rawValues);
   }
@@ -64,7 +66,7 @@ function encode(rawValues: RawSettings): Uint8Array {
   return Buffer.from(JSON.stringify(Object.fromEntries(rawValues)));
 }
 
-function decode(bytes: Uint8Array): RawSettings {
+export function decodeSettings(bytes: Uint8Array): RawSettings {
   const stored = JSON.parse(Buffer.from(bytes).toString()) as Readonly<Record<string, string>>;
   return new Map(Object.entries(stored));
 }

@@ -1,6 +1,7 @@
 /** `backup now`: requests a full snapshot and waits until it is archived. */
 import { type BackupProgress, BackupState, type BackupStatus, isTransient } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
+import { findResumeStep } from "../../advice/resume-backup.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import { addConnectionFlags } from "../../advice/member-advice.ts";
 import type { Command } from "../../command.ts";
@@ -60,9 +61,12 @@ export const backupNow: Command = async (context) => {
   const session = await context.session();
   await checkFormat(context, session.printer);
   await session.checkWritable();
-  if (!(await readBackupStatus(session, "continuous backup")).enabled) {
-    const text = `continuous backup is not enabled; run "${kvorumctl("config set", ["backup-to", "URL"])}", start the members with --backup-to, or use "snapshot save"`;
-    throw new CtlError(ExitCode.error, text);
+  const status = await readBackupStatus(session, "continuous backup");
+  if (!status.enabled) {
+    const remedy =
+      findResumeStep(status) ??
+      `run "${kvorumctl("config set", ["backup-to", "URL"])}", start the members with --backup-to, or use "snapshot save"`;
+    throw new CtlError(ExitCode.error, `continuous backup is not enabled; ${remedy}`);
   }
   const { index } = await session.call((options) => session.client.backup.snapshot(options));
   const spinner = await openSpinner(context.io, "waiting for the archiver");

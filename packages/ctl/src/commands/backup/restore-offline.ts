@@ -1,6 +1,7 @@
 /** `backup restore --data-dir` and `--output`, which need only the archive. */
 import { dirname } from "node:path";
 import { shellQuote } from "@kvorum/proto/text";
+import { offlineResumeLines } from "../../advice/resume-backup.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { CommandContext } from "../../command.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
@@ -55,7 +56,7 @@ function nextSteps({ name, dataDir, walDir, initialCluster }: DataDirTarget): st
   return [
     'For a cluster with TLS, run "kvorum init" on this directory before its first start.',
     'To keep the CA and the client certificates, use "kvorum init --restore" instead.',
-    "Next, start the member with its usual flags, including --backup-to:",
+    "Next, start the member with its usual flags, but a copy without --backup-to:",
     `  kvorum --name ${shellQuote(name)} --data-dir ${shellQuote(dataDir)}${wal}`,
     ...(names.size > 1
       ? [
@@ -65,8 +66,6 @@ function nextSteps({ name, dataDir, walDir, initialCluster }: DataDirTarget): st
           "Then add each of the other members:",
           `  ${kvorumctl("member invite", [], { name: "NAME", ...restored }).standalone()}`,
         ]),
-    "Backup settings from config set are not restored. Without --backup-to, set them again:",
-    `  ${kvorumctl("config set", ["backup-to", "URL"], restored).standalone()}    # for an encrypted archive, add: backup-recipients KEYS`,
   ];
 }
 
@@ -91,6 +90,7 @@ export async function restoreToDataDir(
     `Restored ${formatRestored(point)}, to ${dataDir}`,
     formatNewRevision(bump),
     ...nextSteps(target),
+    ...offlineResumeLines(point.backupSettings),
   ];
   return resultListing(lines, {
     ...sourceFields(source, point),

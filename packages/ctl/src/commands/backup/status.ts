@@ -1,5 +1,6 @@
 /** `backup status`: shows the archiver's report, and any problems with it or with the members that could take over. */
 import { BackupProgress, BackupState, type BackupStatus } from "@kvorum/proto";
+import { findResumeStep } from "../../advice/resume-backup.ts";
 import type { Command } from "../../command.ts";
 import { SilentExit } from "../../ctl-error.ts";
 import { examineMembers, membersJson } from "../../diagnosis/backup-members.ts";
@@ -25,11 +26,10 @@ import { badArguments } from "../shared/arguments.ts";
 import { readBackupStatus } from "../shared/read-backup-status.ts";
 import { formatPoint } from "../shared/result-listing.ts";
 
-const NOT_ENABLED: Finding = {
+const NOT_ENABLED: Omit<Finding, "next"> = {
   where: CLUSTER,
   severity: "warning",
   problem: "continuous backup is not enabled",
-  next: [ENABLE_STEP],
 };
 
 /** In these states, the restorable point is only what an earlier report claimed. */
@@ -85,7 +85,7 @@ async function collectBackupStates(session: Session): Promise<ClusterState> {
 }
 
 function examine(state: ClusterState, status: BackupStatus): readonly (Finding | Gap)[] {
-  if (!status.enabled) return [NOT_ENABLED];
+  if (!status.enabled) return [{ ...NOT_ENABLED, next: [findResumeStep(status) ?? ENABLE_STEP] }];
   return [...examineArchive(status, state.now), ...examineMembers(state, status, "warn")];
 }
 

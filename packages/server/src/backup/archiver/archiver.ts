@@ -17,7 +17,7 @@ import { formatId } from "../../membership/member.ts";
 import { withGap } from "../../state/backup-store.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { SnapshotFileStream } from "../../member/interfaces.ts";
-import type { BackupTarget } from "./backup-target.ts";
+import { type BackupTarget, getTargetSettings } from "./backup-target.ts";
 import { ArchiveMaintenance } from "./archive-maintenance.ts";
 import { reportTiming } from "./report-timing.ts";
 import { RetryingTask } from "./retrying-task.ts";
@@ -362,7 +362,7 @@ export class Archiver {
       if (!this.#isCurrent || position.index < progress.requiredSnapshotIndex) {
         return await target.store.delete([snapshot.name]);
       }
-      await publishSnapshot(target.store, snapshot);
+      await publishSnapshot(target.store, { ...snapshot, settings: getTargetSettings(target) });
       this.#countLateStart(position);
       const { index: snapshotIndex, revision, timeMs } = position;
       Object.assign(progress, { snapshotIndex, snapshotRevision: revision, snapshotTime: timeMs });

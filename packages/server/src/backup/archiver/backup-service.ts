@@ -14,7 +14,14 @@ import {
   BackupStatusResponse,
   EtcdError,
   GrpcCode,
+  type RecordedBackupSettings,
 } from "@kvorum/proto";
+import {
+  adviseResume,
+  formatResumeCaveat,
+  formatResumeCommand,
+  RESUME_CONDITION,
+} from "@kvorum/proto/text";
 import { type Caller, type GetCaller, MEMBER } from "../../auth/caller.ts";
 import { deriveTimelineId } from "../format/layout.ts";
 import { sleep } from "../../env/sleep.ts";
@@ -22,8 +29,14 @@ import { CAPABILITY_SINCE } from "../../lib/capabilities.ts";
 import { formatId } from "../../membership/member.ts";
 import { NONE } from "../../raft/messages.ts";
 import type { BackupChangeResult, BackupStore } from "../../state/backup-store.ts";
+import {
+  isRecorded,
+  readRecordedSettings,
+  toBriefSettings,
+  toRecordChange,
+} from "../../state/recorded-backup-settings.ts";
 import type { SnapshotFileStream } from "../../member/interfaces.ts";
-import type { BackupTarget } from "./backup-target.ts";
+import { type BackupTarget, getTargetSettings } from "./backup-target.ts";
 import { NONE_VALUE } from "../format/backup-values.ts";
 import { readReplayTimes } from "./archive-maintenance.ts";
 import { Archiver } from "./archiver.ts";
@@ -51,6 +64,7 @@ export class BackupService {
   readonly #standby: BackupStandby;
   readonly #lag = new LagTracker();
   readonly #proposing: RetryingTask;
+  readonly #recording: RetryingTask;
   /** `key` identifies the claim and the timeline that the archiver was started for. */
   #running:
     | { readonly archiver: Archiver; readonly key: string; readonly timeline: string }
@@ -73,6 +87,7 @@ export class BackupService {
     const { env } = options.deps;
     this.#options = options;
     this.#proposing = new RetryingTask({ name: "replicate the backup's progress", ...env });
+    this.#recording = new RetryingTask({ name: "record the backup's settings", ...env });
     this.#standby = new BackupStandby(options);
   }
 
@@ -121,6 +136,7 @@ export class BackupService {
     const isLacking = this.#since.lacking < nowMs && !this.#isAlone;
     const archiver = this.#running?.archiver;
     if (archiver === undefined) return this.#claimIfDue(target, nowMs, isLacking);
+    this.#recordSettings(archiver, target);
     // Silence lets a member that has the missing entries take over, once all know which entries those are.
     const isReported = archiver.progress.archivedIndex === this.#backup.progress.archivedIndex;
     if (!isLacking || mayGiveUp || !isReported) this.#reportIfDue(archiver, target, nowMs);
@@ -195,16 +211,25 @@ export class BackupService {
       hasQuorum && Promise.race([this.#standby.checks?.refresh(), timeout]),
     ]);
     const status = this.status(hasQuorum);
+    const recordedSettings = Object.entries(this.#recorded).map(([flag, value]) => ({
+      flag,
+      value,
+    }));
     return BackupStatusResponse.create({
-      status: { ...status, progress: { ...status.progress!, ...times } },
+      status: { ...status, recordedSettings, progress: { ...status.progress!, ...times } },
     });
   }
 
   async requestSnapshot(getCaller: GetCaller): Promise<BackupSnapshotResponse> {
     if (!this.#isEnabled) {
+      const advice = adviseResume(toBriefSettings(this.#recorded));
+      const remedy =
+        this.#backup.lineage === ""
+          ? "run `kvorumctl config set backup-to URL`, or start the members with --backup-to"
+          : `run \`${formatResumeCommand(advice)}\` ${RESUME_CONDITION}${formatResumeCaveat(advice)}`;
       throw new EtcdError(
         GrpcCode.FailedPrecondition,
-        "continuous backup is not enabled; run `kvorumctl config set backup-to URL`, or start the members with --backup-to",
+        `continuous backup is not enabled; ${remedy}`,
       );
     }
     const change = BackupChange.create({ requestSnapshot: true });
@@ -229,11 +254,20 @@ export class BackupService {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#stopArchiver();
-    await Promise.all([this.#stopping, this.#standby.stop(), this.#proposing.stop()]);
+    await Promise.all([
+      this.#stopping,
+      this.#standby.stop(),
+      this.#proposing.stop(),
+      this.#recording.stop(),
+    ]);
   }
 
   get #backup(): BackupStore {
     return this.#options.opened.state.backup;
+  }
+
+  get #recorded(): RecordedBackupSettings {
+    return readRecordedSettings(this.#options.opened.state.settings.rawValues) ?? {};
   }
 
   get #isEnabled(): boolean {
@@ -355,6 +389,17 @@ export class BackupService {
     this.#stoppingTimeline = running.timeline;
     this.#stopping = Promise.all([this.#stopping, running.archiver.stop()]).then(() => {
       if (this.#stoppingTimeline === running.timeline) this.#stoppingTimeline = undefined;
+    });
+  }
+
+  /** Waits until the archive has accepted the settings, so that a member without recipients cannot erase them. */
+  #recordSettings({ maintenance }: Archiver, target: BackupTarget): void {
+    const { opened, core } = this.#options;
+    if (!maintenance.isConnected || this.#backup.isLocal || this.#hasOldMember) return;
+    const settings = getTargetSettings(target);
+    if (isRecorded(opened.state.settings.rawValues, settings)) return;
+    this.#recording.run(async () => {
+      await core.proposals.submit("settingsChange", toRecordChange(settings), MEMBER);
     });
   }
 

@@ -2,10 +2,12 @@
  * Keeps this member ready to be the archiver: it follows the backup settings, retains the unarchived log while there is
  * a location, and tests that location.
  */
+import type { RecordedBackupSettings } from "@kvorum/proto";
 import { DirectoryStore } from "../store/directory-store.ts";
 import type { BackupStore } from "../../state/backup-store.ts";
 import type { FeatureHost } from "../../member/feature.ts";
-import type { BackupDeps } from "./backup-target.ts";
+import { readRecordedSettings, toBriefSettings } from "../../state/recorded-backup-settings.ts";
+import { type BackupDeps, type BackupTarget, getTargetSettings } from "./backup-target.ts";
 import { LOG_BYTES_MAX } from "../../member/snapshots/checkpointer.ts";
 import type { Archiver } from "./archiver.ts";
 import { LocationChecks } from "./location-checks.ts";
@@ -82,9 +84,25 @@ export class BackupStandby {
     this.#checks.tick(nowMs);
     const isInherited = record.rescued && location !== deps.backupSource?.flags.url?.text;
     const { idleMs } = reportTiming(Math.max(target.uploadIntervalMs, progress.uploadIntervalMs));
-    if (isInherited) this.#rescueGuard ??= new RescueGuard(deps.env, target.store, idleMs);
-    else this.#rescueGuard = undefined;
+    if (isInherited) {
+      this.#rescueGuard ??= new RescueGuard(
+        deps.env,
+        target.store,
+        idleMs,
+        this.#getInheritedSettings(target),
+      );
+    } else this.#rescueGuard = undefined;
     this.#rescueGuard?.tick(nowMs);
+  }
+
+  /** The survivor may lack flags that the last archiver had. */
+  #getInheritedSettings(target: BackupTarget): RecordedBackupSettings {
+    const shared = this.#backup.record.settings.map(({ flag, value }) => [flag, value] as const);
+    return toBriefSettings({
+      ...getTargetSettings(target),
+      ...readRecordedSettings(this.#parts.opened.state.settings.rawValues),
+      ...Object.fromEntries(shared),
+    });
   }
 
   async stop(): Promise<void> {

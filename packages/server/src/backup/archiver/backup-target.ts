@@ -1,10 +1,11 @@
+import type { RecordedBackupSettings } from "@kvorum/proto";
 import type { Env } from "../../env/env.ts";
 import { processVariables } from "../../env/process-usage.ts";
 import type { StoreUrl } from "../store/store-url.ts";
 import type { Encryptor } from "../format/cipher.ts";
 import type { RetentionPolicy } from "../format/retention.ts";
 import type { ObjectStore } from "../store/object-store.ts";
-import type { BackupValues } from "../format/backup-values.ts";
+import { type BackupValues, formatBackupValues } from "../format/backup-values.ts";
 
 /** Where and how this member archives, if it is chosen. */
 export interface BackupTarget {
@@ -55,4 +56,15 @@ async function openBackupTarget(
     uploadIntervalMs: settings.uploadIntervalMs,
     spoolBytesMax: settings.spoolBytes,
   };
+}
+
+export function getTargetSettings(target: BackupTarget): RecordedBackupSettings {
+  const { store, encryptor, retention } = target;
+  return formatBackupValues({
+    ...target,
+    url: { text: store.url },
+    recipients: encryptor?.recipients ?? [],
+    retentionMs: retention.ageMs,
+    retentionCount: retention.count,
+  });
 }

@@ -3,6 +3,14 @@
  * may be a rehearsal on a copy. A running cluster uploads at least one report per idle interval, so silence for longer
  * than that shows that the original is gone.
  */
+import type { RecordedBackupSettings } from "@kvorum/proto";
+import {
+  adviseResume,
+  formatResumeCaveat,
+  formatResumeCommand,
+  RESUME_CONDITION,
+  type ResumeAdvice,
+} from "@kvorum/proto/text";
 import { parseLogName, TIMELINES } from "../format/layout.ts";
 import type { Env } from "../../env/env.ts";
 import type { ObjectStore } from "../store/object-store.ts";
@@ -13,13 +21,20 @@ const MARGIN_MS = 15_000;
 
 export class RescueGuard {
   readonly #store: ObjectStore;
+  readonly #advice: ResumeAdvice;
   readonly #env: Env;
   readonly #waitMs: number;
   readonly #task: RetryingTask;
   #first: { readonly ends: ReadonlyMap<string, number>; readonly atMs: number } | undefined;
   #verdict: "silent" | "in use" | undefined;
 
-  constructor(env: Env, store: ObjectStore, idleReportMs: number) {
+  constructor(
+    env: Env,
+    store: ObjectStore,
+    idleReportMs: number,
+    settings: RecordedBackupSettings,
+  ) {
+    this.#advice = adviseResume(settings);
     this.#store = store;
     this.#env = env;
     this.#waitMs = idleReportMs + MARGIN_MS;
@@ -31,11 +46,12 @@ export class RescueGuard {
     const { url } = this.#store;
     if (this.#verdict === "silent") return undefined;
     const paused = "archiving is paused after a rescue";
-    const command = "`kvorumctl config set backup-to URL`";
+    const command = `\`${formatResumeCommand(this.#advice)}\``;
+    const caveat = formatResumeCaveat(this.#advice);
     if (this.#verdict === "in use") {
       return (
         `${paused}, because another cluster has written to ${url} since; to resume, run ${command} ` +
-        "with a new location for a rehearsal, or with this one once the other cluster is gone"
+        `once the other cluster is gone, and ${RESUME_CONDITION}; a rehearsal needs a new location${caveat}`
       );
     }
     const { error } = this.#task;
@@ -44,7 +60,7 @@ export class RescueGuard {
     const leftMs = (this.#first?.atMs ?? nowMs) + this.#waitMs - nowMs;
     return (
       `${paused}, and resumes in ${Math.max(1, Math.ceil(leftMs / 1000))}s unless another cluster writes to ${url}; ` +
-      `to resume at once, run ${command}`
+      `to resume at once, run ${command} ${RESUME_CONDITION}${caveat}`
     );
   }
 

@@ -70,7 +70,11 @@ export function overrideBackupValues(
 }
 
 /** Equal values produce equal strings. */
-export function formatBackupValues(values: BackupValues): Readonly<Record<BackupSetting, string>> {
+export function formatBackupValues(
+  values: Omit<BackupValues, "url" | "spoolBytes"> & {
+    readonly url: Pick<StoreUrl, "text"> | undefined;
+  },
+): Readonly<Record<BackupSetting, string>> {
   return {
     "backup-to": values.url?.text ?? NONE_VALUE,
     "backup-recipients": values.recipients.join() || NONE_VALUE,

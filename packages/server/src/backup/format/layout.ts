@@ -3,6 +3,7 @@
  * and two writers can choose the same name only for equivalent content, so no write needs to be conditional.
  */
 import { createHash } from "node:crypto";
+import type { RecordedBackupSettings } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
 import { yieldToEventLoop } from "../../env/sleep.ts";
 import { BadObjectError } from "./archive-error.ts";
@@ -53,6 +54,8 @@ export interface SnapshotManifest extends Position, Moment {
   readonly release: string;
   /** True if only the wall clock made the snapshot due. It then does not count toward a retention limit. */
   readonly isEarly?: boolean | undefined;
+  /** The archiver's settings. Absent before 0.7.0. */
+  readonly settings?: RecordedBackupSettings | undefined;
 }
 
 export interface SnapshotObject extends SnapshotManifest {

@@ -2,7 +2,7 @@
  * The CLI's interface to a backup archive. Methods reject with an error whose message is one line for the operator,
  * with the nearest restorable point where one exists. Times are milliseconds since the Unix epoch.
  */
-import type { KeyValue, RestorePurge, StorageEngine } from "@kvorum/proto";
+import type { KeyValue, RecordedBackupSettings, RestorePurge, StorageEngine } from "@kvorum/proto";
 import type { SnapshotContents } from "../../snapshot-file/offline/snapshot-contents.ts";
 import type { RestoreTarget } from "../format/restore-plan.ts";
 import type { RetentionPolicy } from "../format/retention.ts";
@@ -59,6 +59,8 @@ export interface RestoredPoint {
   readonly timeMs: number;
   readonly keys: number;
   readonly replayedEntries: number;
+  /** The latest known settings of the cluster that wrote the archive. Absent for a snapshot file. */
+  readonly backupSettings?: RecordedBackupSettings | undefined;
 }
 
 /** A restored state in temporary files. The caller must close it. */

@@ -28,11 +28,14 @@ import type {
   VerifyOptions,
 } from "./api.ts";
 import { ClockCheck } from "./clock-check.ts";
+import { findLatestSettings, type LatestSettings } from "./latest-settings.ts";
 import { planPrune } from "./plan-prune.ts";
 import { type ArchiveSource, openArchivedSnapshot, replayLog } from "./replay.ts";
 import type { ReplayedStore } from "./replayed-store.ts";
 import { createStoreDirectory, toRestoredState } from "./restored-state.ts";
 import { type Chain, findChains, verifyTimeline } from "./verify-timeline.ts";
+
+type ReplayPlan = RestorePlan & LatestSettings;
 
 interface Replayed {
   readonly store: ReplayedStore;
@@ -205,15 +208,19 @@ export class ArchiveReader implements BackupArchive {
   async #withFallback<T>(
     target: RestoreTarget,
     { warn }: ArchiveProgress,
-    restore: (plan: RestorePlan, excluded: ReadonlySet<string>) => Promise<T>,
+    restore: (plan: ReplayPlan, excluded: ReadonlySet<string>) => Promise<T>,
   ): Promise<T> {
     const excluded = new Set<string>();
     const causes: string[] = [];
     for (;;) {
-      const timelines = (await this.#list()).map((timeline) => withoutObjects(timeline, excluded));
+      const listed = await this.#list();
+      const timelines = listed.map((timeline) => withoutObjects(timeline, excluded));
       const plan = planRestore(timelines, target, causes[0]);
       try {
-        const result = await restore(plan, excluded);
+        const result = await restore(
+          { ...plan, ...findLatestSettings(listed, plan, this.url) },
+          excluded,
+        );
         for (const cause of causes) warn(`${cause}; restored from other objects`);
         return result;
       } catch (error) {
@@ -225,7 +232,7 @@ export class ArchiveReader implements BackupArchive {
   }
 
   async #replay(
-    plan: RestorePlan,
+    plan: ReplayPlan,
     excluded: ReadonlySet<string>,
     directory: string,
     options: ReplayOptions & Pick<DataDirOptions, "inspect">,
@@ -239,6 +246,7 @@ export class ArchiveReader implements BackupArchive {
     const placement = { directory, workDirectory: options.workDirectory, onRead };
     const store = await openArchivedSnapshot(this.#source, snapshot, placement);
     try {
+      const initialSettings = JSON.stringify(store.backupSettings);
       const range = { logs, afterIndex: snapshot.index, lastIndex, clocks, excluded, onRead };
       const result = await replayLog(this.#source, store, {
         ...target,
@@ -255,7 +263,12 @@ export class ArchiveReader implements BackupArchive {
         );
       }
       store.recordSource(timeline.id);
-      const { revision, keys } = store;
+      const hasNewerSettings =
+        plan.precedesReplay &&
+        store.backupSettings !== undefined &&
+        JSON.stringify(store.backupSettings) !== initialSettings;
+      if (!hasNewerSettings) store.recordBackupSettings(plan.settings);
+      const { revision, keys, backupSettings } = store;
       const timeMs = result.timeMs || snapshot.timeMs;
       const point = {
         timeline: timeline.id,
@@ -263,6 +276,7 @@ export class ArchiveReader implements BackupArchive {
         timeMs,
         keys,
         replayedEntries: result.entries,
+        backupSettings,
       };
       return { store, point, index: result.index, comparedHashes: result.comparedHashes };
     } catch (error) {

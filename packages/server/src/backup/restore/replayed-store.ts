@@ -9,6 +9,7 @@ import {
   EtcdError,
   KeyValue,
   RangeRequest,
+  type RecordedBackupSettings,
   type RestorePurge,
 } from "@kvorum/proto";
 import { openSnapshotStream, type SnapshotStream } from "../../snapshot-file/snapshot-stream.ts";
@@ -37,6 +38,7 @@ import {
   readStateContents,
   type SnapshotContents,
 } from "../../snapshot-file/offline/snapshot-contents.ts";
+import { readRecordedSettings, toRecordChange } from "../../state/recorded-backup-settings.ts";
 
 /** A compaction pauses above this many pending bytes. */
 const CHECKPOINT_BYTES = COMPACTION_PENDING_BYTES_MAX;
@@ -151,6 +153,14 @@ export class ReplayedStore {
   async *range(key: Uint8Array, rangeEnd: Uint8Array): AsyncGenerator<readonly KeyValue[]> {
     const request = RangeRequest.create({ key, rangeEnd });
     for await (const { kvs } of rangeStream(this.#state.store, request, PAGE_BYTES)) yield kvs;
+  }
+
+  get backupSettings(): RecordedBackupSettings | undefined {
+    return readRecordedSettings(this.#state.settings.rawValues);
+  }
+
+  recordBackupSettings(settings: RecordedBackupSettings): void {
+    this.#state.settings.change(toRecordChange(settings));
   }
 
   /** Records that the state was restored from this timeline. */

@@ -6,7 +6,11 @@
 import { SettingsChangeRequest } from "@kvorum/proto";
 import { MEMBER } from "../../auth/caller.ts";
 import type { Member } from "../../member/member.ts";
-import { MEMBER_SETTINGS_PREFIX, TRUST_RECORD_PREFIX } from "../../state/cluster-settings.ts";
+import {
+  BACKUP_SETTINGS_RECORD,
+  MEMBER_SETTINGS_PREFIX,
+  TRUST_RECORD_PREFIX,
+} from "../../state/cluster-settings.ts";
 import type { SavedSettings } from "./protocol.ts";
 
 /** Names do not repeat in an autoscaling group. */
@@ -29,7 +33,7 @@ export async function writeSettingsRecord(
   const current = core.members.map((member) => MEMBER_SETTINGS_PREFIX + member.name);
   const oldest = [...rawValues.keys()]
     .filter((key) => key.startsWith(MEMBER_SETTINGS_PREFIX) && !current.includes(key))
-    .filter((key) => !key.startsWith(TRUST_RECORD_PREFIX))
+    .filter((key) => !key.startsWith(TRUST_RECORD_PREFIX) && key !== BACKUP_SETTINGS_RECORD)
     .slice(0, -FORMER_MEMBERS_MAX);
   const change =
     value === undefined ? { unset: [flag] } : { set: [{ flag, value }], unset: oldest };

@@ -1,9 +1,17 @@
 /** Reads where a snapshot file comes from, without reading its keys or verifying its digest. */
-import { PROVENANCE_END, readProvenance, type SnapshotProvenance } from "@kvorum/proto";
+import {
+  PROVENANCE_END,
+  readProvenance,
+  type RecordedBackupSettings,
+  type SnapshotProvenance,
+} from "@kvorum/proto";
 import type { FileSystem } from "../../env/file-system.ts";
 import { FileSource } from "../../env/random-access-source.ts";
 import { asBuffer } from "../../lib/bytes.ts";
 import { decodeMember } from "../../membership/member-codec.ts";
+import { backupOriginKey } from "../../state/backup-store.ts";
+import { clusterSettingsKey, decodeSettings } from "../../state/cluster-settings.ts";
+import { readRecordedSettings } from "../../state/recorded-backup-settings.ts";
 import { ImageReader } from "../bolt/image-reader.ts";
 import { META_KEY } from "../buckets/meta-bucket.ts";
 import { BUCKET_NAME } from "../buckets/names.ts";
@@ -24,6 +32,8 @@ export interface SnapshotDescription {
   /** The last applied Raft entry. */
   readonly index: number;
   readonly isAuthEnabled: boolean;
+  /** Present if the cluster had continuous backup. Empty in files of releases before 0.7.0. */
+  readonly backupSettings?: RecordedBackupSettings;
 }
 
 export async function readDescription(fs: FileSystem, path: string): Promise<SnapshotDescription> {
@@ -33,6 +43,7 @@ export async function readDescription(fs: FileSystem, path: string): Promise<Sna
     const head = asBuffer(await source.read(0, PROVENANCE_END));
     const members = [...(await readBucket(image, BUCKET_NAME.members))].map(toMember);
     const index = (await readBucket(image, BUCKET_NAME.meta)).get(META_KEY.consistentIndex);
+    const backupSettings = findBackupSettings(await readBucket(image, BUCKET_NAME.cluster));
     return {
       // A file without a digest may have been modified since it was saved.
       provenance: hasDigest(source.size) ? readProvenance(head) : undefined,
@@ -40,6 +51,7 @@ export async function readDescription(fs: FileSystem, path: string): Promise<Sna
       removedMemberIds: [...(await readBucket(image, BUCKET_NAME.membersRemoved)).keys()],
       index: index?.length === 8 ? Number(index.readBigUInt64BE()) : 0,
       isAuthEnabled: (await readBucket(image, BUCKET_NAME.auth)).get("authEnabled")?.[0] === 1,
+      ...(backupSettings && { backupSettings }),
     };
   } finally {
     await source.close();
@@ -64,4 +76,10 @@ function toMember([id, record]: [string, Buffer]): SnapshotMember {
   } catch {
     return { id, name: "", peerUrls: [] };
   }
+}
+
+function findBackupSettings(cluster: Map<string, Buffer>): RecordedBackupSettings | undefined {
+  if (!cluster.has(backupOriginKey.toString())) return undefined;
+  const stored = cluster.get(clusterSettingsKey.toString());
+  return (stored && readRecordedSettings(decodeSettings(stored))) ?? {};
 }
