@@ -38,7 +38,10 @@ async function startOriginal(t: TestContext, source: "flags" | "config set", siz
   // Only the log after the snapshot has these.
   if (source === "config set") await set(LIMITS);
   await ctl.out("put", "a", SECRET);
-  await waitFor(async () => /to +revision 2\b/.test(await ctl.out("backup", "status")), "the upload");
+  await waitFor(
+    async () => /to +revision 2\b/.test(await ctl.out("backup", "status")),
+    "the upload",
+  );
   const stopAndDropFlags = async (): Promise<void> => {
     await member.stop();
     for (const name of Object.keys(settings)) Reflect.deleteProperty(member.flags, name);
@@ -97,7 +100,10 @@ test("a restore to an early point resumes the latest settings", async (t) => {
   const { ctl, fromArchive, restore } = await startOriginal(t, "config set");
   await ctl.out("put", "a", "later");
   await ctl.out("config", "set", "backup-retention", "365d");
-  await waitFor(async () => (await ctl.out("backup", "status", "-w", "json")).includes("8760h"), "the change");
+  await waitFor(
+    async () => (await ctl.out("backup", "status", "-w", "json")).includes("8760h"),
+    "the change",
+  );
   await ctl.out("backup", "now");
   assert.match(await restore(...fromArchive, "--to", "2"), / backup-retention 8760h /);
   assert.match(await ctl.out("status"), / backup-retention 8760h /);

@@ -229,6 +229,10 @@ test("--live --prefix writes back one prefix, and skips keys whose lease is gone
   const line = `backup restore --live --prefix /app/ --to ${early}`;
   assert.match(await out(`${line} --dry-run`), /^~ \/app\/a\n\+ \/app\/b\n- \/app\/c\n/);
   assert.equal(await contents(), LATE);
+  const { stderr } = await runner.run(line, ENV);
+  assert.notEqual(await contents(), LATE);
+  await out(/previous state: kvorumctl (.*)/.exec(stderr)![1]!);
+  assert.equal(await contents(), LATE);
   await out(line);
   assert.equal(await contents(), "/app/a 1 /app/b 1 /other 2");
   const { ID } = await client.lease.grant({ TTL: 600 });

@@ -19,7 +19,11 @@ export function paste(command: string, options: RunOptions = {}): Promise<RunRes
 }
 
 /** Pastes the command that contains `words`, which must succeed. */
-export async function follow(output: string, words: string, options?: RunOptions): Promise<RunResult> {
+export async function follow(
+  output: string,
+  words: string,
+  options?: RunOptions,
+): Promise<RunResult> {
   const command = findCommand(output, words);
   const result = await paste(command, options);
   assert.equal(result.code, 0, `${command}\n${result.stdout}${result.stderr}`);

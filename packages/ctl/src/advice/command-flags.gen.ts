@@ -142,7 +142,7 @@ export interface CommandFlags {
   "tree": "prefix" | "separator" | "depth";
   "txn": "interactive";
   "ui": "read-only" | "decode" | "show-secrets" | "show-managed-fields" | "prefix" | "separator";
-  "undo": "prefix" | "to" | "dry-run" | "diff" | "decode" | "show-secrets" | "show-managed-fields" | "yes" | "only-deleted" | "include-leased" | "without-lease";
+  "undo": "prefix" | "to" | "until" | "dry-run" | "diff" | "decode" | "show-secrets" | "show-managed-fields" | "yes" | "only-deleted" | "include-leased" | "without-lease";
   "user add": "interactive" | "new-user-password" | "no-password";
   "user delete": never;
   "user get": "detail";

@@ -1,4 +1,5 @@
 /** A command that kvorumctl advises the user to run. The compiler checks its name and flags against the command specs. */
+import { toBytes } from "@kvorum/proto/go";
 import { shellQuote } from "@kvorum/proto/text";
 import { toEnvName } from "../grammar/environment.ts";
 import { CONTEXT_FLAGS } from "../grammar/global-flags.ts";
@@ -26,6 +27,16 @@ interface Parts {
 /** Released advice spells these flags with "=". */
 const JOINED_FLAGS = ["endpoints", "command-timeout"];
 const NO_CONNECTION: ConnectionFlags = { variables: {}, flags: {} };
+
+/** Writes an unprintable argument with the shell's dollar-single-quotes. */
+function quoteArgument(text: string): string {
+  // Output escapes these characters, or a terminal alters them, so they would not survive a paste.
+  if (!/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}]/u.test(text)) return shellQuote(text);
+  const escaped = Buffer.from(toBytes(text))
+    .toString("latin1")
+    .replaceAll(/[^ -~]|['\\!]/g, (byte) => `\\${byte.charCodeAt(0).toString(8).padStart(3, "0")}`);
+  return `$'${escaped}'`;
+}
 
 export function formatFlags(flags: FlagTexts): string[] {
   return Object.entries(flags).map(([name, value]) => {
@@ -76,7 +87,7 @@ export class SuggestedCommand {
     const connection = isStandalone ? NO_CONNECTION : getConnectionFlags("endpoints" in own);
     // The command's own flags come first, and take precedence.
     const flags = { ...own, ...connection.flags, ...own };
-    const quoted = args.map(shellQuote);
+    const quoted = args.map(quoteArgument);
     const words = args.some((argument) => /^-./s.test(argument))
       ? [...formatFlags(flags), "--", ...quoted]
       : [...quoted, ...formatFlags(flags), ...(program === undefined ? [] : ["--", program])];

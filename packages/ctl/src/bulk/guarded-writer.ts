@@ -3,7 +3,13 @@
  * were read. Each change is atomic, so an interrupted run never leaves one partially applied.
  */
 import { compare } from "@kvorum/client";
-import { type KeyValue, type RequestOp, TxnRequest } from "@kvorum/proto";
+import {
+  EtcdError,
+  isOutcomeUnknown,
+  type KeyValue,
+  type RequestOp,
+  TxnRequest,
+} from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { formatKey } from "../printers/format-key.ts";
@@ -75,6 +81,11 @@ export class GuardedWriter<S extends Step> {
   #size = { guards: 0, operations: 0, bytes: 0 };
   /** The revision of the newest transaction; 0 before the first. */
   revision = 0;
+  /** True if a transaction has failed, but may have been applied. */
+  isUncertain = false;
+  /** The revision of the oldest transaction; 0 if the response to any of them was lost. */
+  firstRevision: number = Infinity;
+  transactions = 0;
 
   constructor(store: Store, onWritten: (steps: readonly S[]) => void = () => undefined) {
     this.#store = store;
@@ -115,12 +126,25 @@ export class GuardedWriter<S extends Step> {
   }
 
   async #write(steps: readonly S[]): Promise<void> {
+    let mayBeApplied = false;
+    try {
+      await this.#commit(steps, (error) => {
+        mayBeApplied ||= !(error instanceof EtcdError) || isOutcomeUnknown(error);
+        throw error;
+      });
+    } catch (error) {
+      this.isUncertain ||= mayBeApplied;
+      throw error;
+    }
+  }
+
+  async #commit(steps: readonly S[], onFailedAttempt: (error: unknown) => never): Promise<void> {
     const { client, call } = this.#store;
     const request = buildTxnRequest(steps);
     let attempts = 0;
     const response = await call((options) => {
       attempts++;
-      return client.kv.txn(request, options);
+      return client.kv.txn(request, options).catch(onFailedAttempt);
     });
     if (!response.succeeded) {
       const guards = steps.flatMap((step) => step.guards);
@@ -136,6 +160,9 @@ export class GuardedWriter<S extends Step> {
       }
     }
     this.revision = Math.max(this.revision, response.header?.revision ?? 0);
+    const written = response.succeeded ? (response.header?.revision ?? 0) : 0;
+    this.firstRevision = Math.min(this.firstRevision, written);
+    this.transactions++;
     this.#onWritten(steps);
   }
 }

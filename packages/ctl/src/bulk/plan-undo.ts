@@ -3,7 +3,7 @@ import type { KeyValue } from "@kvorum/proto";
 import type { ProgressBar } from "../io/progress.ts";
 import type { KeyRange } from "../input/key-range.ts";
 import { readPages, type Store } from "../keyspace/pages.ts";
-import { diffRanges, hasSameValue } from "../history/diff-ranges.ts";
+import { type Difference, diffRanges, hasSameValue } from "../history/diff-ranges.ts";
 import type { History, HistoryPage } from "../history/history.ts";
 import { IncompleteRanges } from "../history/incomplete-ranges.ts";
 import { ConcurrentModificationError } from "./guarded-writer.ts";
@@ -15,6 +15,8 @@ export interface UndoRequest {
   readonly history: History;
   readonly range: KeyRange;
   readonly revision: number;
+  /** If set, skips the keys that differ from their state at this revision. */
+  readonly until?: number | undefined;
   /** If set, the key's mod revision must equal this value; 0 means that the key must not exist. */
   readonly modRevision?: number | undefined;
   /** If a key's lease has expired or been revoked, restores the key with no lease. */
@@ -31,19 +33,39 @@ const hasSameValueAndLease = (a: KeyValue, b: KeyValue): boolean =>
 export function planUndo(
   plan: Plan,
   store: Store,
-  { history, revision, ...request }: UndoRequest,
+  { history, revision, until, ...request }: UndoRequest,
   bar?: ProgressBar,
 ): Promise<SkippedKeys> {
   const incomplete = new IncompleteRanges(revision);
   const pages = history.pages(request.range, { revision });
-  return planWriteBack(plan, store, { ...request, pages, incomplete }, bar);
+  const expected =
+    until === undefined ? undefined : history.pages(request.range, { revision: until });
+  return planWriteBack(plan, store, { ...request, pages, expected, incomplete }, bar);
 }
 
-export interface WriteBackRequest extends Omit<UndoRequest, "history" | "revision"> {
+export interface WriteBackRequest extends Omit<UndoRequest, "history" | "revision" | "until"> {
   /** The state to restore, in key order. */
   readonly pages: AsyncIterable<HistoryPage>;
   /** By default the state is complete, so every key that it lacks is deleted. */
   readonly incomplete?: IncompleteRanges;
+  /** If set, skips the keys that differ from this state. */
+  readonly expected?: AsyncIterable<HistoryPage> | undefined;
+}
+
+/** Returns a function that tells whether a key's current version equals that in the pages. Keys must ascend. */
+function createMatcher(
+  pages: AsyncIterable<HistoryPage>,
+): (difference: Difference) => Promise<boolean> {
+  const versions = (async function* () {
+    for await (const { kvs } of pages) yield* kvs;
+  })();
+  let next: IteratorResult<KeyValue, void> | undefined;
+  return async ({ key, before: current }) => {
+    next ??= await versions.next();
+    while (!next.done && Buffer.compare(next.value.key, key) < 0) next = await versions.next();
+    if (next.done || Buffer.compare(next.value.key, key) > 0) return current === undefined;
+    return current !== undefined && hasSameValueAndLease(current, next.value);
+  };
 }
 
 export async function planWriteBack(
@@ -57,6 +79,7 @@ export async function planWriteBack(
   const leases = new LiveLeases(store);
   const skipped = new SkippedKeys(incomplete);
   plan.skipped = skipped;
+  const isExpected = request.expected && createMatcher(request.expected);
   const currentPages = readPages(store, range);
   const historicalPages = incomplete.track(pages);
   for await (const difference of diffRanges(currentPages, historicalPages, hasSameValueAndLease)) {
@@ -64,7 +87,8 @@ export async function planWriteBack(
     if (modRevision !== undefined && modRevision !== (current?.modRevision ?? 0)) {
       throw new ConcurrentModificationError([key]);
     }
-    if (onlyDeleted === true && current !== undefined) {
+    const isNewer = isExpected !== undefined && !(await isExpected(difference));
+    if (isNewer || (onlyDeleted === true && current !== undefined)) {
       skipped.newer.add(key);
       continue;
     }

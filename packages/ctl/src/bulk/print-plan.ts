@@ -14,9 +14,16 @@ import { printStreamed } from "../printers/print-streamed.ts";
 import { loadSecretWarning } from "../session/secret-warning.ts";
 import type { Listing } from "../report.ts";
 import type { Edit, Plan } from "./plan.ts";
+import type { WayBack } from "./way-back.ts";
 import type { WriteOutcome } from "./write-plan.ts";
 
 type VisibleEdit = Edit & { readonly action: keyof typeof SIGNS };
+
+interface Written {
+  /** The revision of the last change; 0 if there was none. */
+  readonly revision: number;
+  readonly wayBack?: WayBack | undefined;
+}
 
 const SIGNS = { create: "+", change: "~", delete: "-" } as const;
 const COLORS = { create: "good", change: "strong", delete: "bad" } as const;
@@ -69,12 +76,13 @@ function formatSummary({ counts, unchanged, skipped }: Plan, isDryRun: boolean):
   return parts.join(", ");
 }
 
-/** `revision` is the revision of the last change, 0 if there was none, or undefined in a dry run. */
-function getTotals({ counts, unchanged, skipped }: Plan, revision: number | undefined) {
+/** `written` is undefined in a dry run. */
+function getTotals({ counts, unchanged, skipped }: Plan, written: Written | undefined) {
   const skippedFields = skipped?.fields;
   return {
-    ...(revision ? { revision } : {}),
-    dryRun: revision === undefined,
+    ...(written?.revision ? { revision: written.revision } : {}),
+    ...written?.wayBack,
+    dryRun: written === undefined,
     created: counts.create,
     changed: counts.change,
     deleted: counts.delete,
@@ -85,14 +93,14 @@ function getTotals({ counts, unchanged, skipped }: Plan, revision: number | unde
 
 export function planReport(
   plan: Plan,
-  revision: number | undefined,
+  written: Written | undefined,
   changes: readonly Fields[],
 ): Listing {
   return {
     kind: "listing",
-    lines: () => [formatSummary(plan, revision === undefined)],
+    lines: () => [formatSummary(plan, written === undefined)],
     table: () => ({ header: ["action", "key"], rows: changes.map(toRow) }),
-    json: () => ({ ...getTotals(plan, revision), changes }),
+    json: () => ({ ...getTotals(plan, written), changes }),
   };
 }
 
@@ -125,7 +133,7 @@ async function* fieldBatches(
 async function printDocument(
   context: CommandContext,
   plan: Plan,
-  revision: number | undefined,
+  written: Written | undefined,
   decoder: Decoder | undefined,
 ): Promise<void> {
   const { flags, io, print, session } = context;
@@ -134,7 +142,7 @@ async function printDocument(
   // On a terminal, `--output json` is indented.
   const isIndented = output === "json" && io.columns !== undefined;
   if (format === "yaml" || (format === "json" && !isIndented)) {
-    const head = getTotals(plan, revision);
+    const head = getTotals(plan, written);
     return printStreamed(io, format, {
       head,
       name: "changes",
@@ -143,19 +151,22 @@ async function printDocument(
   }
   const batches: Fields[][] = [];
   for await (const batch of fieldBatches(context, plan, decoder)) batches.push(batch);
-  return print(planReport(plan, revision, batches.flat()));
+  return print(planReport(plan, written, batches.flat()));
 }
 
 /** Prints a dry run if `outcome` is undefined. After a failure, only the text format lists the applied changes. */
 export async function printPlan(
   context: CommandContext,
   plan: Plan,
-  { outcome, decoder }: { readonly outcome?: WriteOutcome; readonly decoder?: Decoder | undefined },
+  {
+    outcome,
+    decoder,
+  }: { readonly outcome?: WriteOutcome & Written; readonly decoder?: Decoder | undefined },
 ): Promise<void> {
   const { print, session } = context;
   const isComplete = outcome?.failure === undefined;
   if ((await session()).printer.format !== "simple") {
-    if (isComplete) await printDocument(context, plan, outcome?.revision, decoder);
+    if (isComplete) await printDocument(context, plan, outcome, decoder);
     return;
   }
   const diffValues = plan.keepsPrevious ? await loadValueDiff(decoder) : undefined;
@@ -164,5 +175,5 @@ export async function printPlan(
       edits.flatMap((edit) => formatEdit(edit, diffValues, style));
     await print({ kind: "listing", lines, json: () => undefined });
   }
-  if (isComplete) await print(planReport(plan, outcome?.revision, []));
+  if (isComplete) await print(planReport(plan, outcome, []));
 }

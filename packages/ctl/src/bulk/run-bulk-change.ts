@@ -26,6 +26,14 @@ import type { Io } from "../io/io.ts";
 import { type BackoffOptions, withBackoff } from "../keyspace/back-off.ts";
 import { checkProtections } from "./protections.ts";
 import { pause } from "../io/pause.ts";
+import { OPERATIONS_MAX } from "./txn-size.ts";
+import {
+  findWayBack,
+  formatWayBack,
+  readPreviousRevision,
+  type UndoScope,
+  type WayBack,
+} from "./way-back.ts";
 
 export interface BulkChange {
   /** Builds the plan and must not write. It is called again with a new plan if its read revision is compacted. */
@@ -36,6 +44,8 @@ export interface BulkChange {
   readonly resumeHint?: () => string;
   /** Returns the report to print instead of the list of changes. Not used in a dry run. */
   readonly summary?: (totals: Totals) => Report;
+  /** If set, a change that is written reports the command that reverts it. */
+  readonly undo?: UndoScope | undefined;
 }
 
 export interface Totals {
@@ -43,6 +53,7 @@ export interface Totals {
   readonly unchanged: number;
   /** The revision of the last change; 0 if there was none. */
   readonly revision: number;
+  readonly wayBack?: WayBack | undefined;
 }
 
 /** Rejects `--diff` without `--dry-run`, because a user could mistake the real run for a preview. */
@@ -106,21 +117,31 @@ function backoffNotice(io: Io): () => void {
 }
 
 /** Fails before any write if the output format cannot render the result. */
-async function checkOutputFormat(context: CommandContext, { summary }: BulkChange): Promise<void> {
+async function checkOutputFormat(
+  context: CommandContext,
+  { summary, undo }: BulkChange,
+): Promise<void> {
   const { path, flags, session } = context;
   const printer = await choosePrinter(path, flags, (await session()).flags);
+  const written = { revision: 1, wayBack: undo && { previousRevision: 1, undoCommand: "" } };
   const sample =
-    summary?.({ changes: 1, unchanged: 0, revision: 1 }) ?? planReport(new Plan(), 1, []);
+    summary?.({ changes: 1, unchanged: 0, ...written }) ?? planReport(new Plan(), written, []);
   printer.print(sample, new Output());
 }
 
 async function write(
   context: CommandContext,
-  { summary, resumeHint = () => "run the command again" }: BulkChange,
+  { summary, undo, resumeHint = () => "run the command again" }: BulkChange,
   { plan, store, backoff }: { plan: Plan; store: Store; backoff: BackoffOptions },
 ): Promise<void> {
   const { io, print } = context;
   io.ignoreClosedPipes?.();
+  const previous =
+    undo && plan.bounds && (await readPreviousRevision(withBackoff(store, backoff), plan));
+  // A process that is killed between two transactions prints nothing more.
+  if (undo?.isAlwaysPrinted === true && plan.length > OPERATIONS_MAX) {
+    io.err(`The keys' current state is revision ${previous}\n`);
+  }
   const interruption = trapSignals();
   const { signal } = interruption;
   // A second signal terminates the process immediately.
@@ -133,8 +154,19 @@ async function write(
   );
   interruption.release();
   const { count, revision, failure } = outcome;
-  if (summary === undefined) await printPlan(context, plan, { outcome });
-  else if (!failure) await print(summary({ changes: count, unchanged: plan.unchanged, revision }));
+  const wayBack = previous === undefined ? undefined : findWayBack(plan, undo!, previous, outcome);
+  const totals = { changes: count, unchanged: plan.unchanged, revision, wayBack };
+  try {
+    if (summary === undefined) await printPlan(context, plan, { outcome: { ...outcome, wayBack } });
+    else if (!failure) await print(summary(totals));
+  } finally {
+    const hasReplaced = plan.counts.change + plan.counts.delete > 0;
+    const isOfInterest =
+      hasReplaced && (failure !== undefined || (io.stderrIsTTY && io.isQuiet !== true));
+    if (wayBack !== undefined && (undo!.isAlwaysPrinted === true || isOfInterest)) {
+      for (const line of formatWayBack(wayBack, outcome)) io.err(`${line}\n`);
+    }
+  }
   const error =
     failure && partialWriteError(failure.error, { count, total: plan.length, resumeHint });
   if (signal.aborted) {

@@ -33,7 +33,7 @@ export class SkippedKeys {
   readonly leaseExpired: KeySample = new KeySample();
   /** Existing keys whose state at the target revision is unknown. */
   readonly noHistory: KeySample = new KeySample();
-  /** Existing keys that `--only-deleted` keeps. */
+  /** Existing keys that `--only-deleted` keeps, and keys that have changed since `--until`. */
   readonly newer: KeySample = new KeySample();
   /** The ranges that may have held keys that cannot be restored. */
   readonly incomplete: IncompleteRanges;

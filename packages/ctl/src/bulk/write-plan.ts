@@ -2,7 +2,8 @@ import type { Store } from "../keyspace/pages.ts";
 import { GuardedWriter, type Step } from "./guarded-writer.ts";
 import { type Plan, toStep } from "./plan.ts";
 
-export interface WriteOutcome {
+export interface WriteOutcome
+  extends Readonly<Pick<GuardedWriter<Step>, "firstRevision" | "transactions" | "isUncertain">> {
   /** Holds 1 at the index of each applied change. Transactions run concurrently, so a failure may leave gaps. */
   readonly applied: Uint8Array;
   readonly count: number;
@@ -44,5 +45,6 @@ export async function writePlan(
     failure = { error };
     await writer.abort();
   }
-  return { applied, count, revision: writer.revision, failure };
+  const { revision, firstRevision, transactions, isUncertain } = writer;
+  return { applied, count, revision, firstRevision, transactions, isUncertain, failure };
 }

@@ -1,9 +1,6 @@
 /** Connects `--auto-join` to the configuration, the peer port and the backup archive. */
 import { resolve } from "node:path";
-import {
-  chooseRestoreRevision,
-  type RecordedBackupSettings,
-} from "@kvorum/proto";
+import { chooseRestoreRevision, type RecordedBackupSettings } from "@kvorum/proto";
 import {
   adviseResume,
   formatResumeCaveat,

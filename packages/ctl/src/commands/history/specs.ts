@@ -137,7 +137,8 @@ export const undo: CommandSpec = {
   short: "Revert keys to an earlier state",
   long: `Revert the last change to a key. With --to, restore a key or prefix to its state at that time or revision:
 keys deleted since then are recreated, and keys created since then are deleted. --only-deleted
-recreates the deleted keys and changes nothing else.
+recreates the deleted keys and changes nothing else. --until reverts only the changes up to that point, and keeps
+the keys that have changed since.
 
 --prefix skips keys that have a live lease, or had one at that time that is still live. They may be locks:
 deleting a held lock admits a second holder, and recreating a released one blocks everyone. --include-leased
@@ -161,6 +162,11 @@ ${TIME_SYNTAX_HELP}`,
   flags: [
     PREFIX,
     { name: "to", kind: "string", usage: "time or revision to restore" },
+    {
+      name: "until",
+      kind: "string",
+      usage: "keep the keys that changed after this time or revision",
+    },
     ...BULK_CHANGE_FLAGS,
     ...WRITE_BACK_FLAGS,
   ],

@@ -2,6 +2,7 @@
 import { planUndo, type UndoRequest } from "../../bulk/plan-undo.ts";
 import { checkPreviewFlags, runBulkChange } from "../../bulk/run-bulk-change.ts";
 import type { SkippedKeys } from "../../bulk/skipped-keys.ts";
+import { EMPTY_PREFIX_WARNING } from "../../bulk/way-back.ts";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -91,7 +92,11 @@ export const undo: Command = async (context) => {
   }
   const to = optionalTimeFlag(flags, "to");
   if (!isOneKey && to === undefined) throw badArguments("undo --prefix requires --to");
+  const until = optionalTimeFlag(flags, "until");
+  if (until !== undefined && to === undefined) throw badArguments("--until requires --to");
   checkPreviewFlags(context);
+  const isAllKeys = args[0] === "";
+  if (isAllKeys) io.err(`${EMPTY_PREFIX_WARNING}\n`);
   const openSession = await session();
   const history = await openHistory(await redirectFromShadow(openSession), range);
   const target = await resolveTarget(openSession, { history, range }, to);
@@ -99,11 +104,14 @@ export const undo: Command = async (context) => {
     history,
     range,
     ...target,
+    until: until && (await history.resolve(until)).revision,
     withoutLease: flags.bool("without-lease"),
     onlyDeleted: flags.bool("only-deleted"),
     // A user who names one key means that key, as with `put` and `del`.
     includeLeased: isOneKey || flags.bool("include-leased"),
   };
+  if ((request.until ?? Infinity) < target.revision)
+    throw badArguments("--until precedes --to; swap them");
   let notes: string[] = [];
   await runBulkChange(context, {
     plan: async (plan, store, bar) => {
@@ -121,6 +129,9 @@ export const undo: Command = async (context) => {
       if (isOneKey) await rejectIfPrefix(store, args[0]!, history);
     },
     resumeHint: () => `run undo again with --to ${target.revision}`,
+    undo: isOneKey
+      ? undefined
+      : { prefix: args[0], includeLeased: request.includeLeased, isAlwaysPrinted: isAllKeys },
   });
   for (const note of notes) io.err(`${note}\n`);
   return undefined;

@@ -59,12 +59,12 @@ async function rejectKeysOutside(file: KeyFile, prefix: Uint8Array | undefined):
   }
 }
 
-function importReport({ changes: written, unchanged, revision }: Totals): Report {
+function importReport({ changes: written, unchanged, revision, wayBack }: Totals): Report {
   const text = `${formatKeyCount(written)} imported`;
   return {
     kind: "listing",
     lines: () => [unchanged === 0 ? text : `${text}, ${unchanged} unchanged`],
-    json: () => ({ ...(written === 0 ? {} : { revision }), written, unchanged }),
+    json: () => ({ ...(written === 0 ? {} : { revision }), written, unchanged, ...wayBack }),
   };
 }
 
@@ -80,6 +80,7 @@ export const importKeys: Command = (context) =>
     await runBulkChange(context, {
       plan: (plan, store, bar) => planFileSync(plan, store, request, bar),
       summary: importReport,
+      undo: request.overwrites ? {} : undefined,
     });
   });
 
@@ -93,5 +94,6 @@ export const apply: Command = (context) =>
     const request = { file, ignoresLeases: flags.bool("ignore-leases"), overwrites: true, prune };
     await runBulkChange(context, {
       plan: (plan, store, bar) => planFileSync(plan, store, request, bar),
+      undo: {},
     });
   });

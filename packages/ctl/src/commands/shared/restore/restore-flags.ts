@@ -85,4 +85,5 @@ and watches end as compacted. An interruption leaves either the old state or the
 --live --prefix writes back one prefix with ordinary transactions, as "undo" does: keys that the backup lacks
 are deleted, and keys that are modified concurrently are not overwritten. Keys with a live lease may be locks,
 and are skipped unless --include-leased is set. --only-deleted recreates missing keys and changes nothing
-else. It requires read and write permission for the prefix, and also works on etcd servers.`;
+else. It requires read and write permission for the prefix, and also works on etcd servers. It prints the
+"undo" command that returns to the previous state.`;
