@@ -119,7 +119,7 @@ test("undo, apply and import report their own way back", async (t) => {
   const { ctl, write, read } = await start(t, "kvorum");
   await write("/app/", { a: "1", b: "2" });
   const expected = await read();
-  const input = jsonLines([["/app/a", "changed"]]);
+  const input = jsonLines([["/app/a", "changed"]], "/app/");
   for (const line of [
     "undo --prefix /app/ --to 1",
     "apply - --prune --prefix /app/",

@@ -1,7 +1,6 @@
 /** Continuous backup and live restore: the parts of `kvorumctl backup` that run in a member. */
 import type { Feature, FeatureHost, RunningFeature } from "../member/feature.ts";
 import { electionTimeoutMs } from "../member/member-options.ts";
-import { readRecordedSettings, toBriefSettings } from "../state/recorded-backup-settings.ts";
 import { backupMetrics } from "./archiver/backup-metrics.ts";
 import { BackupService } from "./archiver/backup-service.ts";
 import type { BackupDeps } from "./archiver/backup-target.ts";
@@ -46,10 +45,10 @@ export function backupFeature(deps: BackupDeps): Feature<RunningBackup> {
         },
         details() {
           const backup = service.status();
-          const recorded = readRecordedSettings(host.state.settings.rawValues);
+          const backupSettings = service.briefSettings;
           return {
             ...((backup.enabled || backup.timeline !== "") && { backup }),
-            ...(recorded && { backupSettings: toBriefSettings(recorded) }),
+            ...(backupSettings && { backupSettings }),
           };
         },
         hooks: {

@@ -139,6 +139,7 @@ export async function restoreToFile(
     const { totalBytes, chunks } = await state.snapshot(bump.newRevision);
     const write = (destination: Destination): Promise<void> =>
       withProgressBar(io, { title: "Writing", unit: "bytes" }, async (bar) => {
+        await destination.reserve?.(totalBytes);
         let written = 0;
         for await (const chunk of chunks) {
           await destination.append(chunk);

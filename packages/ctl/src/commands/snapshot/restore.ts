@@ -3,6 +3,7 @@ import { readdir, realpath, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { RestoreOptions, SnapshotDescription } from "@kvorum/server/offline";
 import { shellQuote } from "@kvorum/proto/text";
+import { offlineResumeLines } from "../../advice/resume-backup.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { logLine, logWarning } from "../../io/log.ts";
 import { hasDigest } from "../shared/snapshot-digest.ts";
@@ -77,6 +78,7 @@ function printRestored(
       'For a cluster from "kvorum init", delete this directory and use "kvorum init --restore" instead.',
       "Start the member's service, or run this with its usual URL and TLS flags:",
       `  ${start.map((word) => shellQuote(word)).join(" ")}`,
+      ...offlineResumeLines(description.backupSettings),
     ],
   );
 }

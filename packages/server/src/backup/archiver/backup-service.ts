@@ -211,7 +211,7 @@ export class BackupService {
       hasQuorum && Promise.race([this.#standby.checks?.refresh(), timeout]),
     ]);
     const status = this.status(hasQuorum);
-    const recordedSettings = Object.entries(this.#recorded).map(([flag, value]) => ({
+    const recordedSettings = Object.entries(this.#recorded ?? {}).map(([flag, value]) => ({
       flag,
       value,
     }));
@@ -222,7 +222,7 @@ export class BackupService {
 
   async requestSnapshot(getCaller: GetCaller): Promise<BackupSnapshotResponse> {
     if (!this.#isEnabled) {
-      const advice = adviseResume(toBriefSettings(this.#recorded));
+      const advice = adviseResume(this.briefSettings);
       const remedy =
         this.#backup.lineage === ""
           ? "run `kvorumctl config set backup-to URL`, or start the members with --backup-to"
@@ -266,8 +266,14 @@ export class BackupService {
     return this.#options.opened.state.backup;
   }
 
-  get #recorded(): RecordedBackupSettings {
-    return readRecordedSettings(this.#options.opened.state.settings.rawValues) ?? {};
+  /** The recorded settings, as far as they fit into response metadata. */
+  get briefSettings(): RecordedBackupSettings | undefined {
+    const recorded = this.#recorded;
+    return recorded && toBriefSettings(recorded);
+  }
+
+  get #recorded(): RecordedBackupSettings | undefined {
+    return readRecordedSettings(this.#options.opened.state.settings.rawValues);
   }
 
   get #isEnabled(): boolean {

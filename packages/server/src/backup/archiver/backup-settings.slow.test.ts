@@ -230,20 +230,24 @@ scenario(
   },
 );
 
-scenario("snapshot files omit the settings, and a live restore keeps them", {}, async (scene) => {
-  const { world, buckets, cluster } = scene;
-  const other = await world.startCluster(buckets.member());
-  await set(other, { "backup-to": B, "backup-retention-count": "5" });
-  await other.whenArchived();
-  const file = await saveSnapshot(other.api);
-  assert.ok(!file.includes(B));
-  await set(cluster, { "backup-to": A });
-  await whenRestorable(scene, A);
-  await cluster.restore(file);
-  await cluster.restart(0, buckets.member());
-  await whenRestorable(scene, A);
-  assert.equal(cluster.status.member!.retentionCount, 0);
-});
+scenario(
+  "a live restore keeps the cluster's settings, and ignores those in the file",
+  {},
+  async (scene) => {
+    const { world, buckets, cluster } = scene;
+    const other = await world.startCluster(buckets.member());
+    await set(other, { "backup-to": B, "backup-retention-count": "5" });
+    await other.whenArchived();
+    const file = await saveSnapshot(other.api);
+    assert.ok(file.includes(B), "the file records no location");
+    await set(cluster, { "backup-to": A });
+    await whenRestorable(scene, A);
+    await cluster.restore(file);
+    await cluster.restart(0, buckets.member());
+    await whenRestorable(scene, A);
+    assert.equal(cluster.status.member!.retentionCount, 0);
+  },
+);
 
 async function rescue(scene: Scene): Promise<void> {
   const { buckets, cluster } = scene;

@@ -46,7 +46,7 @@ export async function choosePreviousFile(flags: FlagValues): Promise<string | un
   }
   try {
     await requireNew(path);
-    await (await AtomicFile.create(path)).close();
+    await (await AtomicFile.create(path, { isTemporary: true })).close();
   } catch (error) {
     throw saveError(error);
   }
@@ -62,7 +62,7 @@ interface Download {
 async function download(session: Session, { path, signal, onProgress }: Download): Promise<number> {
   let fileRevision = 0;
   const { provenance } = await downloadSnapshot(session, {
-    open: () => AtomicFile.create(path),
+    open: () => AtomicFile.create(path, { isTemporary: true }),
     beforeCommit: async () => {
       const status = await withOffline((offline) => offline.snapshotStatus(`${path}.part`));
       fileRevision = status.revision;
