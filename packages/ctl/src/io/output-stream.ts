@@ -46,13 +46,19 @@ export async function openOutputStream(path: string): Promise<OutputStream | und
   });
 }
 
+/** Returns undefined unless the descriptor leads to a regular file. */
+export function guardDescriptor(fd: number, name: string): FreeSpaceGuard | undefined {
+  const isFile = fstatSync(fd, { bigint: true }).isFile();
+  return isFile ? new FreeSpaceGuard(`/dev/fd/${fd}`, { name }) : undefined;
+}
+
 function createOutputStream(
   fd: number,
   name: string,
   file: Omit<Destination, "commit">,
 ): OutputStream {
   const stats = fstatSync(fd, { bigint: true });
-  const space = stats.isFile() ? new FreeSpaceGuard(`/dev/fd/${fd}`, { name }) : undefined;
+  const space = guardDescriptor(fd, name);
   return {
     isStdout: fd === STDOUT,
     isStderr: isSameFile(STDERR, stats),

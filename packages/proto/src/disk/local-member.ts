@@ -35,13 +35,22 @@ function ancestorsOf(path: string): string[] {
   return path === dirname(path) ? [path] : [path, ...ancestorsOf(dirname(path))];
 }
 
-/** Every member locks its store. Resolves to the devices of each process's locks, encoded as stat(2) does. */
-async function readLockHolders(): Promise<Map<number, bigint[]>> {
-  const holders = new Map<number, bigint[]>();
+/** Omits a mount that a later one covers. The devices match those of locks, which stat(2) does not on btrfs. */
+async function listMounts(): Promise<{ device: string; point: string }[]> {
+  const devices = new Map<string, string>();
+  for (const line of (await readText("/proc/self/mountinfo")).split("\n")) {
+    const [, , device = "", , point = ""] = line.split(" ");
+    devices.set(point.replaceAll("\\040", " "), device);
+  }
+  return Array.from(devices, ([point, device]) => ({ device, point }));
+}
+
+/** Every member locks its store. Resolves to the devices of each process's locks, such as `8:1`. */
+async function readLockHolders(): Promise<Map<number, string[]>> {
+  const holders = new Map<number, string[]>();
   const locks = (await readText("/proc/locks")).matchAll(/ (\d+) ([0-9a-f]+):([0-9a-f]+):\d+ /g);
-  for (const [, pid, majorText, minorText] of locks) {
-    const [major, minor] = [BigInt(`0x${majorText}`), BigInt(`0x${minorText}`)];
-    const device = (major << 8n) | (minor & 0xffn) | ((minor >> 8n) << 20n);
+  for (const [, pid, major, minor] of locks) {
+    const device = [major, minor].map((hex) => Number(`0x${hex}`)).join(":");
     holders.set(Number(pid), [...(holders.get(Number(pid)) ?? []), device]);
   }
   return holders;
@@ -67,10 +76,12 @@ async function listMemberFiles(pid: number): Promise<string[] | undefined> {
 }
 
 /** Judges another user's process by its command line and its locks, which are public. */
-async function isOtherUsersMember(pid: number, locked: bigint[], path: string): Promise<boolean> {
+async function isOtherUsersMember(pid: number, locked: string[], path: string): Promise<boolean> {
   const commandLine = await readText(`/proc/${pid}/cmdline`);
   if (!PROGRAM.test(commandLine)) return false;
-  if (locked.includes((await deviceOf(path)) ?? -1n)) return true;
+  for (const { device, point } of await listMounts()) {
+    if (locked.includes(device) && (await sharesSpace(path, point))) return true;
+  }
   for (const [, directory = ""] of commandLine.matchAll(DIRECTORY_FLAG)) {
     if (isAbsolute(directory) && (await sharesSpace(path, directory))) return true;
   }
@@ -103,7 +114,7 @@ async function holdsMember(directory: string, path: string): Promise<boolean> {
 
 /** Leaves out mount points, because a call on an unreachable network mount would never return. */
 async function listNeighbors(path: string): Promise<string[]> {
-  const mounts = new Set((await readText("/proc/self/mounts")).match(/(?<= )\/\S*/g));
+  const mounts = new Set((await listMounts()).map(({ point }) => point));
   const neighbors: string[] = [];
   for (const parent of ancestorsOf(await realpath(path).catch(() => path))) {
     if (!(await sharesSpace(path, parent))) continue;

@@ -8,7 +8,8 @@ import { type KeyRange, prefixRange } from "../../input/key-range.ts";
 import { formatKeyCount } from "../../printers/format-key.ts";
 import { FORMAT_NAMES, type FormatName, loadFormat } from "../../keyspace/files/formats.ts";
 import { prefixFields, recordFields } from "../../keyspace/files/record.ts";
-import { type Destination, openOutputStream } from "../../io/output-stream.ts";
+import { type Destination, guardDescriptor, openOutputStream } from "../../io/output-stream.ts";
+import { STDOUT } from "../../io/stdout.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
 import { retryOnCompaction, type Page, readPages } from "../../keyspace/pages.ts";
 import { openHistory } from "../../history/open-history.ts";
@@ -109,7 +110,9 @@ export const exportKeys: Command = async (context) => {
   const { format } = (await session()).printer;
   if (format !== "simple" && format !== "json") throw unsupportedFormatError(format);
   if (path === "") {
-    await writeExport(context, (text) => {
+    const space = guardDescriptor(STDOUT, "stdout");
+    await writeExport(context, async (text) => {
+      await space?.add(Buffer.byteLength(text));
       io.out(Buffer.from(text));
       return io.flush();
     });

@@ -14,7 +14,8 @@ function guardArchive(path: string, url: string): GuardOf {
   const options = {
     name: url,
     includesSelf: true,
-    remedy: "lower the retention, or set backup-to to another disk",
+    remedy:
+      "keep fewer snapshots (backup-retention-count, kvorumctl backup prune --retention-count), or set backup-to to another disk",
   };
   const snapshots = new FreeSpaceGuard(path, options);
   const log = new FreeSpaceGuard(path, { ...options, isTemporary: true });

@@ -31,6 +31,12 @@ export function storeConformance(open: () => Promise<ObjectStore>, sizes: Confor
       await body(store).finally(() => store.close());
     });
 
+  storeTest("an object is read from an offset", async (store) => {
+    await store.put("a", Buffer.from("abcdef"));
+    const tail = await readObject({ get: (name) => store.get(name, 4) }, "a");
+    assert.equal(tail.toString(), "ef");
+  });
+
   storeTest("an unused store is empty", async (store) => {
     assert.deepEqual(await store.list(""), []);
     assert.deepEqual(await store.list("a/b/"), []);
