@@ -14,6 +14,7 @@ const INTERNAL = new Set([
   "@kvorum/proto/disk",
   "@kvorum/proto/go",
   "@kvorum/proto/text",
+  "@kvorum/proto/time",
   "@kvorum/proto/version",
 ]);
 

@@ -14,7 +14,7 @@ import {
   type HistoryPoint,
   type History,
 } from "./history.ts";
-import type { TimeSpec } from "./time-spec.ts";
+import type { TimeSpec } from "@kvorum/proto/time";
 import { hasPrematureProgress, cancelWhenIdle } from "./premature-progress.ts";
 
 const NO_TIMESTAMPS_MESSAGE =

@@ -11,7 +11,7 @@ import {
 } from "@kvorum/proto";
 import type { KeyRange } from "../input/key-range.ts";
 import type { Page, PageOptions } from "../keyspace/pages.ts";
-import type { TimeSpec } from "./time-spec.ts";
+import type { TimeSpec } from "@kvorum/proto/time";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { formatZonedTime } from "../printers/wall-time.ts";

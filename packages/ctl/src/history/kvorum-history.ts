@@ -15,7 +15,7 @@ import {
   type HistoryPage,
 } from "./history.ts";
 import type { HistorySource } from "./history-source.ts";
-import type { TimeSpec } from "./time-spec.ts";
+import type { TimeSpec } from "@kvorum/proto/time";
 import { formatZonedTime } from "../printers/wall-time.ts";
 import { streamWithBackoff, withBackoff } from "../keyspace/back-off.ts";
 

@@ -16,7 +16,7 @@ import { type Difference, diffRanges } from "../../history/diff-ranges.ts";
 import { openHistory } from "../../history/open-history.ts";
 import { IncompleteRanges } from "../../history/incomplete-ranges.ts";
 import { loadValueDiff, formatPatch } from "../../history/value-diff.ts";
-import type { TimeSpec } from "../../history/time-spec.ts";
+import type { TimeSpec } from "@kvorum/proto/time";
 import { versionFields } from "../../history/format-change.ts";
 import type { Decoder } from "../../kubernetes/decoder.ts";
 import { chooseDecoder } from "../../session/choose-decoder.ts";

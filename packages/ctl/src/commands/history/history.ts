@@ -14,7 +14,7 @@ import { changeJson, changeLine, changePatch } from "../../history/format-change
 import { rejectIfPrefix } from "../../history/reject-if-prefix.ts";
 import { openHistory } from "../../history/open-history.ts";
 import { loadValueDiff } from "../../history/value-diff.ts";
-import type { TimeSpec } from "../../history/time-spec.ts";
+import type { TimeSpec } from "@kvorum/proto/time";
 import { chooseDecoder } from "../../session/choose-decoder.ts";
 import { loadSecretWarning } from "../../session/secret-warning.ts";
 import { badArguments } from "../shared/arguments.ts";

@@ -13,7 +13,7 @@ import { rejectIfPrefix } from "../../history/reject-if-prefix.ts";
 import { findUndoTarget } from "../../history/undo-target.ts";
 import type { History } from "../../history/history.ts";
 import { openHistory } from "../../history/open-history.ts";
-import type { TimeSpec } from "../../history/time-spec.ts";
+import type { TimeSpec } from "@kvorum/proto/time";
 import { badArguments } from "../shared/arguments.ts";
 import { keyRangeArgument } from "./key-range-argument.ts";
 import { optionalTimeFlag } from "../shared/time-flag.ts";

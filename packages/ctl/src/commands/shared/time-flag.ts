@@ -1,5 +1,5 @@
 import type { FlagValues } from "../../grammar/flag-values.ts";
-import { parseTimeSpec, type TimeSpec } from "../../history/time-spec.ts";
+import { parseTimeSpec, type TimeSpec } from "@kvorum/proto/time";
 import { badArguments } from "./arguments.ts";
 
 export function parseTimeFlag(name: string, text: string): TimeSpec {

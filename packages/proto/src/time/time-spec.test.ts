@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { formatTime, wallTimeAt, type Zone, formatZonedTime } from "../printers/wall-time.ts";
+import { formatTime, wallTimeAt, type Zone, formatZonedTime } from "./wall-time.ts";
 import { parseTimeSpec } from "./time-spec.ts";
 
 const utc: Zone = () => 0;

@@ -3,7 +3,7 @@
  * Ambiguous input is rejected with an error that lists both interpretations, because a wrong guess would show or
  * restore the wrong data.
  */
-import { type Parsed, quote } from "@kvorum/proto/go";
+import { type Parsed, quote } from "../go/index.ts";
 import {
   localZone,
   toTimestamps,
@@ -11,7 +11,7 @@ import {
   type WallTime,
   type Zone,
   formatZonedTime,
-} from "../printers/wall-time.ts";
+} from "./wall-time.ts";
 
 /** A revision, or a time in milliseconds since the Unix epoch. */
 export type TimeSpec =
