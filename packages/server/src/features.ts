@@ -8,6 +8,7 @@ import type { MemberDeps, MemberSettings } from "./member/member-options.ts";
 import { Member } from "./member/member.ts";
 import { readReplicaFeature } from "./read-replica/feature.ts";
 import { type RescueDeps, rescueFeature, type RunningRescue } from "./lifecycle/rescue/feature.ts";
+import { rehearsalFeature } from "./rehearsal/feature.ts";
 import { settingsFeature, type RunningSettings } from "./settings/feature.ts";
 import { type TrafficDeps, trafficFeature, type RunningTraffic } from "./traffic/feature.ts";
 import { type MigrationDeps, migrationFeature } from "./lifecycle/migration/feature.ts";
@@ -30,6 +31,7 @@ export type KvorumMember = Member<{
   usage: RunningFeature;
   backup: RunningBackup;
   rescue: RunningRescue;
+  rehearsal: RunningFeature;
 }>;
 
 /** See `Member.start`. */
@@ -44,5 +46,6 @@ export function startMember(settings: MemberSettings, deps: KvorumDeps): Promise
     usage: usageFeature(),
     backup: backupFeature(deps),
     rescue: rescueFeature(settings, deps),
+    rehearsal: rehearsalFeature(),
   });
 }

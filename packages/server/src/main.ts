@@ -188,7 +188,7 @@ interface SubcommandEntry {
 
 const DEV: SubcommandEntry = {
   logLevel: "warn",
-  load: async () => (await import("./embed/dev-command.ts")).startDev,
+  load: async () => (await import("./dev/dev-command.ts")).startDev,
 };
 
 const GATEWAY: SubcommandEntry = {

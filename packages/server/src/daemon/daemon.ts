@@ -85,6 +85,7 @@ export interface DaemonOptions {
    */
   readonly onRejoin: (removedFrom?: bigint) => void;
   readonly removedFrom?: bigint | undefined;
+  readonly isRehearsal?: boolean | undefined;
 }
 
 /** How long in-flight requests have to finish when the daemon stops. */
@@ -152,7 +153,7 @@ export class Daemon {
     this.#member = member;
     const mover = await this.#startMover(member);
     await this.#startPki(member, tls, mover);
-    this.#watchForOldMembers(member, tls);
+    if (this.#options.isRehearsal !== true) this.#watchForOldMembers(member, tls);
     const service = await createClientService(member, {
       ...this.#options,
       onInvariantViolation: (error) => this.#options.onStopped(error),
@@ -194,7 +195,8 @@ export class Daemon {
       "local-member-id": formatId(member.identity.memberId),
       "cluster-id": formatId(member.identity.clusterId),
     });
-    tls.pki?.recordTrust();
+    // The records of the original CA must outlast a rehearsal's temporary one.
+    if (this.#options.isRehearsal !== true) tls.pki?.recordTrust();
     this.#clients.serve();
     this.#rootResets = serveRootPasswordResets(member, env, this.#audit);
   }
@@ -301,17 +303,17 @@ export class Daemon {
   }
 
   async #startMember(initialState = this.#migration.initialState): Promise<KvorumMember> {
-    const { config, env } = this.#options;
+    const { config, env, isRehearsal = false } = this.#options;
     const { clock, fs, log } = env;
     const dataDir = resolve(config.dataDir);
     const walDirectory = getWalDirectory(config);
-    const settings = memberSettings(config, walDirectory);
+    const settings = memberSettings(config, walDirectory, isRehearsal);
     const snapshotThreads = new SnapshotThreads(clock);
     const engines = createEngines(
       { clock, fs, log, sharing: snapshotThreads },
       config.storageEngine,
     );
-    const disks = memberDisks(env, dataDir, walDirectory);
+    const disks = memberDisks(env, dataDir, walDirectory, !isRehearsal);
     this.#disks = disks;
     const diskSpace = disks.data;
     const anyMember = (): ConnectionOptions => this.#tls?.peers?.dialAnyMemberOptions() ?? {};
@@ -345,7 +347,7 @@ export class Daemon {
           { dialer: rescueDialer, timeoutMs: peerTimeoutMs(electionTimeoutMs(settings)) },
           ...call,
         ),
-      ...(await backupDeps(config.backup, env)),
+      ...(isRehearsal ? { isRehearsal } : await backupDeps(config.backup, env)),
       openSnapshotFile: (...snapshot) => snapshotThreads.open(...snapshot),
       onStopped: (failure) => this.#onMemberStopped(failure),
     };
@@ -494,9 +496,18 @@ export function localAddress(advertised: readonly MemberUrl[]): string | undefin
  * Returns the disks of the data directory and the WAL. Only the data disk keeps a reserve file; the WAL
  * preallocates its next file.
  */
-function memberDisks(env: Env, dataDir: string, walDirectory: string): MemberDisks {
+function memberDisks(
+  env: Env,
+  dataDir: string,
+  walDirectory: string,
+  hasReserve: boolean,
+): MemberDisks {
   const reservePath = `${dataDir}/member/reserve`;
-  const data = new DiskSpaceMonitor({ env, directory: dataDir, reservePath });
+  const data = new DiskSpaceMonitor({
+    env,
+    directory: dataDir,
+    ...(hasReserve && { reservePath }),
+  });
   const isWalInDataDir = walDirectory.startsWith(`${dataDir}/`);
   return {
     data,

@@ -12,11 +12,18 @@ import type { BootstrapSettings } from "../member/bootstrap/bootstrap.ts";
 import type { MemberSettings } from "../member/member-options.ts";
 import { memoryBudgets } from "./resource-limits.ts";
 
+/** Segments are preallocated, and a rehearsal may share its disk with a member. */
+const REHEARSAL_WAL_SEGMENT_BYTES = 2 * 1024 * 1024;
+
 export function getWalDirectory({ flags, dataDir }: Config): string {
   return flags["wal-dir"] === "" ? resolve(dataDir, "member", "wal") : resolve(flags["wal-dir"]);
 }
 
-export function memberSettings(config: Config, walDirectory: string): MemberSettings {
+export function memberSettings(
+  config: Config,
+  walDirectory: string,
+  isRehearsal = false,
+): MemberSettings {
   const { flags } = config;
   const budgets = memoryBudgets(memoryBytesMax(config.memoryLimit));
   const isGateEnabled = (gate: string): boolean => flags["feature-gates"].get(gate) === true;
@@ -34,7 +41,7 @@ export function memberSettings(config: Config, walDirectory: string): MemberSett
     logBytesMax: budgets.raftLog,
     cacheBytesMax: budgets.cache,
     eventBytesMax: budgets.reads,
-    walSegmentBytes: budgets.walSegment,
+    walSegmentBytes: isRehearsal ? REHEARSAL_WAL_SEGMENT_BYTES : budgets.walSegment,
     quotaBytes: flags["quota-backend-bytes"],
     txnOpsMax: flags["max-txn-ops"],
     requestBytesMax: flags["max-request-bytes"],

@@ -7,7 +7,7 @@ import type * as Koffi from "koffi";
 const LOCK_EX = 2;
 const LOCK_NB = 4;
 
-function loadKoffi(): typeof Koffi | undefined {
+export function loadKoffi(): typeof Koffi | undefined {
   try {
     return process.platform === "win32"
       ? undefined

@@ -1,13 +1,20 @@
-/** Builds the `member` directory for `kvorum init --restore`. The caller's journal covers the removal of what it writes. */
+/**
+ * Builds the `member` directory for `kvorum init --restore` and its rehearsal. It contacts no member and only reads the
+ * backup. After a failure, the caller removes what it has written.
+ */
+import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { chooseRestoreRevision } from "@kvorum/proto";
+import { FreeSpaceGuard } from "@kvorum/proto/disk";
+import { parseTimeSpec } from "@kvorum/proto/time";
 import { formatTime } from "../backup/format/branches.ts";
 import type { Decryptor } from "../backup/format/cipher.ts";
-import type { RestoredPoint } from "../backup/restore/api.ts";
+import type { RestoreTarget as ArchiveTarget } from "../backup/format/restore-plan.ts";
+import type { InspectedReplay, RestoredPoint } from "../backup/restore/api.ts";
 import { ArchiveReader } from "../backup/restore/archive-reader.ts";
 import { ReplayedStore } from "../backup/restore/replayed-store.ts";
 import { openObjectStore } from "../backup/store/open-store.ts";
-import { parseStoreUrl } from "../backup/store/store-url.ts";
+import { objectUrl, parseStoreUrl } from "../backup/store/store-url.ts";
 import { pathWithin } from "../env/path-within.ts";
 import { createPrivateDirectory } from "../env/private-directory.ts";
 import { toError } from "../lib/error-code.ts";
@@ -21,8 +28,9 @@ import {
   type RestoreDeps,
 } from "../snapshot-restore/restore.ts";
 import { type DataLocation, withDirectory } from "../lifecycle/rescue/offline/opened-directory.ts";
+import { assessArchive, assessSnapshot, type BackupAssessment } from "./assess-backup.ts";
 import type { RestoreRequest } from "./init-options.ts";
-import { openRestoreSource } from "./restore-source.ts";
+import { openRestoreSource, writeSpool } from "./restore-source.ts";
 
 /** This subdirectory of the data directory holds the temporary files. */
 export const RESTORE_WORK_DIR = "init.tmp";
@@ -34,7 +42,10 @@ export interface RestoreTarget extends DataLocation {
   readonly token: string;
 }
 
-export interface RestoredRevision extends Pick<RestoredPoint, "revision" | "keys"> {
+export interface RestoredRevision
+  extends Pick<RestoredPoint, "revision" | "keys" | "backupSettings"> {
+  /** The file or archive, which is the chosen file if a directory of snapshots was given. */
+  readonly source: string;
   readonly newRevision: number;
   /** The time of the restored state, if the backup records it. */
   readonly time?: string | undefined;
@@ -43,11 +54,22 @@ export interface RestoredRevision extends Pick<RestoredPoint, "revision" | "keys
 
 export interface RestoredData {
   readonly point: RestoredRevision;
+  readonly backup: BackupAssessment;
   readonly records: readonly TrustRecord[];
   readonly warnings: readonly string[];
 }
 
+type Loaded = Omit<RestoredData, "records" | "warnings">;
+
+/** A rehearsal keeps the backup's revisions and its auth status. */
+interface Rehearsal {
+  readonly space: FreeSpaceGuard;
+  /** Reads the backup's state from a snapshot file, which exists until the result settles. */
+  readonly inspect: ((getPath: () => Promise<string>) => Promise<void>) | undefined;
+}
+
 interface Job {
+  readonly rehearsal?: Rehearsal;
   readonly deps: RestoreDeps;
   readonly request: RestoreRequest;
   readonly decryptor: Decryptor | undefined;
@@ -57,10 +79,10 @@ interface Job {
 }
 
 export async function restoreData(
-  input: Pick<Job, "deps" | "request" | "decryptor">,
+  input: Pick<Job, "deps" | "request" | "decryptor" | "rehearsal">,
   target: RestoreTarget,
 ): Promise<RestoredData> {
-  const { deps, request, decryptor } = input;
+  const { deps, request, decryptor, rehearsal } = input;
   const { fs } = deps.env;
   const workDirectory = join(target.dataDir, RESTORE_WORK_DIR);
   await createPrivateDirectory(fs, workDirectory);
@@ -68,21 +90,28 @@ export async function restoreData(
   const member = stageMember(target, join(workDirectory, "data"));
   const job = { ...input, member, workDirectory, warn: (text: string) => void warnings.add(text) };
   const spoolPath = join(workDirectory, "snapshot.db");
-  const source = await openRestoreSource(request.location, { ...request, decryptor, spoolPath });
-  const point =
+  const source = await openRestoreSource(request.location, {
+    ...request,
+    decryptor,
+    spoolPath,
+    env: deps.env,
+    space: rehearsal?.space ?? new FreeSpaceGuard(target.dataDir, { isTemporary: true }),
+    warn: job.warn,
+  });
+  const loaded =
     source.kind === "archive" ? await replayArchive(job, source.url) : await loadFile(job, source);
   await fs.rename(join(member.dataDir, "member"), join(target.dataDir, "member"));
   await fs.remove(workDirectory);
   await fs.syncDirectory(target.dataDir);
   const records = await withDirectory(deps, target, ({ state }) => {
-    if (!state.auth.isEnabled) {
+    if (!state.auth.isEnabled && rehearsal === undefined) {
       job.warn(
         "auth was disabled in the restored data, and is now enabled: give each client a user and a role",
       );
     }
     return Promise.resolve(readTrustRecords(state.settings.rawValues));
   });
-  return { point, records, warnings: [...warnings] };
+  return { ...loaded, records, warnings: [...warnings] };
 }
 
 /** A restore needs an empty directory, and the data directory already holds the journal. */
@@ -105,30 +134,72 @@ function chooseRevision({ deps, request: { bump }, warn }: Job, highest: number)
   return chooseRestoreRevision(highest, deps.env.clock.wallMs(), warn);
 }
 
-async function replayArchive(job: Job, url: string): Promise<RestoredRevision> {
-  const { deps, request, decryptor, member, workDirectory, warn } = job;
+function parseTarget({ timeline, to }: RestoreRequest): ArchiveTarget {
+  if (to === undefined) return { timeline };
+  const { value, error } = parseTimeSpec(to);
+  if (value === undefined) throw new ValueError(`--to: ${error}`);
+  return { timeline, revision: value.revision, timeMs: value.time };
+}
+
+async function replayArchive(job: Job, url: string): Promise<Loaded> {
+  const { deps, request, decryptor, member, workDirectory, warn, rehearsal } = job;
+  const target = parseTarget(request);
   const store = await openObjectStore(parseStoreUrl(url), deps.env, request.environment);
   const archive = new ArchiveReader({ deps, store, decryptor });
   try {
-    const plan = await archive.plan({ timeline: request.timeline });
+    // A listing after the plan could include a later state than the restored one.
+    const timelines = rehearsal === undefined ? [] : await archive.timelines();
+    const plan = await archive.plan(target);
     if (plan.isSuspect) warn(`the last "backup verify" of timeline ${plan.timeline} failed`);
-    const newRevision = chooseRevision(job, plan.highestRevision);
+    await rehearsal?.space.reserve(plan.snapshot.bytes);
+    const newRevision = rehearsal === undefined ? chooseRevision(job, plan.highestRevision) : 0;
+    let replay: InspectedReplay | undefined;
+    const inspect =
+      rehearsal?.inspect && ((state: InspectedReplay) => inspectReplay(job, (replay = state)));
     const options = { ...member, workDirectory, newRevision, warn, advance: () => undefined };
-    const { revision, keys, timeMs, timeline } = await archive.restoreDataDir(plan, options);
-    return { revision, keys, newRevision, time: formatTime(timeMs), timeline };
+    const restored = await archive.restoreDataDir(plan, { ...options, inspect });
+    const { revision, keys, timeMs, timeline, backupSettings } = restored;
+    const summary = timelines.find(({ id }) => id === timeline);
+    return {
+      point: {
+        source: objectUrl(store.url, ""),
+        revision,
+        keys,
+        newRevision,
+        time: formatTime(timeMs),
+        timeline,
+        backupSettings,
+      },
+      backup: assessArchive(
+        { restored, summary, replay, isLatest: request.to === undefined },
+        warn,
+      ),
+    };
   } finally {
     archive.close();
   }
 }
 
+async function inspectReplay(
+  { rehearsal, workDirectory }: Job,
+  { chunks }: InspectedReplay,
+): Promise<void> {
+  const path = join(workDirectory, "replayed.db");
+  await rehearsal?.inspect?.(() => writeSpool(path, chunks, rehearsal.space).then(() => path));
+}
+
 async function loadFile(
   job: Job,
   { name, path }: { readonly name: string; readonly path: string },
-): Promise<RestoredRevision> {
-  const { deps, request, member, warn } = job;
+): Promise<Loaded> {
+  const { deps, request, member, warn, rehearsal } = job;
   if (request.timeline !== undefined) {
     throw new ValueError(`${name} is a snapshot file, which has no timelines: omit --timeline`);
   }
+  if (request.to !== undefined) {
+    throw new ValueError(`${name} is a snapshot file, which holds one point in time: omit --to`);
+  }
+  await rehearsal?.space.reserve((await stat(path)).size);
   let point!: RestoredRevision;
   await createDataDir(deps, member, name, async (directory) => {
     await importFile(deps, path, directory, request.skipsHashCheck).catch((cause: unknown) => {
@@ -146,16 +217,15 @@ async function loadFile(
     } finally {
       await store.close();
     }
-    point = { revision, keys, newRevision: chooseRevision(job, revision) };
+    const newRevision = rehearsal === undefined ? chooseRevision(job, revision) : revision;
+    point = { source: name, revision, keys, newRevision };
     // The random token already makes the cluster ID unique.
     return { digest: new Uint8Array(), revision, bump: BigInt(point.newRevision - revision) };
   });
-  const { provenance } = await readDescription(deps.env.fs, path);
-  if (provenance?.isConfirmed === false) {
-    warn(`${name} was taken without a quorum, and may lack acknowledged writes and revocations`);
-  }
-  if (provenance?.isPartial === true) {
-    warn(`${name} was saved with --skip-corrupt, and omits records`);
-  }
-  return { ...point, time: provenance && formatTime(provenance.timeMs) };
+  const { provenance, backupSettings } = await readDescription(deps.env.fs, path);
+  await rehearsal?.inspect?.(() => Promise.resolve(path));
+  return {
+    point: { ...point, backupSettings, time: provenance && formatTime(provenance.timeMs) },
+    backup: assessSnapshot(name, provenance, warn),
+  };
 }

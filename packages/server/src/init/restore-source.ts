@@ -5,13 +5,18 @@ import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { pathToFileURL } from "node:url";
 import { createGunzip } from "node:zlib";
+import type { FreeSpaceGuard } from "@kvorum/proto/disk";
 import { DecryptionError, type Decryptor } from "../backup/format/cipher.ts";
+import { TIMELINES } from "../backup/format/layout.ts";
 import { ObjectStoreError } from "../backup/store/object-store.ts";
+import { openObjectStore } from "../backup/store/open-store.ts";
 import { objectUrl, parseStoreUrl } from "../backup/store/store-url.ts";
 import type { Environment } from "../config/environment.ts";
+import type { Env } from "../env/env.ts";
 import { errorCode, toError } from "../lib/error-code.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { openObject } from "../offline/objects.ts";
+import { findNewestSnapshot } from "./newest-snapshot.ts";
 
 const AGE_MAGIC = "age-encryption.org/";
 const GZIP_MAGIC = "\x1f\x8b";
@@ -28,6 +33,9 @@ export interface SourceOptions {
   readonly decryptor: Decryptor | undefined;
   /** Receives the copy of a snapshot that is remote, piped, encrypted or compressed. The caller removes it. */
   readonly spoolPath: string;
+  readonly space: FreeSpaceGuard;
+  readonly env: Env;
+  readonly warn: (message: string) => void;
 }
 
 interface Input {
@@ -41,6 +49,7 @@ export function openRestoreSource(
   location: string,
   options: SourceOptions,
 ): Promise<RestoreSource> {
+  if (location === "-") return openStdin(options);
   if (!HAS_SCHEME.test(location)) return openPath(location, options);
   const url = parseStoreUrl(location);
   return url.scheme === "file" ? openPath(url.path, options) : openS3(location, options);
@@ -50,7 +59,7 @@ async function openPath(path: string, options: SourceOptions): Promise<RestoreSo
   const stats = await stat(path).catch((error: unknown) => {
     throw unreadableError("restore", path, error);
   });
-  if (stats.isDirectory()) return openDirectory(path);
+  if (stats.isDirectory()) return openDirectory(path, options);
   const stream = createReadStream(path, { highWaterMark: CHUNK_BYTES });
   try {
     const input = await peek(stream).catch((error: unknown) => {
@@ -64,21 +73,20 @@ async function openPath(path: string, options: SourceOptions): Promise<RestoreSo
   }
 }
 
-/** An archive keeps its timelines in subdirectories. */
-async function openDirectory(path: string): Promise<RestoreSource> {
-  const entries = await readdir(path, { withFileTypes: true }).catch((error: unknown) => {
+async function openDirectory(path: string, options: SourceOptions): Promise<RestoreSource> {
+  const names = await readdir(path).catch((error: unknown) => {
     throw unreadableError("restore", path, error);
   });
-  const snapshots = entries.map(({ name }) => name).filter((name) => name.endsWith(".db"));
-  const last = snapshots.toSorted().at(-1);
-  if (last === undefined || entries.some((entry) => entry.isDirectory())) {
-    return { kind: "archive", url: pathToFileURL(path).href };
-  }
-  throw new ValueError(`${path} holds snapshot files: name one, such as ${join(path, last)}`);
+  const read = (name: string): AsyncIterable<Uint8Array> => createReadStream(join(path, name));
+  const newest = names.some((name) => `${name}/` === TIMELINES)
+    ? undefined
+    : await findNewestSnapshot({ location: path, names, read }, options.warn);
+  if (newest === undefined) return { kind: "archive", url: pathToFileURL(path).href };
+  return openPath(join(path, newest), options);
 }
 
 async function openS3(url: string, options: SourceOptions): Promise<RestoreSource> {
-  if (!NAMES_OBJECT.test(url)) return { kind: "archive", url };
+  if (!NAMES_OBJECT.test(url)) return openPrefix(url, options);
   const { store, name } = await openObject(url, options.environment);
   try {
     const input = await peek(store.get(name)).catch((error: unknown) => {
@@ -86,11 +94,45 @@ async function openS3(url: string, options: SourceOptions): Promise<RestoreSourc
       if (error instanceof ObjectStoreError && ["not-found", "denied"].includes(error.kind)) return;
       throw error;
     });
-    if (input === undefined || input.head === "") return { kind: "archive", url };
+    if (input === undefined || input.head === "") return await openPrefix(url, options);
     return await spool(objectUrl(store.url, name), input, options);
   } finally {
     store.close();
   }
+}
+
+async function openPrefix(url: string, options: SourceOptions): Promise<RestoreSource> {
+  const store = await openObjectStore(parseStoreUrl(url), options.env, options.environment);
+  try {
+    if ((await store.listDirectories(TIMELINES)).length > 0) return { kind: "archive", url };
+    const names = (await store.list("")).map(({ name }) => name);
+    const listing = { location: objectUrl(store.url, ""), names, read: store.get.bind(store) };
+    const newest = await findNewestSnapshot(listing, options.warn);
+    if (newest === undefined) return { kind: "archive", url };
+    return await spool(objectUrl(store.url, newest), await peek(store.get(newest)), options);
+  } finally {
+    store.close();
+  }
+}
+
+async function openStdin(options: SourceOptions): Promise<RestoreSource> {
+  if (process.stdin.isTTY) throw new ValueError("--restore - reads stdin: pipe a snapshot into it");
+  return spool("stdin", await peek(process.stdin), options);
+}
+
+/** Creates a private file, and rejects before it takes the space that `space` protects. */
+export async function writeSpool(
+  path: string,
+  chunks: AsyncIterable<Uint8Array>,
+  space: FreeSpaceGuard,
+): Promise<void> {
+  async function* guarded(): AsyncGenerator<Uint8Array> {
+    for await (const chunk of chunks) {
+      await space.add(chunk.length);
+      yield chunk;
+    }
+  }
+  await writeFile(path, guarded(), { flag: "wx", mode: 0o600 });
 }
 
 async function peek(source: AsyncIterable<Uint8Array>): Promise<Input> {
@@ -121,7 +163,7 @@ async function spool(name: string, input: Input, options: SourceOptions): Promis
     if (head.startsWith(GZIP_MAGIC)) {
       chunks = pipeline(chunks, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined);
     }
-    await writeFile(path, chunks, { flag: "wx", mode: 0o600 });
+    await writeSpool(path, chunks, options.space);
   } catch (error) {
     throw explainDecoding(name, error);
   }

@@ -130,6 +130,8 @@ export interface MemberDeps {
     responseCount: Int32Array,
     options: SnapshotFileOptions,
   ) => Promise<SnapshotFile> | undefined;
+  /** True for the copy that `kvorum dev --restore` serves. It compacts only on request, and confirms no snapshot. */
+  readonly isRehearsal?: boolean | undefined;
   readonly observer?: MemberObserver;
   /**
    * Called when the member stops on its own, either because it was removed from the cluster (`failure` is

@@ -126,6 +126,7 @@ export function createMaintenance(parts: MemberParts): MaintenanceService {
     driver: core.driver,
     clock: deps.env.clock,
     clusterId: opened.identity.clusterId,
+    isRehearsal: deps.isRehearsal,
     log: deps.env.log,
     transferTimeoutMs: requestTimeoutMs(settings),
     openSnapshotFile: (checkpoint, options) =>

@@ -469,6 +469,7 @@ export class Member<F extends Features = Features> {
       memberId: this.identity.memberId,
       quotaBytes: this.#settings.quotaBytes,
       minRevisions: this.#settings.flags["early-compaction-keep"],
+      keepsVersions: this.#deps.isRehearsal,
       state: this.#opened.state,
       rules: this.rules,
       replayedIndex: this.#opened.stableLog.lastIndex(),

@@ -21,6 +21,8 @@ const FIRST_CONTACT_TIMEOUT_MS = 30_000;
 export interface MemberRunnerOptions extends StartupOptions {
   /** Called when the member stops on its own: with the error if it failed, or with undefined if it was removed. */
   readonly onStopped: (failure: Error | undefined) => void;
+  /** True for the copy that `kvorum dev --restore` serves. */
+  readonly isRehearsal?: boolean;
 }
 
 export class MemberRunner {
@@ -84,6 +86,7 @@ export class MemberRunner {
         input,
         env,
         removedFrom,
+        isRehearsal: this.#options.isRehearsal,
         initialState: "state" in plan ? plan.state : undefined,
         prepareDirectory: (target) => convert(plan, target),
         onStopped: (failure) => this.#onStopped(failure),

@@ -69,7 +69,7 @@ export function createLeaderRoutines(
   const { clock, log } = deps.env;
   const common = { isLeader: () => core.driver.isLeader, clock, log };
   return [
-    createAutoCompactor(parts),
+    ...(deps.isRehearsal === true ? [] : [createAutoCompactor(parts)]),
     new EarlyCompactor({ ...parts, ...common }),
     new LeaderRoutine({
       name: "check for corruption",

@@ -57,6 +57,7 @@ export interface MaintenanceServiceOptions extends ServiceOptions {
     options: SnapshotFileOptions,
   ) => Promise<SnapshotFile> | undefined;
   readonly rules: ClusterRules;
+  readonly isRehearsal?: boolean | undefined;
 }
 
 const TRANSFER_POLL_MS = 10;
@@ -226,6 +227,7 @@ export class MaintenanceService {
       isPartial: false,
       revision: state.store.currentRevision,
       index: state.applied.index,
+      ...(this.#options.isRehearsal === true && { isConfirmed: false, isRehearsal: true }),
     };
     return this.snapshot({ isPartial, provenance }, onBackup);
   }

@@ -28,6 +28,8 @@ export interface SpaceGuardOptions {
   readonly quotaBytes: number;
   /** The local `--early-compaction-keep`, which applies unless the cluster sets it. */
   readonly minRevisions: number;
+  /** True to disable early compaction, whatever the settings. */
+  readonly keepsVersions?: boolean | undefined;
   readonly state: StateMachine;
   /** The last log index at startup. */
   readonly replayedIndex: number;
@@ -109,7 +111,8 @@ export class SpaceGuard {
 
   /** The revisions that an early compaction must keep, or 0 if it is off. */
   get minRevisions(): number {
-    const { state, rules, minRevisions } = this.#options;
+    const { state, rules, minRevisions, keepsVersions } = this.#options;
+    if (keepsVersions === true) return 0;
     const revisions = state.settings.values.earlyCompactionRevisions ?? minRevisions;
     return revisions > 0 && rules.allows("compact-early") ? revisions : 0;
   }

@@ -8,24 +8,67 @@ import { FLAGS } from "../config/flags/flags.ts";
 import { expandPaths } from "../config/expand-paths.ts";
 import { parseSubcommand, type Subcommand } from "../config/flags/subcommand.ts";
 import { isPortFree } from "../env/free-ports.ts";
+import { RESTORE_FLAGS } from "../init/init-options.ts";
 import { ValueError } from "../lib/value-error.ts";
-import { type MemberOptions, type RunningMember, startCluster } from "./start-member.ts";
+import { type MemberOptions, type RunningMember, startCluster } from "../embed/start-member.ts";
 
 const MEMBERS_MAX = 7;
 /** The offset between the client ports of consecutive members. The peer port is the client port plus one. */
 const PORT_STEP = 10_000;
 
+/** These flags need `--restore`. A rehearsal keeps the backup's revisions, so it takes no bump. */
+const REHEARSAL_FLAGS: Subcommand["flags"] = [
+  supported(
+    "verify",
+    "bool",
+    "false",
+    "Compare the restored data with the backup, report, and exit.",
+  ),
+  supported(
+    "ca-backup",
+    "string",
+    "",
+    "File from `kvorumctl cert save-ca` to check against the data.",
+  ),
+  ...RESTORE_FLAGS.filter(({ name }) =>
+    ["identity", "allow-other-ca", "timeline", "to", "skip-hash-check"].includes(name),
+  ),
+  {
+    ...supported(
+      "write-out",
+      "choice",
+      "simple",
+      "Output format of --restore, also as -w: simple or json.",
+    ),
+    valid: ["simple", "json"],
+  },
+];
+
 export const COMMAND: Subcommand = {
   words: "dev",
   extension: true,
   summary:
-    "Start a development cluster. Ctrl-C stops it and deletes its data, unless --data-dir is set.",
+    "Start a development cluster. Ctrl-C stops it and deletes its data, unless --data-dir is set.\n" +
+    "With --restore, it rehearses `kvorum init --restore`: it serves a private copy of a backup from $TMPDIR,\n" +
+    "contacts no member of the original cluster, and writes to no archive.",
   flags: [
     supported("members", "uint", "1", "Number of members."),
-    supported("port", "uint", "2379", "Client port of the first member."),
+    supported(
+      "port",
+      "uint",
+      "2379",
+      "Client port of the first member. Without it, --restore takes a free port.",
+    ),
     supported("data-dir", "string", "", "Keep the data in this directory across restarts."),
     { ...FLAGS.get("storage-engine")!, help: "Storage engine for new data: leveldb or rocksdb." },
     supported("verbose", "bool", "false", "Show the members' logs."),
+    supported(
+      "restore",
+      "string",
+      "",
+      "Snapshot, directory of snapshots or continuous backup: a path, a URL, or - for stdin.",
+    ),
+    ...REHEARSAL_FLAGS,
   ],
 };
 
@@ -39,10 +82,22 @@ const LEVEL_COLORS: Readonly<Record<string, string>> = {
 /** Cyan, magenta, green and blue, in rotation. */
 const NAME_COLORS = ["\u001b[36m", "\u001b[35m", "\u001b[32m", "\u001b[34m"];
 
-/** `argv` starts with "dev". Rejects with `UsageRequested`, or with the error that prevented a member from starting. */
+/**
+ * `argv` starts with "dev". Rejects with `UsageRequested`, or with the error that prevented a member from starting. A
+ * rehearsal ends the process itself.
+ */
 export async function startDev(argv: readonly string[]): Promise<{ stop(): Promise<void> }> {
-  const flags = parseSubcommand(COMMAND, argv);
+  const flags = parseSubcommand(
+    COMMAND,
+    argv.map((arg) => arg.replace(/^-w(?=$|=)/, "--write-out")),
+  );
   expandPaths(flags, { env: process.env, exists: existsSync });
+  if (flags.isSet("restore")) {
+    const { rehearse } = await import("./rehearse.ts");
+    return rehearse(flags, (line) => printLogLine({ name: "rehearsal", index: 0 }, line));
+  }
+  const stray = REHEARSAL_FLAGS.find(({ name }) => flags.isSet(name));
+  if (stray !== undefined) throw new ValueError(`--${stray.name} requires --restore`);
   const members = await startCluster(await memberOptions(flags));
   process.stdout.write(banner(members, flags.get("data-dir", "string")));
   return {

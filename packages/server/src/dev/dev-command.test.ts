@@ -19,8 +19,8 @@ function lines(hasColors: boolean): string[] {
 
 test("a line starts with the member and the time of day, and ends with the caller", () => {
   assert.deepEqual(lines(false), [
-    'm2 00:00:01.500 info  became leader  {"term": 2}  embed/dev-command.test.ts:N\n',
-    "m2 00:00:01.500 warn  slow disk  embed/dev-command.test.ts:N\n",
+    'm2 00:00:01.500 info  became leader  {"term": 2}  dev/dev-command.test.ts:N\n',
+    "m2 00:00:01.500 warn  slow disk  dev/dev-command.test.ts:N\n",
   ]);
 });
 
