@@ -1,6 +1,11 @@
 /** `kvorum init`: runs the initialization, and reports the result with the commands that come next. */
 import { contextsPath } from "@kvorum/proto";
-import { shellQuote } from "@kvorum/proto/text";
+import {
+  adviseResume,
+  formatResumeCommand,
+  formatResumeLines,
+  shellQuote,
+} from "@kvorum/proto/text";
 import type { Environment } from "../config/environment.ts";
 import { SERVICE_DATA_DIR } from "../config/sample-file.ts";
 import type { Env } from "../env/env.ts";
@@ -163,10 +168,13 @@ function formatNextSteps(
         ];
   if (restored !== undefined) {
     use.push(
-      "The other hosts need empty data directories. Then add a second signer, and resume any continuous backup:",
+      "The other hosts need empty data directories. Then add a second signer:",
       `  ${ctl} cert add-signer NAME`,
-      `  ${ctl} config set backup-to URL    # for an encrypted archive, add: backup-recipients KEYS`,
     );
+  }
+  if (restored?.backupSettings !== undefined) {
+    const advice = adviseResume(restored.backupSettings);
+    use.push(...formatResumeLines(advice, formatResumeCommand(advice, ctl)));
   }
   return options.startsMember ? use : [...start, ...use];
 }
