@@ -161,9 +161,9 @@ test("archive and auto-join: old members keep their data and serve", async (t) =
   const archive = `file://${makeTempDir("archive")}`;
   await site.bootstrap(3, ["--auto-join"]);
   await site.out("config", "set", "backup-to", archive, site.endpoints(0));
-  await waitFor(() => site.out("backup", "verify", archive), "a backup", { intervalMs: 1000 });
+  await waitFor(() => site.out("backup", "verify", `--from=${archive}`), "a backup", { intervalMs: 1000 });
   await site.kill("old0");
-  await site.restore("first", 0, ["backup", "restore", archive]);
+  await site.restore("first", 0, ["backup", "restore", `--from=${archive}`]);
   await site.waitForFinding(site.endpoints(0), /old1 at .*, old2 at /);
   await site.kill("first", "old1", "old2");
   const list = `--initial-cluster=old0=${site.peerUrl(0)}`;
