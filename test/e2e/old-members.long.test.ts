@@ -26,7 +26,7 @@ async function startProduction(site: Site): Promise<void> {
 }
 
 async function saveWrites(site: Site, { next }: Finding, name: string): Promise<void> {
-  const line = /^save the writes.*: (.*)$/m.exec(next.join("\n"))![1]!;
+  const line = /^save the writes.*:\n(.*)$/m.exec(next.join("\n"))![1]!;
   const [program, ...args] = line.replace("DATA_DIR", name).split(" ");
   if (program === "kvorumctl") await site.out(...args);
   else assert.equal((await runCommand(program!, args, { cwd: site.dir })).code, 0);
@@ -161,7 +161,9 @@ test("archive and auto-join: old members keep their data and serve", async (t) =
   const archive = `file://${makeTempDir("archive")}`;
   await site.bootstrap(3, ["--auto-join"]);
   await site.out("config", "set", "backup-to", archive, site.endpoints(0));
-  await waitFor(() => site.out("backup", "verify", `--from=${archive}`), "a backup", { intervalMs: 1000 });
+  await waitFor(() => site.out("backup", "verify", `--from=${archive}`), "a backup", {
+    intervalMs: 1000,
+  });
   await site.kill("old0");
   await site.restore("first", 0, ["backup", "restore", `--from=${archive}`]);
   await site.waitForFinding(site.endpoints(0), /old1 at .*, old2 at /);
@@ -198,7 +200,7 @@ test("init finds a distant member, but not a silent host or another cluster", as
 test("contexts: no command goes to the old side unnoticed", async (t) => {
   const site = await Site.create(t, "http");
   await site.bootstrap(3);
-  for (const [name, addresses] of Object.entries({ idle: [0], used: [0, 1, 2] })) {
+  for (const [name, addresses] of Object.entries({ idle: [0], job: [1], used: [0, 1, 2] })) {
     await site.out("context", "add", name, site.endpoints(...addresses));
     for (const value of ["1", "2"]) await site.out("put", "a", value, `--context=${name}`);
   }
@@ -219,6 +221,11 @@ test("contexts: no command goes to the old side unnoticed", async (t) => {
   site.respawn("old1", "old2");
   await waitFor(() => site.out("put", "a", "old", site.endpoints(1, 2)), "the old side to serve");
   await assertRefused("--context=idle", /serves a restored cluster/);
+  const save = ["snapshot", "save", "job.db", "--context=job"];
+  // The save does not wait for the learned addresses, and this one is very short.
+  const warns = async (): Promise<boolean> =>
+    /Warning: .* serves a restored cluster/.test((await site.run("kvorumctl", save)).stderr);
+  await waitFor(warns, "the job's warning");
   await site.waitForFinding("--context=idle", /two clusters are running/);
   await site.waitForFinding("--context=used", /old1 at .*, old2 at /);
   assert.equal(await site.out("get", "a", "--context=used"), "a\nnew\n");

@@ -76,6 +76,21 @@ export class ClusterCheck {
     this.#reported.set(endpoint, id);
   }
 
+  /** Reads the cluster ID at every recorded address, for the checks of later calls. No call waits for it. */
+  async surveyUntil(signal: AbortSignal): Promise<void> {
+    const { options, timeoutMs } = this.#settings;
+    const { Probe } = await import("./probe.ts");
+    if (signal.aborted) return;
+    const probes = this.record.endpoints.map((endpoint) => new Probe(options, endpoint));
+    signal.addEventListener("abort", () => probes.forEach((probe) => probe.close()));
+    await Promise.allSettled(
+      probes.map(async (probe) => {
+        const id = await probe.readClusterId(timeoutMs).finally(() => probe.close());
+        this.observe(probe.endpoint, id);
+      }),
+    );
+  }
+
   /** Makes the next calls verify their endpoints again. */
   expire(): void {
     this.#reported.clear();
@@ -98,7 +113,6 @@ export class ClusterCheck {
     const rivals = endpoints.filter(
       (url) =>
         settings.isDiagnostic !== true &&
-        settings.given.includes(url) &&
         ![undefined, 0n, this.#id].includes(this.#reported.get(url)),
     );
     if (!hasGoneBack && rivals.length === 0) return;

@@ -12,8 +12,10 @@ import { Probe } from "./probe.ts";
 
 interface Settings {
   readonly name: string;
+  readonly given: readonly string[];
   readonly options: ClientOptions;
   readonly timeoutMs: number;
+  readonly warn: (text: string) => void;
 }
 
 /** Sends no password or token. Resolves to undefined on failure. */
@@ -32,7 +34,10 @@ async function readTerm(settings: Settings, endpoint: string): Promise<number | 
   return (await ask(settings, endpoint, (probe) => probe.identify(settings.timeoutMs)))?.raftTerm;
 }
 
-/** Rejects if `rival` leads to a later restore than `endpoint`, whose cluster still expects a member there. */
+/**
+ * Rejects if `rival` leads to a later restore than `endpoint`, whose cluster still expects a member there. A learned
+ * address causes only a warning, because the user never chose it.
+ */
 export async function checkNoLaterRestore(
   settings: Settings,
   endpoint: string,
@@ -46,10 +51,16 @@ export async function checkNoLaterRestore(
   ]);
   const isListed = members?.some(({ clientURLs }) => hasAddress(clientURLs, rival)) ?? true;
   if (!isListed || !isLaterRestore(rivalTerm, term)) return;
+  const details = `for details: ${kvorumctl("status").toString()}`;
+  if (!settings.given.includes(rival)) {
+    return settings.warn(
+      `${rival} serves a restored cluster, but context ${settings.name} uses an older one; ${details}`,
+    );
+  }
   throw new CtlError(
     ExitCode.error,
     `${rival} serves a restored cluster, and ${endpoint} an older one: stop one of them, or add context ` +
-      `${settings.name} again with only the right endpoints; for details: ${kvorumctl("status").toString()}`,
+      `${settings.name} again with only the right endpoints; ${details}`,
   );
 }
 

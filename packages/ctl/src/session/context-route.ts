@@ -39,6 +39,8 @@ export interface RouteRequest {
   readonly options: ClientOptions;
   readonly flags: FlagValues;
   readonly isDiagnostic?: boolean;
+  /** Makes the command look for a restored cluster at the addresses that it does not use. */
+  readonly surveysMembers?: boolean;
 }
 
 async function responds({ options, flags }: RouteRequest, clusterId: bigint): Promise<boolean> {
@@ -82,6 +84,7 @@ export function routeContext(request: RouteRequest, io: Io): ContextRoute {
     );
   }
   const endpoints = follows ? follower.candidates : options.endpoints;
+  const closed = new AbortController();
   const isExplicit = choice === "explicit";
   return {
     getOwn: () => (follows ? findOwn(request, follower) : undefined),
@@ -96,7 +99,13 @@ export function routeContext(request: RouteRequest, io: Io): ContextRoute {
     isVerified: () => follower.check !== undefined,
     verify: async (...call) => follower.check?.verify(...call),
     ...(follows && { isIntact: () => follower.isIntact }),
-    start: (client) => (isExplicit ? undefined : follower.start(client, follows)),
-    close: () => follower.close(),
+    start: (client) => {
+      if (!isExplicit) follower.start(client, follows);
+      if (request.surveysMembers === true) void follower.check?.surveyUntil(closed.signal);
+    },
+    close: () => {
+      closed.abort();
+      follower.close();
+    },
   };
 }

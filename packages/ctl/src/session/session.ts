@@ -259,7 +259,9 @@ function chooseRoute(
   if (!flagsWithEnv.changed("endpoints")) {
     const choice = chooseMembers(commandName, flags);
     const isDiagnostic = DIAGNOSTIC_COMMANDS.includes(commandName);
-    return routeContext({ context, choice, options, flags, isDiagnostic }, io);
+    // An unattended job could otherwise back up old members for months.
+    const surveysMembers = commandName === "snapshot save";
+    return routeContext({ context, choice, options, flags, isDiagnostic, surveysMembers }, io);
   }
   // `checkConflict` decides on the endpoints that the user combines with a named context.
   if (named !== undefined && targetsOtherCluster(flagsWithEnv, named)) return undefined;

@@ -1,6 +1,6 @@
 /** Detects a restored cluster and members from before the restore that run at the same time. */
 import { isLaterRestore, isRestoredTerm, type OldMember } from "@kvorum/proto";
-import { step, type Step } from "../../advice/step.ts";
+import type { Step } from "../../advice/step.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
@@ -76,10 +76,13 @@ function describeSteps(old: readonly OldMember[]): Step[] {
     kvorum: kvorumctl("snapshot save", ["old.db"], { "data-dir": "DATA_DIR" }),
   };
   return [
-    'if this cluster is a rehearsal or a copy, those members are production: leave them running, stop this cluster, and rehearse with "kvorum dev --restore"',
+    "if this cluster is a rehearsal or a copy, those members are production: leave them running, stop this cluster, and rehearse with:",
+    "kvorum dev --restore FILE_OR_URL",
     ...services.flatMap((service) => [
-      `otherwise stop each old member for good, on its host: systemctl disable --now ${service}`,
-      step`save the writes that it has accepted: ${save[service]}`,
+      "otherwise stop each old member for good, on its host:",
+      `systemctl disable --now ${service}`,
+      "save the writes that it has accepted:",
+      save[service],
     ]),
     'then move its data directory aside; to recover the writes, see "Old members after a restore" in docs/recovery.md',
   ];
