@@ -132,6 +132,7 @@ function formatRestore({ restored }: Summary): string[] {
   if (restored === undefined) return [];
   const { keys, revision, newRevision, keptCa, time, timeline } = restored;
   return [
+    `  from:     ${restored.source}`,
     `  restored: ${keys} ${keys === 1 ? "key" : "keys"} at revision ${revision}, now ${newRevision} and compacted so that watchers list again`,
     `  as of:    ${time ?? "an unknown time"}${timeline === undefined ? "" : `, in timeline ${timeline}`}`,
     "",
