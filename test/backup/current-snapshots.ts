@@ -34,8 +34,8 @@ export async function checkCurrentSnapshots(t: TestContext, kind: ServerKind): P
   assert.deepEqual([current.revision, current.confirmed], [revision, true]);
   assert.match(current.release, kind === "etcd" ? /^etcd 3/ : /^Kvorum 0/);
   assert.notEqual(current.memberName, cutOff!.name);
-  for (let run = 0; run < 2; run++) {
-    const saved = await ctl.run(["snapshot", "save", directory, "--keep=1", "--quiet"]);
+  for (const flags of [["--compress"], []]) {
+    const saved = await ctl.run(["snapshot", "save", directory, "--keep=1", "--quiet", ...flags]);
     assert.deepEqual([saved.code, saved.stdout, saved.stderr], [0, "", ""]);
   }
   assert.match(
@@ -57,9 +57,8 @@ export async function checkCurrentSnapshots(t: TestContext, kind: ServerKind): P
   assert.ok(readFileSync(file).equals(before));
   assert.equal(readdirSync(directory).length, 2);
   const unconfirmed = await status(JSON.parse(survivor.stdout).file);
-  // etcd's file does not name its member, and the relay's address might lead to any.
   assert.deepEqual(
     [unconfirmed.revision, unconfirmed.confirmed, unconfirmed.memberName],
-    [oldRevision, false, kind === "etcd" ? null : cutOff!.name],
+    [oldRevision, false, cutOff!.name],
   );
 }

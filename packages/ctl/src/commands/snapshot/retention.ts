@@ -109,6 +109,12 @@ export class Retention {
     }
   }
 
+  /** Resolves to the number of ancestors that `prune` would leave, or to 0 if they are unknown. */
+  async countSurvivors(saved: SnapshotProvenance): Promise<number> {
+    const files = isBackup(saved) ? await this.#list(saved).catch(() => []) : [];
+    return Math.min(findOlder(files, saved).length, this.#keep - 1);
+  }
+
   async #remove(newestFirst: readonly SnapshotProvenance[]): Promise<void> {
     for (const name of newestFirst.toReversed().map(snapshotName)) {
       await this.#directory.remove(name);

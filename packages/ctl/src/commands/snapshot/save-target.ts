@@ -13,7 +13,6 @@ import type { SnapshotDestination } from "../shared/snapshot/snapshot-writer.ts"
 import { ObjectUpload } from "./object-upload.ts";
 import { Retention } from "./retention.ts";
 import {
-  isBackup,
   openLocalDirectory,
   openObjectPrefix,
   removeLeftovers,
@@ -64,11 +63,9 @@ async function objectTarget(url: string, env: NodeJS.ProcessEnv): Promise<SaveTa
   };
 }
 
-/** A lower `--keep` frees space only if the old files are known to be the snapshot's ancestors. */
-function describeRemedy(saved: SnapshotProvenance, totalBytes: number, keep: number): string {
-  const canReclaim =
-    keep > 2 && isBackup(saved) && (saved.originId ?? saved.ancestors) !== undefined;
-  const fewer = canReclaim ? "lower --keep" : "move old snapshots away";
+/** A lower `--keep` frees space only if at least two old files would stay. */
+function describeRemedy(saved: SnapshotProvenance, totalBytes: number, survivors: number): string {
+  const fewer = survivors > 1 ? `lower --keep to ${survivors}` : "free some space";
   return saved.isCompressed === true
     ? `${fewer}, or save to another disk (the snapshot has ${humanizeBytes(totalBytes)} before compression)`
     : `${fewer}, add --compress, or save to another disk`;
@@ -96,11 +93,15 @@ async function directoryTarget(
         current = await objectTarget(file, env);
         return current.open(provenance, totalBytes);
       }
+      const survivors = (await retention?.countSurvivors(provenance)) ?? 0;
       const reclaim = async (): Promise<void> => {
         await removeLeftovers(directory, provenance);
         await retention?.reclaim(provenance);
       };
-      return createFile(file, { remedy: describeRemedy(provenance, totalBytes, keep), reclaim });
+      return createFile(file, {
+        remedy: describeRemedy(provenance, totalBytes, survivors),
+        reclaim,
+      });
     },
     close: () => {
       directory.close();

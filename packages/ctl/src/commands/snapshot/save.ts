@@ -123,7 +123,7 @@ async function save(context: CommandContext, target: SaveTarget): Promise<void> 
   const file = target.pathOf(provenance);
   for (const warning of provenanceWarnings(provenance)) logWarning(io, warning);
   if (skipped !== "") io.err(`Skipped corrupt records: ${skipped}\n`);
-  await reportStoredSnapshot(session, io, { endpoint, provenance });
+  await reportStoredSnapshot({ ...session, client: snapshot.client }, io, { endpoint, provenance });
   const kept = await prune(io, target, snapshot);
   const deleted = target.retention?.deleted ?? [];
   if (target.stream?.isStdout === true) return;

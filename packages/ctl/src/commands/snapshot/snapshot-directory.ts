@@ -4,6 +4,7 @@ import { mkdir, readdir, rm } from "node:fs/promises";
 import type { SnapshotProvenance } from "@kvorum/proto";
 import { openObjectUrl } from "../../input/object-url.ts";
 import { tryStat } from "../../io/file-identity.ts";
+import { isOpenElsewhere } from "../../io/open-elsewhere.ts";
 import { withOsError } from "../../io/os-error.ts";
 
 export interface DirectoryEntry {
@@ -80,15 +81,16 @@ export function snapshotName(provenance: SnapshotProvenance): string {
   return `kvorum-${clusterId}-${time}${marks}.db${provenance.isCompressed === true ? ".gz" : ""}`;
 }
 
-/** Removes what killed runs left before `saved` began. A run that still writes such a file recovers it from its descriptor. */
+/** Removes the temporary files that killed runs left before `saved` began. */
 export async function removeLeftovers(
   directory: SnapshotDirectory,
   saved: SnapshotProvenance,
 ): Promise<void> {
   for (const { name } of await directory.list()) {
     const time = LEFTOVER_NAME.exec(name)?.[1];
+    if (time === undefined || time >= formatTime(saved.timeMs)) continue;
+    if (await isOpenElsewhere(directory.pathOf(name))) continue;
     // A leftover only wastes space, and may belong to another user's job.
-    if (time !== undefined && time < formatTime(saved.timeMs))
-      await directory.remove(name).catch(() => undefined);
+    await directory.remove(name).catch(() => undefined);
   }
 }

@@ -64,6 +64,7 @@ export async function traceAncestors(
   compare: (file: SnapshotProvenance) => Promise<Ancestry>,
 ): Promise<SnapshotAncestors> {
   const found = new Set<SnapshotProvenance>();
+  const corrupt: SnapshotProvenance[] = [];
   let undecided = files.filter((file) => file.ancestors || !hasSameOrigin(file, saved));
   let inherited: SnapshotAncestors | undefined;
   let revisionMax = Infinity;
@@ -78,7 +79,10 @@ export async function traceAncestors(
         ? "diverged"
         : await compare(file);
     undecided = undecided.filter((other) => other !== file);
-    if (ancestry === "corrupt") continue;
+    if (ancestry === "corrupt") {
+      corrupt.push(file);
+      continue;
+    }
     undecided = undecided.filter((other) => !sharesHistory(other, file));
     if (ancestry !== "ancestor") {
       mismatches++;
@@ -91,7 +95,9 @@ export async function traceAncestors(
     else undecided = undecided.filter(({ timeMs }) => timeMs > ancestors.examinedMs);
     inherited ??= ancestors;
   }
-  const id = inherited?.id ?? randomBytes(8).toString("hex");
+  for (const file of corrupt) found.delete(file);
+  // A corrupt file would count as a backup again if it shared the ID.
+  const id = (corrupt.length === 0 ? inherited?.id : undefined) ?? randomBytes(8).toString("hex");
   const others = files.filter((file) => file.ancestors?.id !== id && !hasSameOrigin(file, saved));
   const examinedMs = files.reduce((max, { timeMs }) => Math.max(max, timeMs), 0);
   return { id, spans: toSpans(others, found), examinedMs };

@@ -1,6 +1,6 @@
 /** Downloads a snapshot from the best member, and from the next one if that fails. */
 import { createReadStream } from "node:fs";
-import { CallError, UnreachableError } from "@kvorum/client";
+import { CallError, type Client, UnreachableError } from "@kvorum/client";
 import {
   Backoff,
   EtcdError,
@@ -33,6 +33,8 @@ export { SourceError } from "./source-error.ts";
 
 export interface DownloadedSnapshot {
   readonly endpoint: string;
+  /** Holds the connection that worked. */
+  readonly client: Client;
   readonly provenance: SnapshotProvenance;
   /** The members of the cluster, as far as they are known. */
   readonly memberIds: readonly string[];
@@ -257,7 +259,7 @@ class Download {
 
   async #transfer(source: SnapshotSource, expectation: Expectation): Promise<DownloadedSnapshot> {
     const { compresses, skipsCorrupt } = this.#options;
-    const { endpoint } = source;
+    const { endpoint, client } = source;
     let skipped = "";
     this.#scanned = undefined;
     const parts = receiveSnapshot(source, {
@@ -279,7 +281,7 @@ class Download {
         ...(compresses === true && { isCompressed: true }),
       };
       const { memberIds, isBalanced } = expectation;
-      const fields = { endpoint, provenance, memberIds, version: first.version, skipped };
+      const fields = { endpoint, client, provenance, memberIds, version: first.version, skipped };
       const received = this.#readChunks(first, parts);
       const chunks = own ? received : this.#checkPosition(received, fields, expectation);
       const totalBytes = first.blob.length + first.remainingBytes;

@@ -148,12 +148,8 @@ export function meetsExpectation(
   const isDirect = record.memberId !== UNKNOWN_MEMBER_ID;
   // A corrupt database may be the only copy of the data.
   if (file === undefined) return isDirect || !record.isConfirmed;
-  if (
-    !isDirect &&
-    file.memberIds.length > 0 &&
-    !file.memberIds.some((id) => memberIds.includes(id))
-  )
-    return false;
+  const sharesMember = file.memberIds.some((id) => memberIds.includes(id));
+  if (!sharesMember && file.memberIds.length > 0) return false;
   if (file.revision < record.revision && !record.isPartial) return false;
   if (file.index >= index) return true;
   if (file.term !== undefined) return isDirect;
