@@ -291,13 +291,16 @@ test("an S3 URL names an encrypted snapshot, or else an archive", async (t) => {
     return initCluster(options, createNodeEnv({ logLevel: "error" }));
   };
   await assert.rejects(init("prod"), /holds no backups/);
-  const { time = "", ...restored } = (await init("a.db")).restored!;
+  const { time = "", backupSettings, ...restored } = (await init("a.db")).restored!;
+  assert.ok(backupSettings);
   assert.match(time, /^\d{4}-.*Z$/);
   assert.deepEqual(restored, {
     revision: 2,
     keys: 1,
     newRevision: 9,
+    source: "s3://bucket/a.db",
     keptCa: false,
+    oldMembers: { listed: 1, running: [], unidentified: [] },
     warnings: [],
   });
 });

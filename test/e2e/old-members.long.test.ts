@@ -185,7 +185,8 @@ test("init finds a distant member, but not a silent host or another cluster", as
   const relay = await startLinkRelay(target, { roundTripMs: 300 });
   const silent = createServer((socket) => socket.resume()).listen(0, "127.0.0.1");
   await once(silent, "listening");
-  t.after(() => Promise.all([relay.close(), silent.close()]));
+  t.after(() => relay.close());
+  t.after(() => silent.close());
   const urls = [relay, silent.address() as AddressInfo].map(
     ({ port }) => `http://127.0.0.1:${port}`,
   );

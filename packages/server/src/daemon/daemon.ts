@@ -2,7 +2,6 @@
  * Runs the listeners, the member and the API. Listeners are opened first, so that a port conflict is detected before
  * anything on disk is modified. Clients are served once the member is ready.
  */
-import { isIP } from "node:net";
 import { resolve } from "node:path";
 import type { ConnectionOptions } from "node:tls";
 import type { Audit } from "../audit/audit.ts";
@@ -13,7 +12,6 @@ import type { Env } from "../env/env.ts";
 import { readEventLoopBusyMs } from "../env/event-loop.ts";
 import type { FilePoller } from "../env/file-poller.ts";
 import { createMonitoringHttp } from "../http/client-http.ts";
-import type { MemberUrl } from "../lib/member-url.ts";
 import {
   electionTimeoutMs,
   type Identity,
@@ -47,6 +45,7 @@ import { createClientService } from "./client-service.ts";
 import { getHealthDetails } from "./diagnosis.ts";
 import { openTokenSigner } from "./jwt.ts";
 import { listenAddresses } from "./listen-addresses.ts";
+import { getLocalAddress } from "./local-address.ts";
 import { bootstrapOptions, getWalDirectory, memberSettings } from "./member-settings.ts";
 import { OldMembers } from "./old-members.ts";
 import { MetricsPorts } from "./client-ports.ts";
@@ -62,8 +61,6 @@ import type { ConfigInput } from "../config/parse-config.ts";
 import type { ConversionTarget } from "../lifecycle/migration/adopt/adopt.ts";
 import type { BootstrapState } from "../member/bootstrap/bootstrap.ts";
 import { getMemberName } from "../state/member-names.ts";
-
-const LOOPBACK_OR_UNSPECIFIED = /^(127\.|::1$|0\.0\.0\.0$|::$)/;
 
 export interface DaemonOptions {
   readonly config: Config;
@@ -475,21 +472,6 @@ export class Daemon {
     });
     return this.#migration.connect(transport, host);
   }
-}
-
-export function getLocalAddress({ flags }: Config): string | undefined {
-  const isSet = flags["feature-gates"].get("SetMemberLocalAddr") === true;
-  return isSet ? localAddress(flags["initial-advertise-peer-urls"]) : undefined;
-}
-
-/**
- * Returns the source address for peer connections: the first advertised IP address that is neither loopback
- * nor unspecified (etcd's SetMemberLocalAddr feature gate). Returns undefined if there is none.
- */
-export function localAddress(advertised: readonly MemberUrl[]): string | undefined {
-  return advertised
-    .map(({ hostname }) => hostname)
-    .find((name) => isIP(name) !== 0 && !LOOPBACK_OR_UNSPECIFIED.test(name));
 }
 
 /**

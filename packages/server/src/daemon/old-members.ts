@@ -97,12 +97,18 @@ export class OldMembers {
   }
 
   async #probe(url: string): Promise<ProbeResult> {
-    const { tls, localAddress } = this.#options;
+    const { env, tls, localAddress } = this.#options;
     const { signal } = this.#closed;
     if (signal.aborted) return {};
     const { secureContext } = tls.peers?.dialOptions() ?? {};
     const timeoutMs = this.#timeoutMs;
-    return probePeer(url, { tls: { secureContext }, localAddress, timeoutMs, signal });
+    return probePeer(url, {
+      clock: env.clock,
+      tls: { secureContext },
+      localAddress,
+      timeoutMs,
+      signal,
+    });
   }
 
   /**

@@ -216,6 +216,7 @@ class Initializer {
     });
     await this.#undoOnFailure(plan.journal, () => this.#apply(plan));
     const oldMembers = await findOldMembers(source, {
+      clock: env.clock,
       tls: { cert: plan.files.get("peer-cert-file"), key: plan.files.get("peer-key-file") },
       timeoutMs: peerTimeoutMs(flags.get("election-timeout", "uint")),
     });

@@ -1,6 +1,6 @@
 /** The steps that every start shares with `--dry-run`: observe, plan and verify. They change nothing. */
 import { resolve } from "node:path";
-import { getLocalAddress } from "../daemon/daemon.ts";
+import { getLocalAddress } from "../daemon/local-address.ts";
 import { getWalDirectory } from "../daemon/member-settings.ts";
 import { loadTlsConfigs, type TlsConfigs } from "../daemon/tls-configs.ts";
 import { silentLog } from "../env/silent-log.ts";

@@ -1,6 +1,7 @@
 /** Asks the server at a peer URL who it is. The request names no member or cluster, and changes nothing. */
 import type { X509Certificate } from "node:crypto";
 import type { ConnectionOptions } from "node:tls";
+import type { Clock } from "../../env/env.ts";
 import { Dialer } from "../../peer/dialer.ts";
 import { parseHex } from "../../peer/identity.ts";
 import { callPeer } from "../../peer/peer-client.ts";
@@ -11,6 +12,7 @@ import { type RemoteCluster, toRemoteCluster } from "../../peer/remote-cluster.t
 const STEPS = 4;
 
 export interface ProbeOptions {
+  readonly clock: Pick<Clock, "setTimer">;
   /** Supplies the client certificate, without which a member with mTLS does not list its cluster. */
   readonly tls: ConnectionOptions;
   readonly localAddress?: string | undefined;
@@ -29,11 +31,11 @@ export interface ProbeResult {
 
 /** Never rejects. */
 export async function probePeer(url: string, options: ProbeOptions): Promise<ProbeResult> {
-  const { tls, localAddress, timeoutMs, signal } = options;
+  const { clock, tls, localAddress, timeoutMs, signal } = options;
   const stop = new AbortController();
   const abort = (): void => stop.abort();
   // A server that trickles its response would never reach the idle timeout.
-  const timer = setTimeout(abort, STEPS * timeoutMs);
+  const timer = clock.setTimer(STEPS * timeoutMs, abort);
   signal?.addEventListener("abort", abort);
   let certificate: X509Certificate | undefined;
   try {
@@ -51,7 +53,7 @@ export async function probePeer(url: string, options: ProbeOptions): Promise<Pro
   } catch {
     return { certificate };
   } finally {
-    clearTimeout(timer);
+    timer.cancel();
     signal?.removeEventListener("abort", abort);
   }
 }

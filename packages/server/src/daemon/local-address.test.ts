@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseUrlList } from "../lib/member-url.ts";
-import { localAddress } from "./daemon.ts";
+import { localAddress } from "./local-address.ts";
 
 test("peer connections originate from the first advertised address that others can reach", () => {
   const addressFor = (urls: string): string | undefined => localAddress(parseUrlList(urls));
