@@ -36,7 +36,7 @@ const LAZY_LIBRARIES: Readonly<Record<string, readonly string[]>> = {
     "jose",
     "yaml",
   ],
-  "age-library.cjs": ["age-encryption"],
+  "age-library.cjs": ["@noble/curves/ed25519.js", "age-encryption", "sshpk"],
   "aws-signer.cjs": ["aws4fetch"],
   "aws-credentials.cjs": ["@aws-sdk/credential-provider-node"],
   "x509-libraries.cjs": [

@@ -112,7 +112,7 @@ test("a cluster saves its CA and its data around a revocation and a rotation", a
     await saveCa("first.age");
     await assert.rejects(saveCa("first.age"), /already exists; use --force/);
     for (const [key, error] of [
-      [identity, /needs an age public key/],
+      [identity, /is a secret key/],
       ["age1qq", /mistyped/],
     ] as const) {
       await assert.rejects(old.ctl("cert", "save-ca", "x.age", "--recipients", key), error);

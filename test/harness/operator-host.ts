@@ -18,10 +18,19 @@ export class OperatorHost {
     this.contextsFile = join(this.dir, contextsName);
   }
 
-  run(name: "kvorum" | "kvorumctl", args: readonly string[]): Promise<RunResult> {
+  run(
+    name: "kvorum" | "kvorumctl",
+    args: readonly string[],
+    input?: Uint8Array,
+  ): Promise<RunResult> {
     const [program = "", ...rest] = [...launcher(name, this.bin), ...args];
     const env = minimalEnv({ KVORUMCTL_CONTEXTS: this.contextsFile });
-    return runCommand(program, rest, { env, cwd: this.dir, timeoutMs: 60_000 });
+    return runCommand(program, rest, {
+      env,
+      cwd: this.dir,
+      timeoutMs: 60_000,
+      ...(input && { input }),
+    });
   }
 
   /** Runs a kvorumctl command that must succeed, with the current context. */

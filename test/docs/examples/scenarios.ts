@@ -165,6 +165,10 @@ const SECURE: readonly Step[] = [
     setup: "prepare_certificates",
     before: "rm -f app.pem app-key.pem",
   },
+  {
+    match: /^cert restore-ca/,
+    setup: "create_age_key && kvorumctl cert save-ca ca.age -R backup.pub --force",
+  },
   { match: /^cert name/ },
   { match: /^snapshot save/ },
   { match: /^context add/, input: PASSWORD },

@@ -28,8 +28,9 @@ export interface CommandFlags {
   "cert name add": "timeout";
   "cert name list": never;
   "cert name remove": "timeout";
+  "cert restore-ca": "data-dir" | "identity";
   "cert rotate-ca": "signers" | "finish" | "force" | "timeout";
-  "cert save-ca": "recipients" | "force";
+  "cert save-ca": "recipients" | "recipients-file" | "armor" | "force";
   "cert status": never;
   "check datascale": "load" | "prefix" | "auto-compact" | "auto-defrag";
   "check perf": "load" | "prefix" | "auto-compact" | "auto-defrag";
@@ -58,7 +59,7 @@ export interface CommandFlags {
   "cp": "prefix" | "force" | "dry-run" | "diff" | "decode" | "show-secrets" | "show-managed-fields" | "yes";
   "defrag": "data-dir" | "cluster";
   "del": "prefix" | "prev-kv" | "from-key" | "range" | "in-batches" | "dry-run" | "diff" | "decode" | "show-secrets" | "show-managed-fields" | "yes";
-  "diff": "from" | "to" | "against" | "exit-code" | "decode" | "show-secrets" | "show-managed-fields" | "prefix";
+  "diff": "from" | "to" | "against" | "exit-code" | "identity" | "decode" | "show-secrets" | "show-managed-fields" | "prefix";
   "doctor": "skip";
   "downgrade cancel": never;
   "downgrade enable": never;
@@ -72,10 +73,10 @@ export interface CommandFlags {
   "endpoint health": "cluster";
   "endpoint status": "cluster";
   "export": "prefix" | "at" | "format" | "output";
-  "get": "consistency" | "order" | "sort-by" | "limit" | "prefix" | "from-key" | "rev" | "glob" | "at" | "snapshot" | "keys-only" | "count-only" | "print-value-only" | "min-create-rev" | "max-create-rev" | "min-mod-rev" | "max-mod-rev" | "stream" | "decode" | "show-secrets" | "show-managed-fields";
+  "get": "consistency" | "order" | "sort-by" | "limit" | "prefix" | "from-key" | "rev" | "glob" | "at" | "snapshot" | "identity" | "keys-only" | "count-only" | "print-value-only" | "min-create-rev" | "max-create-rev" | "min-mod-rev" | "max-mod-rev" | "stream" | "decode" | "show-secrets" | "show-managed-fields";
   "group join": "ttl" | "sequential";
   "group members": "watch";
-  "hashkv": "rev";
+  "hashkv": "rev" | "identity";
   "help": never;
   "history purge": "exact" | "prefix" | "erase" | "dry-run" | "yes";
   "history": "prefix" | "since" | "until" | "limit" | "diff" | "decode" | "show-secrets" | "show-managed-fields";
@@ -134,9 +135,9 @@ export interface CommandFlags {
   "rwlock write": "ttl" | "grace";
   "semaphore": "ttl" | "grace";
   "shell": never;
-  "snapshot restore": "data-dir" | "wal-dir" | "storage-engine" | "initial-cluster" | "initial-cluster-token" | "initial-advertise-peer-urls" | "name" | "initial-memory-map-size" | "skip-hash-check" | "bump-revision" | "mark-compacted" | "auto-bump" | "quiet" | "live" | "keep-users" | "save-previous" | "no-save-previous" | "prefix" | "only-deleted" | "include-leased" | "without-lease" | "dry-run" | "diff" | "decode" | "show-secrets" | "show-managed-fields" | "yes";
+  "snapshot restore": "data-dir" | "wal-dir" | "storage-engine" | "initial-cluster" | "initial-cluster-token" | "initial-advertise-peer-urls" | "name" | "initial-memory-map-size" | "skip-hash-check" | "bump-revision" | "mark-compacted" | "auto-bump" | "identity" | "quiet" | "live" | "keep-users" | "save-previous" | "no-save-previous" | "prefix" | "only-deleted" | "include-leased" | "without-lease" | "dry-run" | "diff" | "decode" | "show-secrets" | "show-managed-fields" | "yes";
   "snapshot save": "keep" | "directory" | "compress" | "require-quorum" | "quiet" | "skip-corrupt" | "skip-damaged" | "data-dir" | "wal-dir";
-  "snapshot status": "quiet";
+  "snapshot status": "identity" | "quiet";
   "status": "watch" | "skip";
   "top": "sort" | "limit" | "once";
   "tree": "prefix" | "separator" | "depth";

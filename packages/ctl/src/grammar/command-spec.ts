@@ -15,6 +15,8 @@ export interface FlagSpec {
   readonly kind: FlagKind;
   /** The unit of a bare number. The flag also accepts a size or a duration with a unit suffix. */
   readonly unit?: "bytes" | "seconds";
+  /** True for a `strings` flag whose values may contain commas, so that only repeating it makes a list. */
+  readonly isUnsplit?: boolean;
   /** Defaults to the zero value of `kind`. */
   readonly default?: FlagValue;
   readonly usage: string;

@@ -33,8 +33,13 @@ export function expandPaths(
     return result.path;
   };
   let { args, flags } = given;
-  for (const { name, kind } of allFlags(command)) {
-    if (kind !== "string" || !flags.changed(name) || !PATH_FLAG.test(name)) continue;
+  for (const { name, kind, isUnsplit } of allFlags(command)) {
+    if (!flags.changed(name) || !PATH_FLAG.test(name)) continue;
+    if (isUnsplit === true) {
+      const paths = flags.strings(name).map((path) => expand(`--${name}`, path));
+      flags = flags.with(new Map([[name, paths]]));
+    }
+    if (kind !== "string") continue;
     const path = expand(flags.sourceOf(name), flags.string(name));
     if (path !== flags.string(name)) flags = flags.with(new Map([[name, path]]));
   }

@@ -56,7 +56,7 @@ export function parseFlagValue(flag: FlagSpec, rawText: string): Parsed<FlagValu
     case "string":
       return { value: text };
     case "strings":
-      return parseList(text);
+      return flag.isUnsplit === true ? { value: [text] } : parseList(text);
     case "int": {
       const parsed = parseInt64(text, 0);
       return parsed.error === undefined ? { value: toSafeNumber(parsed.value) } : parsed;

@@ -10,6 +10,7 @@
  * Arguments are rewritten without regard to their neighbors. yargs-parser decides which ones are flags, values and
  * positionals, and `original` undoes the rewrite for the last two.
  */
+import { hidePrivateKeys } from "@kvorum/proto/text";
 import { parseBool, quoteRune } from "@kvorum/proto/go";
 import type { FlagSpec } from "./command-spec.ts";
 
@@ -48,7 +49,7 @@ export function inlineValue(token: string): string | undefined {
 type FlagWord = { flag: FlagSpec; head: string; value: string | undefined } | { error: string };
 
 function parseLongFlag({ flags }: Grammar, word: string): FlagWord {
-  if (/^--[-=]/.test(word)) return { error: `bad flag syntax: ${word}` };
+  if (/^--[-=]/.test(word)) return { error: `bad flag syntax: ${hidePrivateKeys(word)}` };
   const [head = ""] = word.split("=", 1);
   const flag = flags.find(({ name }) => head === `--${name}`);
   if (flag === undefined) return { error: `unknown flag: ${head}` };

@@ -1,6 +1,6 @@
 /**
- * Resolves a snapshot argument to a regular file. Stdin, pipes, S3 objects and gzip input are copied to a temporary
- * file. Input that cannot be a snapshot is rejected with a description of what it is.
+ * Resolves a snapshot argument to a regular file. Stdin, pipes, S3 objects, and gzip and age input are copied to a
+ * temporary file. Input that cannot be a snapshot is rejected with a description of what it is.
  */
 import { createReadStream, existsSync } from "node:fs";
 import { stat } from "node:fs/promises";
@@ -12,11 +12,11 @@ import { ExitCode } from "../exit-codes.ts";
 import { isSameFile } from "../io/file-identity.ts";
 import type { Io } from "../io/io.ts";
 import { formatOsError } from "../io/os-error.ts";
+import { checkIdentityFlag, type IdentitySource, readIdentities } from "./identities.ts";
 import { isObjectUrl, openObjectUrl } from "./object-url.ts";
 import { createSpoolFile } from "./spool-file.ts";
 
-export interface SnapshotArgument {
-  readonly io: Io;
+export interface SnapshotArgument extends IdentitySource {
   /** A file, an `s3://` URL, or "-" for stdin. */
   readonly path: string;
   /** The verb that etcdutl prints when the file cannot be read. */
@@ -28,7 +28,6 @@ export interface SnapshotArgument {
 const STDIN = 0;
 const CHUNK_BYTES = 1024 * 1024;
 const REMEDY = 'specify a file written by "snapshot save"';
-const AGE_MAGIC = "age-encryption.org/";
 
 interface Compression {
   readonly name: string;
@@ -84,22 +83,25 @@ function describeInvalidInput(head: Buffer, { file }: Source): string | undefine
   if (compression !== undefined) {
     return `is compressed with ${compression.name}; decompress it first: ${compression.command} ${file ?? "-c"}`;
   }
-  if (head.toString("latin1", 0, AGE_MAGIC.length) === AGE_MAGIC) {
-    return "is encrypted with age; decrypt it first: age -d -i KEYFILE";
-  }
   return hasMagic(head) ? undefined : `is not a snapshot; ${REMEDY}`;
+}
+
+/** The errors of `chunks` already name the input, and keep their messages. */
+function toReadable(chunks: AsyncIterable<Uint8Array>): Readable {
+  async function* read(): AsyncGenerator<Uint8Array> {
+    try {
+      yield* chunks;
+    } catch (error) {
+      if (error instanceof CtlError) throw error;
+      throw new CtlError(ExitCode.error, (error as Error).message, { cause: error });
+    }
+  }
+  return Readable.from(read(), { objectMode: false, highWaterMark: CHUNK_BYTES });
 }
 
 async function openObjectSource(io: Io, url: string): Promise<Source> {
   const { store, name } = await openObjectUrl(url, io.env);
-  async function* download(): AsyncGenerator<Uint8Array> {
-    try {
-      yield* store.get(name);
-    } catch (error) {
-      throw new CtlError(ExitCode.error, (error as Error).message, { cause: error });
-    }
-  }
-  const stream = Readable.from(download(), { objectMode: false, highWaterMark: CHUNK_BYTES });
+  const stream = toReadable(store.get(name));
   return { name: url, stream, file: undefined, close: () => store.close() };
 }
 
@@ -167,6 +169,24 @@ function gunzip(chunks: AsyncIterable<Buffer>): Readable {
   return pipeline(chunks, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined);
 }
 
+/** Returns `input` itself if it is not encrypted. */
+async function decrypt(input: Peeked, name: string, argument: SnapshotArgument): Promise<Peeked> {
+  const { decryptFile, isAgeFile } = await import("@kvorum/server/offline");
+  if (!isAgeFile(input.head)) return input;
+  if (argument.flags?.has("identity") !== true) {
+    throw new CtlError(
+      ExitCode.error,
+      `${name} is encrypted with age; decrypt it first: age -d -i KEYFILE`,
+    );
+  }
+  const getIdentities = () => readIdentities(argument);
+  return peek(toReadable(decryptFile(input.chunks, { name, getIdentities })), name);
+}
+
+async function decompress(input: Peeked, name: string): Promise<Peeked> {
+  return detectCompression(input.head)?.name === "gzip" ? peek(gunzip(input.chunks), name) : input;
+}
+
 /**
  * Calls `work` with the path of an uncompressed regular file. Errors refer to the original argument, not to
  * the temporary copy.
@@ -175,15 +195,20 @@ export async function withSnapshotFile<T>(
   argument: SnapshotArgument,
   work: (file: string) => Promise<T>,
 ): Promise<T> {
+  checkIdentityFlag(argument, argument.path);
   const source = await openSource(argument);
   const { name, stream, file } = source;
   try {
     const raw = await peek(stream, name);
-    const isGzip = detectCompression(raw.head)?.name === "gzip";
-    const { head, chunks } = isGzip ? await peek(gunzip(raw.chunks), name) : raw;
-    const problem = describeInvalidInput(head, source);
+    const decrypted = await decrypt(raw, name, argument);
+    const plain = await decompress(decrypted, name);
+    const { head, chunks } = plain;
+    const problem = describeInvalidInput(
+      head,
+      decrypted === raw ? source : { ...source, file: undefined },
+    );
     if (problem !== undefined) throw new CtlError(ExitCode.error, `${name} ${problem}`);
-    if (file !== undefined && !isGzip) return await work(file);
+    if (file !== undefined && plain === raw) return await work(file);
     const spool = await createSpoolFile(argument.spoolFallbacks ?? []);
     try {
       for await (const chunk of chunks) await spool.append(chunk);

@@ -10,6 +10,7 @@ import {
   type UnreachableReason,
 } from "@kvorum/client";
 import { Auth, Backup, EtcdErrors } from "@kvorum/proto";
+import { RESTORE_CA } from "../advice/restore-ca.ts";
 import { type Step, step } from "../advice/step.ts";
 import { kvorumctl } from "../advice/suggested-command.ts";
 import { Explanation } from "../ctl-error.ts";
@@ -25,8 +26,8 @@ const RENEW = "renew the member's certificate, or correct the clock; do not repl
 const CORRECT_SCHEME = "correct the scheme in --endpoints";
 
 /** The remedies for failures of a member that is running. The text of these failures already implies them. */
-const TLS_ADVICE: Partial<Record<UnreachableReason, string>> = {
-  certificateExpired: `if the cluster issued the certificate, start a signer and let it reach the member's peer port; otherwise ${RENEW}`,
+const TLS_ADVICE: Partial<Record<UnreachableReason, Step>> = {
+  certificateExpired: step`if the cluster issued the certificate, start a signer and let it reach the member's peer port (${RESTORE_CA}); otherwise ${RENEW}`,
   certificateNotYetValid: RENEW,
   certificateForOthers: "use an address that its certificate lists, or reissue the certificate",
   clientCertificateRefused: "pass a valid certificate from the cluster's CA with --cert and --key",
@@ -36,7 +37,9 @@ const TLS_ADVICE: Partial<Record<UnreachableReason, string>> = {
 
 /** Returns advice for a TLS failure, or undefined for a failure that may mean that the member is down. */
 export function connectionAdvice(reason: UnreachableReason): string | undefined {
-  return reason === "connectionRefused" ? undefined : (ADVICE[reason] ?? TLS_ADVICE[reason]);
+  return reason === "connectionRefused"
+    ? undefined
+    : (ADVICE[reason] ?? TLS_ADVICE[reason]?.toString());
 }
 
 /** The command that shows whether a write was applied, by the write's gRPC path. The first match counts. */
@@ -73,7 +76,10 @@ function faultLines(faults: readonly EndpointFault[]): string[] {
 function unreachableLines({ failures }: UnreachableError): string[] {
   return faultLines(
     failures.map((failure) => {
-      const advice = ADVICE[failure.reason];
+      const isExpired = failure.reason === "certificateExpired";
+      const advice = isExpired
+        ? `for the remedy, run ${kvorumctl("doctor")}`
+        : ADVICE[failure.reason];
       return advice === undefined ? failure : { ...failure, text: `${failure.text}; ${advice}` };
     }),
   );

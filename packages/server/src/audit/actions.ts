@@ -164,7 +164,9 @@ const MEMBERSHIP = [
     remove: firstItems(remove).map(clientText),
   })),
   row(Certificates.saveCa, ({ recipients }) => ({
-    recipients: firstItems(recipients.filter((key) => /^\s*age1\w+\s*$/.test(key))).map(clientText),
+    recipients: firstItems(
+      recipients.filter((key) => /^\s*(?:age1\w+|ssh-\w+ AAAA\S+)\s*$/.test(key)),
+    ).map(clientText),
   })),
   row(Certificates.addSigner, ({ memberId: ID }) => memberById({ ID })),
   row(

@@ -10,11 +10,7 @@ import type { FlagValues } from "./flags/flags.ts";
 
 const CLIENT_PORT = 2379;
 const CONFLICTING_FLAGS = ["join", "join-file", "discovery-srv", "discovery-endpoints"];
-const ARCHIVE_FLAGS = [
-  "initial-restore-at",
-  "initial-restore-timeline",
-  "initial-restore-identity-file",
-];
+const ARCHIVE_FLAGS = ["initial-restore-at", "initial-restore-timeline"];
 
 export type InitialRestore =
   | { readonly kind: "file"; readonly path: string }
@@ -89,6 +85,9 @@ function isReachedAt(listenHost: string, host: string): boolean {
 /** Throws `ValueError`. */
 export function initialRestore(flags: FlagValues): InitialRestore | undefined {
   const { "initial-restore-from": from, "initial-restore-timeline": timeline } = flags;
+  if (from === "" && flags["initial-restore-identity-file"] !== "") {
+    throw new ValueError("--initial-restore-identity-file needs --initial-restore-from");
+  }
   if (!/^\w+:\/\//.test(from)) {
     const stray = ARCHIVE_FLAGS.find((name) => flags[name as keyof FlagValues] !== "");
     if (stray === undefined) return from === "" ? undefined : { kind: "file", path: from };

@@ -1,18 +1,33 @@
 import { BACKUP_INTERVAL_LIMITS } from "@kvorum/proto";
 import { formatDurationMs } from "@kvorum/proto/go";
 import type { BackupValues } from "../backup/format/backup-values.ts";
-import { parseRecipients } from "../backup/format/recipients.ts";
+import { parseArchiveRecipients } from "../backup/format/recipients.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { parseStoreUrl } from "../backup/store/store-url.ts";
+import type { FlagSet } from "./flags/flag-set.ts";
 import type { FlagValues } from "./flags/flags.ts";
 
 const { snapshotMsMin, uploadMsMin, uploadMsMax } = BACKUP_INTERVAL_LIMITS;
+
+/** Reduces the flag to a list of keys, which joining members of any release can parse. Returns warnings. Throws `ValueError`. */
+export function normalizeRecipients(flags: FlagSet): string[] {
+  const name = "backup-recipients";
+  const text = flags.getRaw(name);
+  if (!text) return [];
+  const warnings: string[] = [];
+  const warn = (message: string): void => void warnings.push(`--${name}: ${message}`);
+  flags.setList(
+    name,
+    forFlag(name, () => parseArchiveRecipients([text], warn)),
+  );
+  return warnings;
+}
 
 /** Throws `ValueError`. */
 export function backupSettings(flags: FlagValues): BackupValues {
   const url = flags["backup-to"];
   const recipients = forFlag("backup-recipients", () =>
-    parseRecipients(flags["backup-recipients"]),
+    parseArchiveRecipients(flags["backup-recipients"]),
   );
   const retentionMs = flags["backup-retention"];
   const snapshotIntervalMs = flags["backup-snapshot-interval"];

@@ -25,7 +25,7 @@ export function expandPaths(flags: FlagSet, input: PathInput): void {
   for (const [name, value] of flags.rawValues) {
     if (!value.includes("~")) continue;
     const expand = (path: string): string => expandPath(name, path, input);
-    if (PATH_FLAG.test(name)) flags.set(name, expand(value));
+    if (PATH_FLAG.test(name)) flags.set(name, value.split("\n").map(expand).join("\n"));
     else if (name === "log-outputs") flags.setList(name, flags.get(name, "strings").map(expand));
   }
 }

@@ -34,6 +34,7 @@ const INTEGER_KINDS: ReadonlySet<FlagKind> = new Set(["int", "uint", "uint32", "
 /** Returns the value in flag syntax, or as an array for a list setting. Throws `ValueError`. */
 export function readFileValue(flag: FlagDefinition, value: YamlValue): string | readonly string[] {
   if (LIST_SETTINGS.has(flag.name)) return readList(value);
+  if (flag.isRepeatable === true && value.kind === "list") return readList(value).join("\n");
   if (value.kind !== "scalar") throw typeMismatchError("a single value", value);
   if (flag.kind === "bool") return readBoolean(value);
   if (INTEGER_KINDS.has(flag.kind)) return readInteger(flag, value);

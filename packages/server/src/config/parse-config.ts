@@ -19,6 +19,7 @@ import { FlagSet, FlagSyntaxError, HelpRequested } from "./flags/flag-set.ts";
 import { FLAGS } from "./flags/flags.ts";
 import { formatSyntaxError } from "./flags/subcommand.ts";
 import { ValueError } from "../lib/value-error.ts";
+import { normalizeRecipients } from "./backup-settings.ts";
 import { redact, redactArguments } from "../lib/redact.ts";
 import { formatHelp, USAGE, type VersionInfo, formatVersion } from "./help.ts";
 import { findJoinSource, type JoinFiles, type JoinStep } from "./join-step.ts";
@@ -168,6 +169,7 @@ function resolve(commandLine: FlagSet, input: ConfigInput): ConfigResult {
     if (!hasConfigFile) notices.push(...applyEnvironment(flags, FLAGS, input.env));
     applyLegacySettings(flags, onCommandLine);
     expandPaths(flags, input);
+    notices.push(...normalizeRecipients(flags).map((message) => warn(message)));
     applyAutoJoinName(flags, input.hostName ?? "");
     const explicit = new Set(flags.setNames);
     const joinInput = { ...input, source, hasConfigFile };

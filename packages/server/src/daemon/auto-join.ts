@@ -20,15 +20,14 @@ import { connectToPeers } from "../lifecycle/auto-join/peer-exchange.ts";
 import type { StoreUrl } from "../backup/store/store-url.ts";
 import type { Config } from "../config/config.ts";
 import type { ConfigInput } from "../config/parse-config.ts";
-import { decodeFile } from "../config/text-file.ts";
 import type { Env } from "../env/env.ts";
-import { readFile } from "../env/file-io.ts";
 import { processVariables } from "../env/process-usage.ts";
 import { formatTimestamp } from "../env/timestamp.ts";
 import { toError } from "../lib/error-code.ts";
 import { parseInitialCluster } from "../lib/initial-cluster.ts";
 import type { Dialer } from "../peer/dialer.ts";
 import { InheritedSettings } from "./inherited-settings.ts";
+import { checkSnapshot, readRestoreIdentities, withPlainSnapshot } from "./initial-snapshot.ts";
 import { getWalDirectory } from "./member-settings.ts";
 
 export { servePeers } from "../lifecycle/auto-join/peer-exchange.ts";
@@ -97,7 +96,7 @@ function getSettings(config: Config): AutoJoinSettings {
 
 async function observeInitialData(config: Config, env: Env): Promise<InitialDataState> {
   const [restoreProblem, archiveProblem] = await Promise.all(
-    [checkRestoreSource(config, env), checkArchive(config, env)].map((check) =>
+    [checkRestoreSource(config), checkArchive(config, env)].map((check) =>
       check.then(
         () => undefined,
         (error: unknown) => toError(error).message,
@@ -107,13 +106,12 @@ async function observeInitialData(config: Config, env: Env): Promise<InitialData
   return { restoreProblem, archiveProblem };
 }
 
-async function checkRestoreSource(config: Config, env: Env): Promise<void> {
+async function checkRestoreSource(config: Config): Promise<void> {
   const source = config.initialRestore;
   if (source === undefined) return;
   try {
-    const offline = await import("../offline/index.ts");
-    if (source.kind === "file") return void (await offline.snapshotStatus(source.path));
-    const archive = await openRestoreArchive(config, env, source.url);
+    if (source.kind === "file") return await checkSnapshot(source.path, config.flags);
+    const archive = await openRestoreArchive(config, source.url);
     await archive.plan(source.target).finally(() => archive.close());
   } catch (error) {
     throw new Error(`--initial-restore-from: ${toError(error).message}`, { cause: error });
@@ -122,12 +120,10 @@ async function checkRestoreSource(config: Config, env: Env): Promise<void> {
 
 async function openRestoreArchive(
   { flags, storageEngine }: Config,
-  { fs }: Env,
   url: StoreUrl,
 ): Promise<BackupArchive> {
   const { openArchive } = await import("../offline/index.ts");
-  const path = flags["initial-restore-identity-file"];
-  const identities = path ? decodeFile(path, await readFile(fs, path)) : undefined;
+  const identities = await readRestoreIdentities(flags);
   return openArchive(url.text, { identities, environment: processVariables(), storageEngine });
 }
 
@@ -182,11 +178,13 @@ async function restore(
   };
   if (source.kind === "file") {
     const bump = { bumpRevision: 0n, markCompacted: false, autoBump: true };
-    const file = { snapshotPath: source.path, skipHashCheck: false, storageEngine };
-    await offline.restoreSnapshot({ ...member, ...bump, ...file });
-    return (await offline.describeSnapshot(source.path)).backupSettings;
+    return withPlainSnapshot(source.path, flags, workDirectory, async (snapshotPath) => {
+      const file = { snapshotPath, skipHashCheck: false, storageEngine };
+      await offline.restoreSnapshot({ ...member, ...bump, ...file });
+      return (await offline.describeSnapshot(snapshotPath)).backupSettings;
+    });
   }
-  const archive = await openRestoreArchive(config, env, source.url);
+  const archive = await openRestoreArchive(config, source.url);
   try {
     const plan = await archive.plan(source.target);
     const { timeline } = plan;

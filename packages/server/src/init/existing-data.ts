@@ -21,6 +21,7 @@ import type { DataLocation } from "../lifecycle/rescue/offline/opened-directory.
 import { readSurvivor, type Survivor } from "../lifecycle/rescue/offline/survivor.ts";
 import { createEngines } from "../storage/engines.ts";
 import { type InitConfig, isSameValue } from "./init-config-file.ts";
+import { readCaCertificates } from "./init-ca.ts";
 import { listDirectory, readText } from "./init-files.ts";
 import type { InitOptions } from "./init-options.ts";
 
@@ -108,11 +109,14 @@ export async function checkSameRequest(
   }
   if (ca === undefined) return;
   const compact = (pem = ""): string => pem.replaceAll(/\s/g, "");
-  const [given] =
-    /-----BEGIN CERT[^]*?-----END/.exec((await readText(fs, ca.certFile)) ?? "") ?? [];
+  const [given] = /-----BEGIN CERT[^]*?-----END/.exec(await readCaCertificates(fs, ca)) ?? [];
   const isTrusted =
     given !== undefined && compact(await readSaved("trusted-ca-file")).includes(compact(given));
-  check("ca-file", isTrusted, `a CA other than ${ca.certFile}`);
+  check(
+    ca.certFile === undefined ? "ca-key-file" : "ca-file",
+    isTrusted,
+    `a CA other than ${ca.certFile ?? ca.keyFile}`,
+  );
 }
 
 /** Returns the member in the directory, or undefined if there is none. Rejects with `ValueError` if it is unusable. */

@@ -1,7 +1,6 @@
 /** Reads the CA that the operator gives to `kvorum init`, and the age identity that decrypts it. */
-import { createReadStream } from "node:fs";
-import { toUtf8 } from "@kvorum/proto/text";
-import { createDecryptor } from "../backup/format/age.ts";
+import { decryptBytes, inputName, readKeyFile } from "../backup/format/age-file.ts";
+import { readDecryptor } from "../backup/format/age-identities.ts";
 import type { Decryptor } from "../backup/format/cipher.ts";
 import type { FlagSet } from "../config/flags/flag-set.ts";
 import type { Env } from "../env/env.ts";
@@ -9,75 +8,109 @@ import type { FileSystem } from "../env/file-system.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { type ClusterPkiOptions, openCa } from "../pki/bootstrap.ts";
 import { type CaBackup, parseCaBackup } from "../pki/ca-backup.ts";
+import { parseCaKeyFile } from "../pki/ca-key-file.ts";
+import { parseCertificates, parseKeys } from "../pki/certificates.ts";
 import { SIDES } from "../pki/managed-files.ts";
+import { restoreCa } from "../pki/restored-ca.ts";
 import { bySide, type SideLists } from "../pki/trust-record.ts";
 import { parseRevokedSerials, readConfiguredFile } from "../tls/certificate-files.ts";
 import { readText } from "./init-files.ts";
 import type { InitOptions, RestoreRequest } from "./init-options.ts";
-import { explainDecoding, unreadableError } from "./restore-source.ts";
 
-/** Keeps a snapshot that was given to the wrong flag from filling the memory. */
-const INPUT_BYTES_MAX = 64 * 1024 * 1024;
+interface CaFiles {
+  readonly certificate: string;
+  readonly key: string;
+  /** Set if the key file is a CA backup. */
+  readonly backup?: CaBackup;
+}
 
+type GetDecryptor = () => Promise<Decryptor | undefined>;
+
+async function readDecrypted(
+  flag: string,
+  path: string,
+  getDecryptor: GetDecryptor,
+): Promise<Buffer> {
+  return decryptBytes(await readKeyFile(`--${flag}`, path), {
+    name: inputName(path),
+    getDecryptor,
+  });
+}
+
+async function openCaFiles(
+  fs: FileSystem,
+  { certFile, keyFile }: NonNullable<InitOptions["ca"]>,
+  getDecryptor: GetDecryptor,
+): Promise<CaFiles> {
+  const certificate = certFile && (await readText(fs, certFile));
+  if (certFile !== undefined && certificate === undefined) {
+    throw new ValueError(`--ca-file ${certFile} does not exist`);
+  }
+  const { keys: key, backup } = parseCaKeyFile(
+    await readDecrypted("ca-key-file", keyFile, getDecryptor),
+    keyFile,
+  );
+  if (backup === undefined) {
+    if (certificate !== undefined) return { certificate, key };
+    throw new ValueError("--ca-file and --ca-key-file must be given together");
+  }
+  const cas = parseCertificates(certificate ?? backup.trusted.peer);
+  if (!parseKeys(key).some((one) => cas.some((ca) => ca.checkPrivateKey(one)))) {
+    throw new ValueError(
+      `${keyFile} holds no key of --ca-file: omit that flag, or use another CA backup`,
+    );
+  }
+  return { certificate: backup.trusted.peer, key, backup };
+}
+
+/** Reads the key file only if no certificate file is given. */
+export async function readCaCertificates(
+  fs: FileSystem,
+  ca: NonNullable<InitOptions["ca"]>,
+): Promise<string> {
+  if (ca.certFile !== undefined) return (await readText(fs, ca.certFile)) ?? "";
+  return (await openCaFiles(fs, ca, () => readDecryptor(ca.identity))).certificate;
+}
+
+/** Reads the CA for an init without `--restore`. */
 export async function readCaFiles(
   fs: FileSystem,
   { ca }: Pick<InitOptions, "ca">,
 ): Promise<ClusterPkiOptions["ca"]> {
   if (ca === undefined) return undefined;
-  const read = async (flag: string, path: string): Promise<string> => {
-    const text = await readText(fs, path);
-    if (text === undefined) throw new ValueError(`--${flag} ${path} does not exist`);
-    return text;
-  };
-  return {
-    certificate: await read("ca-file", ca.certFile),
-    key: await read("ca-key-file", ca.keyFile),
-  };
+  const { backup, ...files } = await openCaFiles(fs, ca, () => readDecryptor(ca.identity));
+  if (backup === undefined) return files;
+  const { rotation, ...saved } = restoreCa(backup, [], { path: ca.keyFile, allowsOtherCa: false });
+  if (rotation === undefined || rotation.phase === "complete") return { ...files, saved };
+  throw new ValueError(
+    `${ca.keyFile} was saved during a CA rotation, which only --restore can resume: add that flag, or use a later file`,
+  );
 }
 
-/** Also reads pipes, so that a secret need not be stored on the host. */
-async function readInput(flag: string, path: string): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  try {
-    const stream = createReadStream(path, path === "-" ? { fd: 0, autoClose: false } : {});
-    for await (const chunk of stream as AsyncIterable<Buffer>) {
-      chunks.push(chunk);
-      if ((bytes += chunk.length) > INPUT_BYTES_MAX) break;
-    }
-  } catch (error) {
-    throw unreadableError(flag, path, error);
-  }
-  if (bytes <= INPUT_BYTES_MAX) return Buffer.concat(chunks);
-  throw new ValueError(`${path} is too large for --${flag}: check the path`);
-}
-
-export async function readIdentity({ identity }: RestoreRequest): Promise<Decryptor | undefined> {
-  if (identity === undefined) return undefined;
-  return createDecryptor(toUtf8(await readInput("identity", identity)).toString());
+export function readIdentity({ identity }: RestoreRequest): Promise<Decryptor | undefined> {
+  return readDecryptor(identity);
 }
 
 /** Returns undefined if the cluster gets a new CA. `--ca-file` counts as a backup that is older than any data. */
 export async function readCaBackup(
-  options: Pick<InitOptions, "ca" | "restore">,
+  { ca, restore }: Pick<InitOptions, "ca" | "restore">,
   decryptor: Decryptor | undefined,
   env: Env,
 ): Promise<{ readonly path: string; readonly backup: CaBackup } | undefined> {
-  const path = options.restore?.caBackup ?? options.ca?.certFile;
-  if (path === undefined) return undefined;
-  const files = await readCaFiles(env.fs, options);
-  if (files !== undefined) {
+  if (ca !== undefined) {
+    const files = await openCaFiles(env.fs, ca, () => Promise.resolve(decryptor));
+    if (files.backup !== undefined) return { path: ca.keyFile, backup: files.backup };
     openCa(files, env).checkValidity();
     const trusted = bySide(() => files.certificate);
     const backup = { clusterId: "", timeMs: 0, keys: files.key, trusted, crls: bySide(() => []) };
-    return { path, backup };
+    return { path: ca.certFile ?? ca.keyFile, backup };
   }
-  if (decryptor === undefined) {
+  if (restore?.caBackup === undefined) return undefined;
+  const path = inputName(restore.caBackup);
+  const plaintext = await readDecrypted("ca-backup", restore.caBackup, async () => {
+    if (decryptor !== undefined) return decryptor;
     throw new ValueError("--ca-backup needs --identity, the age key file that decrypts it");
-  }
-  const plaintext = await decryptor
-    .decrypt(await readInput("ca-backup", path))
-    .catch((error: unknown) => Promise.reject(explainDecoding(path, error)));
+  });
   return { path, backup: parseCaBackup(plaintext, path) };
 }
 

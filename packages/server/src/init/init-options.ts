@@ -5,6 +5,7 @@ import { platform, userInfo } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { canonicalHost, CONTEXT_NAME, contextsPath } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
+import { isStdinPath } from "../backup/format/age-file.ts";
 import type { Environment } from "../config/environment.ts";
 import { supported } from "../config/flags/definition.ts";
 import type { FlagSet } from "../config/flags/flag-set.ts";
@@ -44,7 +45,13 @@ const text = (name: string, help: string) => supported(name, "string", "", help)
 /** These flags need `--restore`. */
 export const RESTORE_FLAGS: Subcommand["flags"] = [
   text("ca-backup", "File from `kvorumctl cert save-ca`. Default: create a new CA."),
-  text("identity", "File with the age keys for --ca-backup and --restore, or - for stdin."),
+  {
+    ...text(
+      "identity",
+      "File with age or SSH keys that decrypt the backups, or - for stdin. May be repeated.",
+    ),
+    isRepeatable: true,
+  },
   supported(
     "allow-other-ca",
     "bool",
@@ -53,7 +60,10 @@ export const RESTORE_FLAGS: Subcommand["flags"] = [
   ),
   text("timeline", "Timeline of the continuous backup. Default: the current one."),
   text("to", "Revision or time of the continuous backup, such as '2h ago'. Default: the latest."),
-  text("bump-revision", "Amount to raise the restored revision by. Default: derived from the clock."),
+  text(
+    "bump-revision",
+    "Amount to raise the restored revision by. Default: derived from the clock.",
+  ),
   supported("skip-hash-check", "bool", "false", "Accept a snapshot file without a valid digest."),
 ];
 
@@ -85,7 +95,10 @@ export const COMMAND: Subcommand = {
     { ...FLAGS.get("member-cert-ttl")!, help: "Lifetime of member certificates." },
     text("audit-log", "File or named pipe for the audit log, or 'stdout' or 'stderr'."),
     text("ca-file", "Certificate of an existing CA to use, with its chain up to the root."),
-    text("ca-key-file", "Private key of --ca-file. It is copied to the data directory."),
+    text(
+      "ca-key-file",
+      "Private key of --ca-file, or a CA backup. The key is copied to the data directory.",
+    ),
     text(
       "restore",
       "Snapshot file or continuous backup to restore: a path, a file:// or s3:// URL, or - for stdin.",
@@ -102,6 +115,7 @@ export const COMMAND: Subcommand = {
 export interface RestoreRequest {
   readonly location: string;
   readonly caBackup: string | undefined;
+  /** Has one path on each line. */
   readonly identity: string | undefined;
   readonly allowsOtherCa: boolean;
   readonly timeline: string | undefined;
@@ -124,7 +138,13 @@ export interface InitOptions {
   readonly defaultDataDir: string;
   readonly context: string;
   readonly contextsFile: string;
-  readonly ca: { readonly certFile: string; readonly keyFile: string } | undefined;
+  readonly ca:
+    | {
+        readonly certFile: string | undefined;
+        readonly keyFile: string;
+        readonly identity: string | undefined;
+      }
+    | undefined;
   readonly restore: RestoreRequest | undefined;
   readonly startsMember: boolean;
   readonly printsJson: boolean;
@@ -205,14 +225,24 @@ function parseContextName(flags: FlagSet): string {
 function parseCaFiles(flags: FlagSet): InitOptions["ca"] {
   const [certFile, keyFile] = [flags.getRaw("ca-file"), flags.getRaw("ca-key-file")];
   if (certFile === undefined && keyFile === undefined) return undefined;
-  if (certFile !== undefined && keyFile !== undefined) return { certFile, keyFile };
+  if (keyFile !== undefined) return { certFile, keyFile, identity: flags.getRaw("identity") };
   throw new ValueError("--ca-file and --ca-key-file must be given together");
 }
 
 export function parseRestore(flags: FlagSet, environment: Environment): RestoreRequest | undefined {
+  const [first, second] = ["restore", "identity", "ca-backup", "ca-key-file"].filter((name) =>
+    flags.getRaw(name)?.split("\n").some(isStdinPath),
+  );
+  if (second !== undefined) {
+    throw new ValueError(
+      `--${first} and --${second} cannot both read stdin: name a file for one of them`,
+    );
+  }
   const location = flags.getRaw("restore");
   if (location === undefined) {
-    const stray = RESTORE_FLAGS.find(({ name }) => flags.isSet(name));
+    const stray = RESTORE_FLAGS.find(
+      ({ name }) => flags.isSet(name) && !(name === "identity" && flags.isSet("ca-key-file")),
+    );
     if (stray === undefined) return undefined;
     throw new ValueError(`--${stray.name} requires --restore`);
   }
@@ -222,12 +252,9 @@ export function parseRestore(flags: FlagSet, environment: Environment): RestoreR
     "timeline",
     "bump-revision",
   ].map((name) => flags.getRaw(name));
-  if (caBackup !== undefined && flags.isSet("ca-file")) {
-    throw new ValueError("--ca-backup and --ca-file are mutually exclusive");
-  }
-  // The error for a missing file would print the key.
-  if (/AGE-SECRET-KEY-/i.test(identity ?? "")) {
-    throw new ValueError("--identity takes a file name, not a key; to pipe the key in, pass -");
+  const otherCa = ["ca-file", "ca-key-file"].find((name) => flags.isSet(name));
+  if (caBackup !== undefined && otherCa !== undefined) {
+    throw new ValueError(`--ca-backup and --${otherCa} are mutually exclusive`);
   }
   if (bump !== undefined && !/^[1-9]\d{0,14}$/.test(bump)) {
     throw new ValueError("--bump-revision must be a positive integer of at most 15 digits");

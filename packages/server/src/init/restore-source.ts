@@ -6,7 +6,9 @@ import { pipeline } from "node:stream";
 import { pathToFileURL } from "node:url";
 import { createGunzip } from "node:zlib";
 import type { FreeSpaceGuard } from "@kvorum/proto/disk";
-import { DecryptionError, type Decryptor } from "../backup/format/cipher.ts";
+import { isAgeFile } from "../backup/format/age-armor.ts";
+import { decryptFile, type PeekedStream, peekStream } from "../backup/format/age-file.ts";
+import type { Decryptor } from "../backup/format/cipher.ts";
 import { TIMELINES } from "../backup/format/layout.ts";
 import { ObjectStoreError } from "../backup/store/object-store.ts";
 import { openObjectStore } from "../backup/store/open-store.ts";
@@ -18,8 +20,6 @@ import { ValueError } from "../lib/value-error.ts";
 import { openObject } from "../offline/objects.ts";
 import { findNewestSnapshot } from "./newest-snapshot.ts";
 
-const AGE_MAGIC = "age-encryption.org/";
-const GZIP_MAGIC = "\x1f\x8b";
 const CHUNK_BYTES = 1024 * 1024;
 const HAS_SCHEME = /^[a-z][a-z0-9+.-]+:\/\//i;
 const NAMES_OBJECT = /^s3:\/\/[^/?]+\/[^?]*[^/?](?:\?|$)/i;
@@ -38,12 +38,7 @@ export interface SourceOptions {
   readonly warn: (message: string) => void;
 }
 
-interface Input {
-  /** The first bytes, in Latin-1. */
-  readonly head: string;
-  /** All bytes, including those of `head`. */
-  readonly chunks: AsyncIterable<Uint8Array>;
-}
+const isGzip = (head: Buffer): boolean => head.toString("hex", 0, 2) === "1f8b";
 
 export function openRestoreSource(
   location: string,
@@ -62,10 +57,10 @@ async function openPath(path: string, options: SourceOptions): Promise<RestoreSo
   if (stats.isDirectory()) return openDirectory(path, options);
   const stream = createReadStream(path, { highWaterMark: CHUNK_BYTES });
   try {
-    const input = await peek(stream).catch((error: unknown) => {
+    const input = await peekStream(stream).catch((error: unknown) => {
       throw unreadableError("restore", path, error);
     });
-    const isPlain = ![AGE_MAGIC, GZIP_MAGIC].some((magic) => input.head.startsWith(magic));
+    const isPlain = !isAgeFile(input.head) && !isGzip(input.head);
     if (isPlain && stats.isFile()) return { kind: "snapshot", name: path, path };
     return await spool(path, input, options);
   } finally {
@@ -89,12 +84,12 @@ async function openS3(url: string, options: SourceOptions): Promise<RestoreSourc
   if (!NAMES_OBJECT.test(url)) return openPrefix(url, options);
   const { store, name } = await openObject(url, options.environment);
   try {
-    const input = await peek(store.get(name)).catch((error: unknown) => {
+    const input = await peekStream(store.get(name)).catch((error: unknown) => {
       // A policy that covers only the archive's prefix denies access to an object of that name.
       if (error instanceof ObjectStoreError && ["not-found", "denied"].includes(error.kind)) return;
       throw error;
     });
-    if (input === undefined || input.head === "") return await openPrefix(url, options);
+    if (input === undefined || input.head.length === 0) return await openPrefix(url, options);
     return await spool(objectUrl(store.url, name), input, options);
   } finally {
     store.close();
@@ -109,7 +104,7 @@ async function openPrefix(url: string, options: SourceOptions): Promise<RestoreS
     const listing = { location: objectUrl(store.url, ""), names, read: store.get.bind(store) };
     const newest = await findNewestSnapshot(listing, options.warn);
     if (newest === undefined) return { kind: "archive", url };
-    return await spool(objectUrl(store.url, newest), await peek(store.get(newest)), options);
+    return await spool(objectUrl(store.url, newest), await peekStream(store.get(newest)), options);
   } finally {
     store.close();
   }
@@ -117,7 +112,7 @@ async function openPrefix(url: string, options: SourceOptions): Promise<RestoreS
 
 async function openStdin(options: SourceOptions): Promise<RestoreSource> {
   if (process.stdin.isTTY) throw new ValueError("--restore - reads stdin: pipe a snapshot into it");
-  return spool("stdin", await peek(process.stdin), options);
+  return spool("stdin", await peekStream(process.stdin), options);
 }
 
 /** Creates a private file, and rejects before it takes the space that `space` protects. */
@@ -135,32 +130,17 @@ export async function writeSpool(
   await writeFile(path, guarded(), { flag: "wx", mode: 0o600 });
 }
 
-async function peek(source: AsyncIterable<Uint8Array>): Promise<Input> {
-  const iterator = source[Symbol.asyncIterator]();
-  let start = Buffer.alloc(0);
-  while (start.length < AGE_MAGIC.length) {
-    const next = await iterator.next();
-    if (next.done === true) break;
-    start = Buffer.concat([start, next.value]);
-  }
-  async function* chunks(): AsyncGenerator<Uint8Array> {
-    yield start;
-    yield* { [Symbol.asyncIterator]: () => iterator };
-  }
-  return { head: start.toString("latin1", 0, AGE_MAGIC.length), chunks: chunks() };
-}
-
-async function spool(name: string, input: Input, options: SourceOptions): Promise<RestoreSource> {
+async function spool(
+  name: string,
+  input: PeekedStream,
+  options: SourceOptions,
+): Promise<RestoreSource> {
   const { decryptor, spoolPath: path } = options;
-  let { head, chunks } = input;
+  const getDecryptor = () => Promise.resolve(decryptor);
   try {
-    if (head === AGE_MAGIC) {
-      if (decryptor === undefined) {
-        throw new ValueError(`${name} is encrypted: name the age key file with --identity`);
-      }
-      ({ head, chunks } = await peek(decryptor.decryptStream(chunks)));
-    }
-    if (head.startsWith(GZIP_MAGIC)) {
+    const decrypted = await peekStream(decryptFile(input.chunks, { name, getDecryptor }));
+    let { chunks } = decrypted;
+    if (isGzip(decrypted.head)) {
       chunks = pipeline(chunks, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined);
     }
     await writeSpool(path, chunks, options.space);
@@ -176,14 +156,8 @@ export function unreadableError(flag: string, path: string, error: unknown): Val
   return new ValueError(`--${flag} ${path} ${problem}: check the path`);
 }
 
-/** Adds the file's name and a remedy to an error of age or gzip. */
-export function explainDecoding(name: string, error: unknown): Error {
-  if (error instanceof DecryptionError && error.isWrongKey) {
-    return new ValueError(
-      `--identity holds no key that decrypts ${name}: use the key file of one of its recipients`,
-    );
-  }
-  const isCorrupt = error instanceof DecryptionError || errorCode(error)?.startsWith("Z_") === true;
-  if (!isCorrupt) return toError(error);
+/** Adds the file's name and a remedy to an error of gzip. */
+function explainDecoding(name: string, error: unknown): Error {
+  if (errorCode(error)?.startsWith("Z_") !== true) return toError(error);
   return new ValueError(`${name} is truncated, corrupt or in another format: use another file`);
 }

@@ -3,6 +3,8 @@
  * their text through it. Secrets are recognized by their form or by their setting's name, so a secret that was given
  * to the wrong flag is found too.
  */
+import { hasPrivateKey, hidePrivateKeys } from "@kvorum/proto/text";
+
 const HIDDEN = "<hidden>";
 
 /** A longer text is a key in the request log, not a setting. Searching it for more than tokens would stall the member. */
@@ -37,11 +39,11 @@ function isTokenFragment(run: string): boolean {
   );
 }
 
-/** Hides join tokens, passwords in URLs, and the values of secret flags. */
+/** Hides join tokens, private keys, passwords in URLs, and the values of secret flags. */
 export function redact(text: string): string {
   const withoutTokens = text.replace(TOKEN, HIDDEN);
   if (text.length > SEARCHED_LENGTH_MAX) return withoutTokens;
-  return withoutTokens
+  return hidePrivateKeys(withoutTokens)
     .replace(BASE64_RUN, (run) => (isTokenFragment(run) ? HIDDEN : run))
     .replace(URL_PASSWORD, `$1${HIDDEN}@`)
     .replace(ENDPOINT_PASSWORD, `$1${HIDDEN}@`)
@@ -51,7 +53,7 @@ export function redact(text: string): string {
 /** `name` is a flag, with or without its dashes, or a variable. Any value of `join` but a URL may be a damaged token. */
 export function isSecretValue(name: string, value: string): boolean {
   if (/^(?:-*|ETCD_)join$/i.test(name)) return !URL_LIST.test(value);
-  return SECRET_SETTING.test(name);
+  return SECRET_SETTING.test(name) || hasPrivateKey(value);
 }
 
 /** Like `redact`, for a command line, where a value may be the argument after its flag. */

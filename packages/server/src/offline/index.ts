@@ -16,6 +16,7 @@ import type { DefragmentResult } from "./defragment.ts";
 import type { SnapshotDescription } from "../snapshot-file/offline/describe-snapshot.ts";
 import type { StoppedMemberState } from "./export-data-dir.ts";
 import type { FileHash } from "../snapshot-file/offline/hash-kv.ts";
+import type { RestoredSigner, RestoreSignerOptions } from "./restore-signer.ts";
 import type { IssueHostOptions, IssueOptions } from "./issue-certificate.ts";
 import type {
   ArchiveComparison,
@@ -28,10 +29,12 @@ import type { SnapshotContents } from "../snapshot-file/offline/snapshot-content
 import type { PositionScanner } from "../snapshot-file/offline/position-scanner.ts";
 import type { SnapshotStatus } from "../snapshot-file/offline/status.ts";
 
+export * from "./age.ts";
 export { dumpWal, type WalDumpItem } from "../wal/dump-wal.ts";
 export { openObject, type OpenedObject } from "./objects.ts";
 export { findGoRejection, type GoRejection } from "../tls/go-compatibility.ts";
 export type { MoveOptions, MoveResult } from "../lifecycle/move/record-moves.ts";
+export type { RestoredSigner } from "./restore-signer.ts";
 export type { HostReport, TlsHost } from "../lifecycle/secure/tls-host.ts";
 export type { OwnCertificateFiles } from "../config/tls-mode.ts";
 export type { RestoreTarget } from "../backup/format/restore-plan.ts";
@@ -195,6 +198,12 @@ export async function issueMemberCertificate(
 ): Promise<IssuedClientCertificate> {
   const { issueHostFromDataDir } = await import("./issue-certificate.ts");
   return issueHostFromDataDir(options, createNodeEnv({ logLevel: "warn" }));
+}
+
+/** Stores a saved CA key in a data directory, unless it is not the member's current one. The member may be running. */
+export async function restoreSigner(options: RestoreSignerOptions): Promise<RestoredSigner> {
+  const signer = await import("./restore-signer.ts");
+  return signer.restoreSigner(options, (await createDeps("error")).env);
 }
 
 /** Records new addresses of members in a data directory. Its member may be running. */

@@ -1,4 +1,5 @@
 /** Signs a certificate with the CA key in a signer's data directory, for an operator who cannot connect. */
+import { shellQuote } from "@kvorum/proto/text";
 import type { Env } from "../env/env.ts";
 import {
   type ClientSubject,
@@ -39,7 +40,8 @@ async function openSigner(
   const hint = signers.length > 0 ? ` (${signers.join(", ")})` : "";
   throw new Error(
     keystore.keyError ??
-      `${dataDir} holds no key of the cluster's CA: use the data directory of a signer${hint}`,
+      `${dataDir} holds no key of the cluster's CA: use the data directory of a signer${hint}; if every signer is lost, first run: ` +
+        `kvorumctl cert restore-ca CA_BACKUP --identity KEYFILE --data-dir ${shellQuote(dataDir)}`,
   );
 }
 

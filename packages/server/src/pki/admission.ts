@@ -92,9 +92,9 @@ export class Admission implements SignerOperations {
     throw failedPrecondition(
       known.length > 0
         ? `no signer can issue a certificate: start ${known.join(" or ")}; if the CA key is lost, ` +
-            "remove its holder and run kvorumctl cert rotate-ca"
+            "remove its holder and run kvorumctl cert rotate-ca, or cert restore-ca with a CA backup"
         : "no signer can issue a certificate: send the request to a member that has the CA key; " +
-            "if the key is lost, run kvorumctl cert rotate-ca",
+            "if the key is lost, run kvorumctl cert rotate-ca, or cert restore-ca with a CA backup",
     );
   }
 

@@ -30,7 +30,14 @@ export interface ClusterPkiOptions {
   readonly memberCertTtlMs: number;
   readonly adminUser: string;
   /** An existing CA, in PEM. `certificate` may hold other CAs too, which the cluster then trusts as well. */
-  readonly ca?: { readonly certificate: string; readonly key: string } | undefined;
+  readonly ca?:
+    | {
+        readonly certificate: string;
+        readonly key: string;
+        /** Set for a CA backup, whose former members and revoked certificates must stay excluded. */
+        readonly saved?: RestoredCa;
+      }
+    | undefined;
   readonly restoredMs?: number;
   readonly rotation?: Keystore["rotation"];
 }
@@ -55,6 +62,7 @@ export async function createClusterPki(
   options: ClusterPkiOptions,
   env: CaEnv,
 ): Promise<ClusterPki> {
+  if (options.ca?.saved !== undefined) return restoreClusterPki(options, options.ca.saved, env);
   const { name, memberId, hosts, memberCertTtlMs, adminUser } = options;
   const ca = options.ca === undefined ? await generateCa(env) : openCa(options.ca, env);
   const trusted =

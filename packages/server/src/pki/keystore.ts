@@ -1,11 +1,14 @@
 /** Reads a member's certificates, trusted CAs and CA keys, and selects the CA that signs for each side. */
 import type { KeyObject, X509Certificate } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
+import { isAgeFile } from "../backup/format/age-armor.ts";
 import type { TlsSettings } from "../config/tls-settings.ts";
 import type { Env } from "../env/env.ts";
+import { readFile } from "../env/file-io.ts";
 import { sharedPermissions } from "../env/private-directory.ts";
 import { getPurpose, getRestoreTime } from "../lib/certificate-purpose.ts";
 import { toError } from "../lib/error-code.ts";
+import { ValueError } from "../lib/value-error.ts";
 import { CertificateError } from "../tls/certificate-error.ts";
 import { readChain, readConfiguredFile } from "../tls/certificate-files.ts";
 import { SigningCa } from "../tls/signing-ca.ts";
@@ -36,6 +39,8 @@ export interface KeystoreSource {
   readonly paths: Readonly<Record<Side, SidePaths>>;
   /** The CA key files that the operator configured. */
   readonly caKeyFiles: readonly string[];
+  /** Returns the PEM keys in one of these files that is encrypted or a CA backup. */
+  readonly decodeKeys?: (path: string, file: Buffer) => Promise<string>;
   readonly files: ManagedFiles;
 }
 
@@ -119,6 +124,14 @@ export class Keystore implements KeystoreContents {
     );
   }
 
+  /** Returns the keystore that the member would have with only these CA keys. */
+  withKeys(keys: readonly KeyObject[], env: KeystoreEnv): Keystore {
+    const { sides, state, isManaged, trusted } = this;
+    const cas = matchCas(keys, { trusted, pool: trusted }, env);
+    const errors = { keyError: undefined, obsoleteKeyError: undefined };
+    return new Keystore({ sides, state, isManaged, cas, ownKeys: keys, ...errors });
+  }
+
   heldCa(certificate: X509Certificate): SigningCa | undefined {
     return this.cas.find((ca) => ca.certificate.raw.equals(certificate.raw));
   }
@@ -151,7 +164,10 @@ function allTrusted(sides: KeystoreContents["sides"]): X509Certificate[] {
 type KeystoreEnv = Pick<Env, "clock" | "fs" | "random">;
 
 /** A CA key file: its contents, or why it cannot be used. */
-type KeyFile = { readonly path: string } & ({ readonly pem: string } | { readonly error: string });
+type KeyFile = { readonly path: string } & (
+  | { readonly pem: string }
+  | { readonly error: string; readonly isUndecoded?: boolean }
+);
 
 /** The files, unparsed. */
 interface FileTexts {
@@ -198,7 +214,7 @@ export async function readManagedKeystore(dataDir: string, env: KeystoreEnv): Pr
 }
 
 async function readTexts(
-  { paths, caKeyFiles, files }: KeystoreSource,
+  { paths, caKeyFiles, decodeKeys, files }: KeystoreSource,
   { fs }: KeystoreEnv,
 ): Promise<FileTexts> {
   const read = async (path: string): Promise<string> =>
@@ -209,14 +225,19 @@ async function readTexts(
   });
   const readKeyFile = async (path: string): Promise<KeyFile> => {
     try {
-      const pem = await read(path);
-      if ((sharedPermissions(await fs.stat(path)) & OTHERS_MODE_BITS) === 0) return { path, pem };
+      const text = await read(path);
+      const file = Buffer.from(await readFile(fs, path));
+      const isEncrypted = isAgeFile(file);
+      const isEncoded = isEncrypted || text.trimStart().startsWith("{");
+      const pem = isEncoded && decodeKeys !== undefined ? await decodeKeys(path, file) : text;
+      const isPrivate = (sharedPermissions(await fs.stat(path)) & OTHERS_MODE_BITS) === 0;
+      if (isEncrypted || isPrivate) return { path, pem };
       return {
         path,
         error: `${readableKeyMessage(path)} (for a Kubernetes secret, set defaultMode: 0400)`,
       };
     } catch (error) {
-      return { path, error: toError(error).message };
+      return { path, error: toError(error).message, isUndecoded: error instanceof ValueError };
     }
   };
   const operatorFiles = caKeyFiles.filter((path) => !files.isAt(CA_KEY_FILE, path));
@@ -262,7 +283,10 @@ function parseKeystore(
     try {
       cas.push(...parseOperatorCas(keyFile, known, env));
     } catch (error) {
-      if (isManaged && state.rotation !== undefined) obsoleteKeyError ??= toError(error).message;
+      // A file that was not decrypted may well hold the current key.
+      const isUndecoded = "error" in keyFile && keyFile.isUndecoded === true;
+      if (isManaged && state.rotation !== undefined && !isUndecoded)
+        obsoleteKeyError ??= toError(error).message;
       else keyError ??= toError(error).message;
     }
   }

@@ -9,8 +9,10 @@ import {
   type SaveCaResponse,
   TrustResponse,
 } from "@kvorum/proto";
+import { isAgeFile } from "../backup/format/age-armor.ts";
 import type { Config } from "../config/config.ts";
 import type { Env, Timer } from "../env/env.ts";
+import { readFile } from "../env/file-io.ts";
 import { FilePoller } from "../env/file-poller.ts";
 import { sharedPermissions } from "../env/private-directory.ts";
 import { assert } from "../lib/assert.ts";
@@ -103,7 +105,8 @@ export class Pki {
     if (this.#local.keystore.ownKeys.length > 0) paths.push(files.path(CA_KEY_FILE));
     // Only a warning, because Kubernetes' `fsGroup` grants group access to every secret and volume.
     for (const path of paths) {
-      if (sharedPermissions(await fs.stat(path)) === 0) continue;
+      if (sharedPermissions(await fs.stat(path)) === 0 || isAgeFile(await readFile(fs, path)))
+        continue;
       log.warn("check file permission", { error: readableKeyMessage(path) });
     }
   }
@@ -150,6 +153,10 @@ export class Pki {
       tls.crlFile,
     ]);
     const watched = new Set([...paths.filter((path) => path !== ""), ...keyFiles(this.#config)]);
+    // `kvorumctl cert restore-ca` writes this file while the member runs.
+    if (this.#local.keystore.renews("peer")) {
+      watched.add(new ManagedFiles(this.#env.fs, this.#config.dataDir).path(CA_KEY_FILE));
+    }
     this.#poller = new FilePoller(this.#env, [...watched], async () => {
       await this.#logFailure("read", this.#local.refresh());
       return this.#local.writeError !== undefined;
@@ -337,6 +344,8 @@ function toSource(config: Config, files: ManagedFiles) {
   return {
     paths: { client: config.clientTls, peer: config.peerTls },
     caKeyFiles: keyFiles(config),
+    decodeKeys: async (path: string, file: Buffer) =>
+      (await import("./ca-key-file.ts")).decodeCaKeys(path, file, config.flags["ca-identity-file"]),
     files,
   };
 }

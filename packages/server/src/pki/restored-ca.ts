@@ -29,6 +29,9 @@ export function restoreCa(
   records: readonly TrustRecord[],
   { path, allowsOtherCa }: { readonly path: string; readonly allowsOtherCa: boolean },
 ): RestoredCa {
+  if (findHeldCas(backup).length === 0) {
+    throw new ValueError(`${path} holds no key of its CA certificates: use another file`);
+  }
   const [latest] = records.toSorted((a, b) => b.generation - a.generation || b.timeMs - a.timeMs);
   const mismatch = latest && findMismatch(backup, latest);
   const warnings: string[] = [];

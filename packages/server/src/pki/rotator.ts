@@ -13,7 +13,9 @@ import {
 } from "@kvorum/proto";
 import type { Env } from "../env/env.ts";
 import { assert } from "../lib/assert.ts";
+import { errorCode } from "../lib/error-code.ts";
 import { failedPrecondition } from "../lib/status-errors.ts";
+import { describeTlsError } from "../tls/rejection-log.ts";
 import { getFingerprint } from "../tls/fingerprint.ts";
 import { isIssuedBy } from "../tls/revocation.ts";
 import type { SigningCa } from "../tls/signing-ca.ts";
@@ -202,6 +204,17 @@ export function describeFailure(error: Error): string {
     return "runs a release older than 0.3.0: upgrade it";
   }
   if (error instanceof EtcdError) return `reports an error: ${error.message}`;
+  const code = errorCode(error) ?? "";
+  // Node.js closes the connection without an alert if it rejects a client's certificate.
+  if (/_ALERT_|^ECONNRESET$|^EPIPE$/.test(code)) {
+    return (
+      `closed the TLS connection (${describeTlsError(error)}), as it does if it rejects this member's certificate: ` +
+      'find the reason in its log, under "rejected connection on peer endpoint"'
+    );
+  }
+  if (/CERT|SIGNATURE|^ERR_(?:SSL|TLS)_|^EPROTO$/.test(code)) {
+    return `failed the TLS handshake (${describeTlsError(error)}): check its certificate with kvorumctl cert status`;
+  }
   return `is unreachable (${error.message}): start it, or remove it`;
 }
 

@@ -14,6 +14,7 @@ import { nearestName } from "../config/nearest-name.ts";
 import { invalidArgument } from "../lib/status-errors.ts";
 import { ValueError, quoteInput } from "../lib/value-error.ts";
 import { isKnownBackupSetting, normalizeBackupSetting } from "../backup/format/backup-values.ts";
+import { hasNewerRecipientType } from "../backup/format/recipients.ts";
 import {
   formatSettings,
   parseCount,
@@ -116,6 +117,13 @@ function completeCompactionPair(requested: RawSettings, current: RawSettings): R
     );
   }
   return new Map([...requested, [MODE, mode], [RETENTION, retention]]);
+}
+
+/** Throws an `EtcdError` if the recipients are invalid. */
+export function needsSshRecipients({ flag, value }: Setting): boolean {
+  return (
+    flag === "backup-recipients" && hasNewerRecipientType(checkBackupValue(flag, value).split(","))
+  );
 }
 
 function checkBackupValue(name: BackupSetting, text: string): string {

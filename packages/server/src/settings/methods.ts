@@ -3,6 +3,7 @@ import type { MemberInterface } from "../member/interfaces.ts";
 import type { MethodRegistration } from "../rpc/service.ts";
 import { unaryWithHeader } from "../api/caller-scope.ts";
 import { requireClusterSupport } from "../api/cluster-support.ts";
+import { needsSshRecipients } from "./check-change.ts";
 import type { SettingsService } from "./settings-service.ts";
 
 /** The `kvorumpb.Settings` service. */
@@ -23,6 +24,13 @@ export function settingsMethods(
         await requireClusterSupport("early-compaction", "early compaction", scoped);
       }
       scoped.checkRoot();
+      if (request.set.some(needsSshRecipients)) {
+        await requireClusterSupport(
+          "ssh-recipients",
+          "SSH and hardware keys as recipients",
+          scoped,
+        );
+      }
       return service.change(request, scoped.getCaller);
     }),
     handle(Settings.list, (scoped) => {

@@ -1,18 +1,32 @@
 /** `cert save-ca`: writes the CA backup that `kvorum init --restore` takes. */
-import { Certificates } from "@kvorum/proto";
-import { shellQuote } from "@kvorum/proto/text";
-import type { Command } from "../../command.ts";
+import { Certificates, EtcdError, GrpcCode } from "@kvorum/proto";
+import { shellQuote, toUtf8 } from "@kvorum/proto/text";
+import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { shortFingerprint } from "../../diagnosis/cluster-pki.ts";
 import { ExitCode } from "../../exit-codes.ts";
+import { parseRecipientLists } from "../../input/recipients.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
 import { tryStat } from "../../io/file-identity.ts";
+import { withOffline } from "../../offline.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { checkOutputFormat, resultReport } from "../shared/result.ts";
 import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
 import { findSignerEndpoint } from "./sign.ts";
 
-const PUBLIC_KEY = /^\s*age1[0-9a-z]+\s*$/;
+async function readRecipients({ flags, io }: CommandContext): Promise<string[]> {
+  const recipients = await parseRecipientLists(io, "--recipients", flags.strings("recipients"));
+  for (const path of flags.strings("recipients-file")) {
+    const bytes = await withOffline((offline) =>
+      offline.readKeyFile("--recipients-file", path, () => io.stdin),
+    );
+    recipients.push(...(await parseRecipientLists(io, path, [toUtf8(bytes).toString()])));
+  }
+  if (recipients.length > 0) return [...new Set(recipients)];
+  throw badArguments(
+    '--recipients needs an age public key (age1...); "age-keygen -o KEYFILE" prints a new one',
+  );
+}
 
 async function checkDestination(file: string, force: boolean): Promise<void> {
   const existing = await tryStat(file);
@@ -27,13 +41,7 @@ export const certSaveCa: Command = async (context) => {
   const { args, flags } = context;
   const [file] = args;
   if (!file || args.length > 1) throw badArguments("cert save-ca takes one file name");
-  const recipients = [...flags.strings("recipients")];
-  // The signer validates the keys. This check keeps a secret key from being sent to it.
-  if (recipients.length === 0 || !recipients.every((text) => PUBLIC_KEY.test(text))) {
-    throw badArguments(
-      '--recipients needs an age public key (age1...); "age-keygen -o KEYFILE" prints a new one',
-    );
-  }
+  const recipients = await readRecipients(context);
   await checkOutputFormat(context);
   await checkDestination(file, flags.bool("force"));
   const session = await context.session();
@@ -43,8 +51,20 @@ export const certSaveCa: Command = async (context) => {
       session.client.call(Certificates.saveCa, { recipients }, { ...options, ...target }),
     ),
     "the signer cannot save the CA: upgrade it to Kvorum 0.6.0 or later",
-  );
-  await AtomicFile.write(file, (output) => output.append(saved.file));
+  ).catch(async (error: unknown) => {
+    const { hasNewerRecipientType } = await import("@kvorum/server/offline");
+    const isInvalid = error instanceof EtcdError && error.code === GrpcCode.InvalidArgument;
+    if (!isInvalid || !hasNewerRecipientType(recipients)) throw error;
+    const remedy = "SSH and hardware keys need a signer of Kvorum 0.7.0 or later";
+    throw new CtlError(
+      ExitCode.error,
+      `the signer rejected a recipient (${error.message}); ${remedy}`,
+    );
+  });
+  const bytes = flags.bool("armor")
+    ? await withOffline((offline) => offline.addArmor(saved.file))
+    : saved.file;
+  await AtomicFile.write(file, (output) => output.append(bytes));
   const lines = [
     `Saved CA ${shortFingerprint(saved.ca)} to ${file}. Keep it off the members, and save it again after "cert rotate-ca".`,
     `To recover: kvorum init --restore SNAPSHOT_OR_URL --ca-backup ${shellQuote(file)} --identity KEYFILE`,

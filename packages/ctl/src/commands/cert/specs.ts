@@ -1,4 +1,5 @@
 import type { CommandSpec } from "../../grammar/command-spec.ts";
+import { IDENTITY_FLAG } from "../shared/identity-flag.ts";
 import { sharedName } from "./name-specs.ts";
 
 const fileFlags = [
@@ -167,7 +168,8 @@ const saveCa: CommandSpec = {
   use: "save-ca <file> --recipients <key>,... [options]",
   short: "Save the CA in an encrypted file, for recovery",
   long: `Save the CA key, the trusted CAs and the CRLs in a file that a signer encrypts with age. Snapshots hold no private
-key. With this file, "kvorum init --restore" brings back a lost cluster whose clients keep their certificates.
+key. With this file, "kvorum init --restore" brings back a lost cluster whose clients keep their certificates, and
+"cert restore-ca" gives a cluster that has lost every signer a new one.
 
 Anyone who can decrypt the file can issue a certificate for any user. Save it again after "cert rotate-ca". Requires the
 root role and a running signer of Kvorum 0.6.0.`,
@@ -178,11 +180,40 @@ root role and a running signer of Kvorum 0.6.0.`,
     {
       name: "recipients",
       kind: "strings",
-      usage: "age public keys; the private key of any one decrypts the file",
+      isUnsplit: true,
+      usage:
+        "age or SSH public keys, separated by commas or lines; the private key of any one decrypts the file",
     },
+    {
+      name: "recipients-file",
+      shorthand: "R",
+      kind: "strings",
+      isUnsplit: true,
+      usage: "file with one public key on each line, or - for stdin; may be repeated",
+    },
+    { name: "armor", shorthand: "a", kind: "bool", usage: "write text instead of binary data" },
     { name: "force", kind: "bool", usage: "overwrite an existing file" },
   ],
   load: async () => (await import("./save-ca.ts")).certSaveCa,
+};
+
+const restoreCa: CommandSpec = {
+  name: "restore-ca",
+  use: "restore-ca <file> --data-dir <directory> [options]",
+  short: "Make a member a signer with the saved CA",
+  long: `Store the key from a file of "cert save-ca" in a member's data directory, after every signer was lost. The member
+then renews all member certificates, even expired ones, without a restart or a quorum. No data is lost, and clients keep
+their certificates.
+
+Run it on the member's host, as the member's user or as root. It connects to nothing, and changes nothing unless the file
+holds the member's current CA. The file may also be the CA key in PEM, or - for stdin.`,
+  example: `  kvorumctl cert restore-ca ca.age --identity backup.key --data-dir /var/lib/kvorum/data`,
+  extension: true,
+  flags: [
+    { ...dataDirFlag, usage: "data directory of the member, which may be running" },
+    IDENTITY_FLAG,
+  ],
+  load: async () => (await import("./restore-ca.ts")).certRestoreCa,
 };
 
 export const cert: CommandSpec = {
@@ -196,5 +227,5 @@ authority (CA); it issues client certificates and renews those of the members. R
   kvorumctl cert issue app`,
   group: "Authentication commands",
   extension: true,
-  commands: [issue, issueMember, status, sharedName, addSigner, rotateCa, saveCa],
+  commands: [issue, issueMember, status, sharedName, addSigner, rotateCa, saveCa, restoreCa],
 };

@@ -2,19 +2,33 @@
 import { toGoDuration } from "@kvorum/proto";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { parseRecipientLists } from "../../input/recipients.ts";
+import type { Io } from "../../io/io.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
 
 export const SETTINGS_UNSUPPORTED =
   "this server does not support cluster-wide settings: set the flag on each member; Kvorum supports them since 0.2.0";
 
-export const configSet: Command = async ({ args, session }) => {
+type Pair = readonly [name: string, value: string];
+
+async function normalizeRecipients(pairs: readonly Pair[], io: Io): Promise<Pair[]> {
+  const normalize = async ([name, value]: Pair): Promise<Pair> => {
+    if (name !== "backup-recipients" || ["", "none", "off"].includes(value)) return [name, value];
+    return [name, (await parseRecipientLists(io, name, [value], ExitCode.error)).join()];
+  };
+  return Promise.all(pairs.map(normalize));
+}
+
+export const configSet: Command = async ({ args, io, session }) => {
   if (args.length === 0 || args.length % 2 !== 0) {
     throw badArguments("config set takes names and values, such as quota-backend-bytes 8GiB");
   }
-  const pairs = Array.from({ length: args.length / 2 }, (_, index) => {
+  const given = Array.from({ length: args.length / 2 }, (_, index) => {
     return [args[2 * index] ?? "", args[2 * index + 1] ?? ""] as const;
   });
+  const pairs = await normalizeRecipients(given, io);
   const set = Object.fromEntries(pairs);
   const conflict = pairs.find(([name, value]) => set[name] !== value);
   if (conflict !== undefined) throw badArguments(`${conflict[0]} is given two different values`);

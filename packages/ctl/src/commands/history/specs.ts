@@ -1,4 +1,5 @@
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
+import { IDENTITY_FLAG } from "../shared/identity-flag.ts";
 import {
   NOOP_PREFIX_FLAG,
   BULK_CHANGE_FLAGS,
@@ -124,6 +125,7 @@ ${TIME_SYNTAX_HELP}`,
       completes: "context",
     },
     { name: "exit-code", kind: "bool", usage: "exit with status 1 if there are differences" },
+    IDENTITY_FLAG,
     ...DECODE_FLAGS,
     NOOP_PREFIX_FLAG,
   ],

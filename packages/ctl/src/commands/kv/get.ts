@@ -197,7 +197,12 @@ async function readReport(
   let response: RangeResponse;
   if (flags.changed("snapshot")) {
     const { readSnapshot } = await import("./read-snapshot.ts");
-    response = await readSnapshot(io, flags.string("snapshot"), request, selection?.select);
+    response = await readSnapshot(
+      { io, flags },
+      flags.string("snapshot"),
+      request,
+      selection?.select,
+    );
   } else if (flags.changed("at")) {
     const { readAt } = await import("./read-at.ts");
     response = await readAt(context, request, read, selection?.select);

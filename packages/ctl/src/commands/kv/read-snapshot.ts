@@ -1,8 +1,8 @@
 /** `get --snapshot`: reads keys from a snapshot file instead of a cluster. */
 import { stat } from "node:fs/promises";
 import { type RangeRequest, type RangeResponse, ResponseHeader } from "@kvorum/proto";
+import type { IdentitySource } from "../../input/identities.ts";
 import { withSnapshotFile } from "../../input/snapshot-input.ts";
-import type { Io } from "../../io/io.ts";
 import { withWorkDirectory } from "../../io/work-directory.ts";
 import { withOffline } from "../../offline.ts";
 import { hasDigest } from "../shared/snapshot-digest.ts";
@@ -28,12 +28,12 @@ async function readFile(
 }
 
 export function readSnapshot(
-  io: Io,
+  source: IdentitySource,
   path: string,
   request: RangeRequest,
   select: Select = selectInMemory(request),
 ): Promise<RangeResponse> {
-  return withSnapshotFile({ io, path, operation: "open", spoolFallbacks: ["."] }, (file) =>
+  return withSnapshotFile({ ...source, path, operation: "open", spoolFallbacks: ["."] }, (file) =>
     withWorkDirectory(["."], (workDirectory) => readFile(file, workDirectory, request, select)),
   );
 }

@@ -1,4 +1,5 @@
 import type { CommandSpec } from "../../grammar/command-spec.ts";
+import { IDENTITY_FLAG } from "../shared/identity-flag.ts";
 import { BULK_CHANGE_FLAGS, CONSISTENCY_FLAG, DECODE_FLAGS } from "../shared/flags.ts";
 
 const group = "Key-value commands";
@@ -79,6 +80,7 @@ export const get: CommandSpec = {
       kind: "string",
       usage: "read from this snapshot file instead of a cluster",
     },
+    IDENTITY_FLAG,
     { name: "keys-only", kind: "bool", usage: "omit the values" },
     {
       name: "count-only",

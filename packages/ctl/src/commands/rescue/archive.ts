@@ -1,11 +1,12 @@
 /** Compares the most up-to-date survivor with the backup archive, and describes the result. */
 import type { BackupStatus } from "@kvorum/proto";
 import type { ArchiveComparison, Rescue, TimelineSummary } from "@kvorum/server/offline";
-import { kvorumctl } from "../../advice/suggested-command.ts";
+import { formatFlags, kvorumctl } from "../../advice/suggested-command.ts";
 import type { CommandContext } from "../../command.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { withOffline } from "../../offline.ts";
-import { readArchiveUrl, readIdentities } from "../shared/archive-flags.ts";
+import { readIdentities } from "../../input/identities.ts";
+import { readArchiveUrl } from "../shared/archive-flags.ts";
 
 export async function compareStopped(
   context: CommandContext,
@@ -130,7 +131,7 @@ export function losesWrites({ state }: ArchiveComparison): boolean {
 
 export function restoreCommand(
   { url = "", timeline = "", encrypted = false }: ArchiveComparison,
-  identity: string,
+  [identity, ...others]: readonly string[],
   clientUrls: readonly string[],
 ): string {
   const endpoints = clientUrls.join() || "CLIENT_URL";
@@ -138,8 +139,9 @@ export function restoreCommand(
     live: true,
     from: url,
     timeline,
-    identity: identity || (encrypted && "FILE"),
+    identity: identity ?? (encrypted && "FILE"),
     endpoints,
   };
-  return sanitize(`${kvorumctl("backup restore", [], flags)}`);
+  const repeated = others.flatMap((path) => formatFlags({ identity: path }));
+  return sanitize([kvorumctl("backup restore", [], flags), ...repeated].join(" "));
 }

@@ -197,7 +197,7 @@ export async function rescueDirectories(
   const archive = await compareStopped(context, rescue);
   const recoveredWrites = archive.state === "recoverable" ? (archive.missingWrites ?? 0) : 0;
   const restore = losesWrites(archive)
-    ? restoreCommand(archive, flags.string("identity"), recoverable.survivors[0].self.clientURLs)
+    ? restoreCommand(archive, flags.strings("identity"), recoverable.survivors[0].self.clientURLs)
     : undefined;
   const restoreSteps =
     restore === undefined

@@ -1,4 +1,5 @@
 import type { CommandSpec } from "../../grammar/command-spec.ts";
+import { IDENTITY_FLAG } from "../shared/identity-flag.ts";
 
 export const rescue: CommandSpec = {
   name: "rescue",
@@ -42,11 +43,7 @@ rehearse on a copy without affecting them, delete member/RESCUES in the rescued 
       usage:
         "backup archive: s3://BUCKET/PATH, file:///PATH or a directory (default: the member's)",
     },
-    {
-      name: "identity",
-      kind: "string",
-      usage: "age key file for an encrypted archive, or - for stdin (default: $KVORUMCTL_IDENTITY)",
-    },
+    IDENTITY_FLAG,
     {
       name: "skip-archive",
       kind: "bool",

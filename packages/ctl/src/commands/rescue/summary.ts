@@ -100,8 +100,9 @@ export function formatNextSteps({
     `  kvorum --name ${shellQuote(name)} --data-dir ${shellQuote(dataDir)} …`,
     ...(needsSigner === true
       ? [
-          "Unless you start it with --ca-key-file, it needs a new CA to invite members. The old members do not trust",
-          "that CA and so cannot hear of this rescue: keep them stopped.",
+          "It needs the CA key to invite members and renew certificates. Start it with --ca-key-file, or use the CA backup:",
+          `  ${kvorumctl("cert restore-ca", ["CA_BACKUP"], { identity: "KEYFILE", "data-dir": dataDir })}`,
+          "Otherwise create a new CA. The old members do not trust it and so cannot hear of this rescue: keep them stopped.",
           `  ${kvorumctl("cert rotate-ca", [], { endpoints })}`,
         ]
       : []),

@@ -1,5 +1,6 @@
 /** Finds the signers, which are the members that hold the CA key, and makes other members signers. */
 import { Certificates, type PkiDetails } from "@kvorum/proto";
+import { RESTORE_CA } from "../../advice/restore-ca.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
@@ -55,7 +56,10 @@ export function noSignerError(members: readonly MemberPki[]): CtlError {
   const unchecked = members.filter(({ problem }) => problem !== undefined);
   const problems = unchecked.map(({ name, problem }) => `${name}: ${problem}`).join("; ");
   if (unchecked.length === members.length) {
-    return new CtlError(ExitCode.error, `no member could be checked (${problems})`);
+    return new CtlError(
+      ExitCode.error,
+      `no member could be checked (${problems}); for the remedy, run ${kvorumctl("doctor")}`,
+    );
   }
   if (members.every(({ pki }) => pki === undefined) && unchecked.length === 0) {
     const text =
@@ -64,10 +68,11 @@ export function noSignerError(members: readonly MemberPki[]): CtlError {
   }
   const failed = members.find(({ pki }) => pki?.error !== undefined);
   const remedy = (): string => {
-    if (unchecked.length > 0) return `start a signer, or make it reachable (${problems})`;
+    if (unchecked.length > 0)
+      return `start a signer, or make it reachable (${problems}); ${String(RESTORE_CA)}`;
     if (failed !== undefined) return `${failed.name} reports: ${failed.pki?.error}`;
     return members.every(({ pki }) => pki?.isManaged === true)
-      ? `if the key is lost, create a new CA with ${kvorumctl("cert rotate-ca")}`
+      ? `${String(RESTORE_CA)}; if the key is lost, create a new CA with ${kvorumctl("cert rotate-ca")}`
       : "start a member of Kvorum 0.3.0 or later with --ca-key-file, or use your own CA";
   };
   return new CtlError(ExitCode.error, `no reachable member holds the CA key: ${remedy()}`);

@@ -1,6 +1,7 @@
 /** The lines that the arrow keys recall. Credentials are never kept, and values only until the shell exits. */
 import { appendFileSync, mkdirSync, readFileSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { hasPrivateKey } from "@kvorum/proto/text";
 import { allFlags, type CommandSpec, isRunnable, leafCommand } from "../../grammar/command-spec.ts";
 import { countExtraArguments } from "../../grammar/extra-arguments.ts";
 import { findCommand } from "../../grammar/find-command.ts";
@@ -19,7 +20,7 @@ export function classifyLine(
   root: CommandSpec,
   words: readonly string[],
 ): "secret" | "private" | "public" {
-  if (words.some((word) => CREDENTIAL.test(word))) return "secret";
+  if (words.some((word) => CREDENTIAL.test(word) || hasPrivateKey(word))) return "secret";
   const { path, args } = findCommand(root, words);
   const command = leafCommand(path);
   const scanned = scanArguments(allFlags(path), args);

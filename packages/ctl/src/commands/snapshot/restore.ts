@@ -118,7 +118,8 @@ export const snapshotRestore: Command = withQuiet(async (context) => {
     },
   };
   const spoolFallbacks = [dirname(dataDir), dataDir];
-  await withSnapshotFile({ io, path, operation: "open", spoolFallbacks }, async (file) => {
+  const input = { io, flags, path, operation: "open", spoolFallbacks } as const;
+  await withSnapshotFile(input, async (file) => {
     const warning = hasDigest((await stat(file)).size)
       ? undefined
       : await dataDirectoryWarning(path);

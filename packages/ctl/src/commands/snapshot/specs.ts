@@ -1,8 +1,9 @@
 /** The snapshot commands. `save` comes from etcdctl. `status` and `restore` come from etcdutl and need no server. */
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
+import { IDENTITY_FLAG } from "../shared/identity-flag.ts";
 import { DATA_DIR_FLAGS, LIVE_FLAGS, LIVE_HELP } from "../shared/restore/restore-flags.ts";
 
-const SOURCE_HELP = `The snapshot is a file, an s3://BUCKET/KEY URL, or - for stdin, and may be compressed with gzip.`;
+const SOURCE_HELP = `The snapshot is a file, an s3://BUCKET/KEY URL, or - for stdin. It may be compressed with gzip, and then encrypted with age.`;
 
 const QUIET: FlagSpec = {
   name: "quiet",
@@ -20,7 +21,7 @@ export const status: CommandSpec = {
 ${SOURCE_HELP}
 
 In a pipe, the output is one comma-separated line: hash, revision, keys, size and storage version.`,
-  flags: [QUIET],
+  flags: [IDENTITY_FLAG, QUIET],
   extension: true,
   load: async () => (await import("./status.ts")).snapshotStatus,
 };
@@ -59,6 +60,7 @@ ${LIVE_HELP}`,
       usage:
         "raise the revision above those of the lost cluster and of earlier restores, so that watchers list again",
     },
+    IDENTITY_FLAG,
     QUIET,
     ...LIVE_FLAGS,
   ],
@@ -76,6 +78,7 @@ export const hashKv: CommandSpec = {
     args.length === 1 ? undefined : `accepts 1 arg(s), received ${args.length}`,
   flags: [
     { name: "rev", kind: "int", usage: "hash the history up to this revision (default: latest)" },
+    IDENTITY_FLAG,
   ],
   load: async () => (await import("./status.ts")).hashKv,
 };

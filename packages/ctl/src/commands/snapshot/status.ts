@@ -29,7 +29,7 @@ export const snapshotStatus: Command = withQuiet(async (context) => {
   if (path === undefined || args.length !== 1) {
     throw badArguments("snapshot status requires exactly one argument");
   }
-  await withSnapshotFile({ io, path, operation: "stat" }, async (file) => {
+  await withSnapshotFile({ io, flags, path, operation: "stat" }, async (file) => {
     await choosePrinter(command, flags); // Report an unknown format before reading the file.
     const status = await verifyFile(io, file);
     const description = await withOffline((offline) => offline.describeSnapshot(file));
@@ -59,7 +59,7 @@ export const snapshotStatus: Command = withQuiet(async (context) => {
 
 export const hashKv: Command = async ({ args: [path = ""], flags, io, path: command, print }) => {
   await choosePrinter(command, flags); // Report an unknown format before an invalid file.
-  const hash = await withSnapshotFile({ io, path, operation: "stat" }, (file) =>
+  const hash = await withSnapshotFile({ io, flags, path, operation: "stat" }, (file) =>
     withOffline((offline) => offline.hashKv(file, flags.number("rev"))),
   );
   await print({ kind: "hashKv", hash });

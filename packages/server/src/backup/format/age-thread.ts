@@ -1,14 +1,13 @@
 /** The worker thread that encrypts one stream for `age-stream.ts`. */
 import { once } from "node:events";
 import { parentPort, workerData } from "node:worker_threads";
-import { Encrypter } from "age-encryption";
+import { loadEncrypter } from "./age-encrypter.ts";
 import type { ThreadInput, ThreadOutput } from "./age-stream.ts";
 
 const port = parentPort!;
 const send = (message: ThreadOutput): void => port.postMessage(message);
 
-const encrypter = new Encrypter();
-for (const recipient of workerData as string[]) encrypter.addRecipient(recipient);
+const encrypter = await loadEncrypter(workerData as string[]);
 
 const plaintext = new ReadableStream<Uint8Array>({
   async pull(controller) {

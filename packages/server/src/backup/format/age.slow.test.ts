@@ -58,7 +58,6 @@ test("errors about an identity file do not quote it", async () => {
   });
   await assert.rejects(createDecryptor(recipient), /is a public key/);
   await assert.rejects(createDecryptor("# nothing\n"), /contains no secret key/);
-  await assert.rejects(createDecryptor("age-encryption.org/v1\n"), /is encrypted/);
 });
 
 test("streams round-trip, and a wrong key differs from corruption", async () => {

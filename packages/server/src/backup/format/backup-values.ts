@@ -6,7 +6,7 @@ import {
   parseDurationMs,
   type Setting,
 } from "@kvorum/proto";
-import { parseRecipients } from "./recipients.ts";
+import { parseArchiveRecipients } from "./recipients.ts";
 import { ValueError, quoteInput } from "../../lib/value-error.ts";
 import { parseStoreUrl, type StoreUrl } from "../store/store-url.ts";
 import { formatDuration, parseCount } from "../../state/setting-values.ts";
@@ -33,7 +33,7 @@ const { snapshotMsMin, uploadMsMin, uploadMsMax } = BACKUP_INTERVAL_LIMITS;
 const PARSERS: Readonly<Record<BackupSetting, (text: string) => Partial<BackupValues>>> = {
   "backup-to": (text) => ({ url: isNone(text) ? undefined : parseStoreUrl(text) }),
   "backup-recipients": (text) => ({
-    recipients: isNone(text) ? [] : parseRecipients(text.split(",")),
+    recipients: isNone(text) ? [] : parseArchiveRecipients([text]),
   }),
   "backup-retention": (text) => ({
     retentionMs: parseMs(text, 0, Infinity, "a duration such as 7d, or 0 for no limit"),

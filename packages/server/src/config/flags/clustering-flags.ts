@@ -190,7 +190,8 @@ export const AUTO_JOIN = {
     kind: "string",
     scope: "run",
     extension: true,
-    help: "File with the age identity that decrypts the archive.",
+    isRepeatable: true,
+    help: "File with the age or SSH key that decrypts the archive or the snapshot.",
   },
 } as const;
 

@@ -33,6 +33,8 @@ export interface FlagDeclaration {
   readonly support?: FlagSupport;
   /** True for a Kvorum extension: a flag that etcd does not have. */
   readonly extension?: boolean;
+  /** True if repeating the flag, or a list in the configuration file, gives a value with one line for each item. */
+  readonly isRepeatable?: boolean;
   /** A warning that is logged when the flag is set. */
   readonly deprecation?: string;
   readonly help: string;

@@ -123,8 +123,10 @@ export class FlagSet {
           `give it a value, or write --${flag.name}=VALUE if the value starts with a dash`,
       );
     }
+    // An empty value still resets the flag.
+    const earlier = flag.isRepeatable === true && text !== "" && this.getRaw(flag.name);
     try {
-      this.set(flag.name, text);
+      this.set(flag.name, earlier ? `${earlier}\n${text}` : text);
     } catch (error) {
       if (!(error instanceof ValueError)) throw error;
       const start =

@@ -177,7 +177,8 @@ export const BACKUP = {
     kind: "strings",
     scope: "shared",
     extension: true,
-    help: "Encrypt backups to these age public keys (age1...), comma-separated.",
+    isRepeatable: true,
+    help: "Encrypt backups to these age or SSH public keys: comma-separated, or the contents of a recipients file.",
   },
   "backup-retention": {
     kind: "duration",

@@ -128,7 +128,7 @@ export const TLS_AND_AUTH = {
     kind: "string",
     scope: "saved",
     extension: true,
-    help: "Private key of the trusted CA. Makes this member a signer, which issues and renews certificates (not in etcd).",
+    help: "Private key of the trusted CA, or a CA backup. Makes this member a signer, which issues and renews certificates (not in etcd).",
   },
   "authority-key-file": {
     kind: "string",
@@ -141,6 +141,13 @@ export const TLS_AND_AUTH = {
     scope: "saved",
     extension: true,
     help: "Private key of the peer CA, if it differs from the client CA (not in etcd).",
+  },
+  "ca-identity-file": {
+    kind: "string",
+    scope: "saved",
+    extension: true,
+    isRepeatable: true,
+    help: "File with the age or SSH key that decrypts the CA key files, in memory only (not in etcd).",
   },
   "share-ca-key": {
     kind: "bool",
