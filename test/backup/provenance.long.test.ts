@@ -8,6 +8,7 @@ import { goTools } from "../harness/go-tools.ts";
 import { runCommand } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { checkCurrentSnapshots } from "./current-snapshots.ts";
+import { readLastBackup } from "./last-backup.ts";
 
 const tools = await goTools("etcd", "etcdctl", "etcdutl");
 const { skip } = tools;
@@ -30,10 +31,11 @@ test("a member marks etcdctl's snapshots, and counts only confirmed ones", { ski
   t.after(() => cluster.dispose());
   const [lost, survivor] = [cluster.member(0), cluster.member(1)];
   const file = join(cluster.dir, "a.db");
-  const save = async ({ endpoint, clientUrl }: typeof lost): Promise<boolean[]> => {
-    await new Ctl("etcdctl", [path.etcdctl], endpoint).out("snapshot", "save", file);
-    const metrics = await (await fetch(`${clientUrl}/metrics`)).text();
-    return [(await status(file)).confirmed, /^kvorum_last_backup_time_seconds /m.test(metrics)];
+  const save = async (member: typeof lost): Promise<boolean[]> => {
+    const before = await readLastBackup(member);
+    await waitFor(() => Date.now() / 1000 > before + 1, "the next second");
+    await new Ctl("etcdctl", [path.etcdctl], member.endpoint).out("snapshot", "save", file);
+    return [(await status(file)).confirmed, (await readLastBackup(member)) > before];
   };
   assert.deepEqual(await save(lost), [true, true]);
   await lost.kill();
