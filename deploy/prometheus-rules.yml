@@ -230,6 +230,14 @@ groups:
           description: A rolling upgrade is incomplete. Run `kvorumctl endpoint status --cluster -w fields` to find the outdated member.
 
       # Members export the backup metrics only while continuous backup is enabled. They describe the whole cluster.
+      - alert: KvorumOldMembers
+        expr: max by (job) (kvorum_old_members{job="kvorum"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Members from before a restore are still running"
+          description: Clients may write to either cluster. Run `kvorumctl status` to see how to stop them.
+
       - alert: KvorumBackupFailing
         expr: max by (job) (kvorum_backup_failing{job="kvorum"}) == 1
         for: 5m

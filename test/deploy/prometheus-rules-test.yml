@@ -325,3 +325,17 @@ tests:
             value: 1
           - labels: '{alertname="KvorumBackupUnverified"}'
             value: 1
+
+  - name: members from before a restore return
+    interval: 1m
+    input_series:
+      - series: 'kvorum_old_members{job="kvorum",instance="m1"}'
+        values: "0x5 2x5"
+    promql_expr_test:
+      - eval_time: 5m
+        expr: ALERTS{alertname="KvorumOldMembers"}
+        exp_samples: []
+      - eval_time: 8m
+        expr: count(ALERTS{alertname="KvorumOldMembers",alertstate="firing"})
+        exp_samples:
+          - value: 1

@@ -2,6 +2,8 @@
 import { BackupProgress, BackupState, type BackupStatus } from "@kvorum/proto";
 import { type Step, step } from "../../advice/step.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
+import { resumeStep } from "../../advice/resume-backup.ts";
+import { findRecordedSettings } from "../recorded-settings.ts";
 import { formatAge } from "../../printers/format-age.ts";
 import { examineMembers, findBackupView } from "../backup-members.ts";
 import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
@@ -215,9 +217,12 @@ function examineBackups(state: ClusterState): readonly (Finding | Gap)[] {
     return [gap("etcd does not report the time of its last snapshot")];
   }
   const problem = "no snapshot has been saved";
+  const enable = responsive.some(({ about }) => about?.hasEndedBackup)
+    ? step`continuous backup is off; ${resumeStep(findRecordedSettings(state))}`
+    : ENABLE_STEP;
   const next = [
     ...(responsive.every(supportsContinuousBackup)
-      ? [ENABLE_STEP, "or save a snapshot daily, and store it on another host:"]
+      ? [enable, "or save a snapshot daily, and store it on another host:"]
       : ["save one daily, and store it on another host:"]),
     kvorumctl("snapshot save", ["backup.db"]),
     step`if you use another backup method: ${kvorumctl("doctor", [], { skip: "backups" })}`,
