@@ -204,7 +204,7 @@ auto-compaction-retention: "1h"
 # Timeline to restore, if the archive has several current ones.
 #initial-restore-timeline: ""
 
-# File with the age identity that decrypts the archive.
+# File with the age or SSH key that decrypts the archive or the snapshot.
 #initial-restore-identity-file: ""
 
 # --- Migration from etcd (not in etcd) ---
@@ -363,8 +363,8 @@ auto-compaction-retention: "1h"
 # Lifetime of generated self-signed certificates, in years.
 #self-signed-cert-validity: 1
 
-# Private key of the trusted CA. Makes this member a signer, which issues and renews certificates (not in
-# etcd).
+# Private key of the trusted CA, or a CA backup. Makes this member a signer, which issues and renews
+# certificates (not in etcd).
 #ca-key-file: ""
 
 # Alias of --ca-key-file (not in etcd).
@@ -372,6 +372,9 @@ auto-compaction-retention: "1h"
 
 # Private key of the peer CA, if it differs from the client CA (not in etcd).
 #peer-ca-key-file: ""
+
+# File with the age or SSH key that decrypts the CA key files, in memory only (not in etcd).
+#ca-identity-file: ""
 
 # Give the CA key to every invited member, which makes each a signer (not in etcd).
 #share-ca-key: false
@@ -491,7 +494,7 @@ auto-compaction-retention: "1h"
 # same location on all members.
 #backup-to: ""
 
-# Encrypt backups to these age public keys (age1...), comma-separated.
+# Encrypt backups to these age or SSH public keys: comma-separated, or the contents of a recipients file.
 #backup-recipients: ""
 
 # How far back every point stays restorable. 0 sets no limit.
