@@ -25,8 +25,14 @@ async function report(replies: (boolean | Error)[], overrides = {}) {
 
 test("a report passes members that ignore it or are down, and only warns if all fail", async () => {
   const down = new Error("connection refused");
-  assert.deepEqual(await report([false, down, true]), { asked: ["m1", "m1", "any"], stderr: "" });
-  assert.match((await report([down, down])).stderr, /is saved, but .*connection refused/);
+  assert.deepEqual(await report([false, down, down, true, down]), {
+    asked: ["m1", "m1", "any", "any", "any"],
+    stderr: "",
+  });
+  assert.match(
+    (await report([down, down, down, down])).stderr,
+    /is saved, but .*connection refused/,
+  );
 });
 
 test("unconfirmed and partial files, and files of older servers, are not reported", async () => {

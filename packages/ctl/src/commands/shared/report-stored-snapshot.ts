@@ -18,20 +18,31 @@ export async function reportStoredSnapshot(
 ): Promise<void> {
   const { clusterId, isConfirmed, isPartial, release } = provenance;
   if (!isConfirmed || isPartial || !AWAITS_REPORT.test(release)) return;
+  const done = new AbortController();
   const report = async (target?: string): Promise<void> => {
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
       const isRecorded = await session.call((options) =>
-        session.client.maintenance.recordBackup(BigInt(`0x${clusterId}`), target, options),
+        session.client.maintenance.recordBackup(BigInt(`0x${clusterId}`), target, {
+          ...options,
+          signal: done.signal,
+        }),
       );
       if (isRecorded) return;
     }
   };
   try {
-    await report(endpoint).catch(() => report());
+    await report(endpoint).catch(async (error: unknown) => {
+      // A load balancer spreads concurrent calls, so a member that hangs cannot get them all.
+      await Promise.any([report(), report(), report()]).catch(() => {
+        throw error;
+      });
+    });
   } catch (error) {
     logWarning(
       io,
       `the snapshot is saved, but monitoring will not count it, because no member could be told: ${formatError(error)}`,
     );
+  } finally {
+    done.abort();
   }
 }
