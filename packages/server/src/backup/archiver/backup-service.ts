@@ -273,6 +273,8 @@ export class BackupService {
   }
 
   get #recorded(): RecordedBackupSettings | undefined {
+    // A rehearsal must not advise writing to the original's archive.
+    if (this.#options.deps.isRehearsal === true) return undefined;
     return readRecordedSettings(this.#options.opened.state.settings.rawValues);
   }
 
