@@ -1,5 +1,8 @@
 /** The keys of a cluster or a snapshot file, in a form that tests can compare. */
 import { createHash } from "node:crypto";
+import { readFile, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
 import { allKeys, type Client, toText } from "@kvorum/client";
 import { KeyValue } from "@kvorum/proto";
 import { parseRevisionKey } from "../../packages/server/src/snapshot-file/buckets/key-bucket.ts";
@@ -9,6 +12,9 @@ import {
   readVerified,
   walkSnapshot,
 } from "../../packages/server/src/snapshot-file/offline/read-snapshot.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
+
+const GZIP_MAGIC = 0x1f8b;
 
 /** Maps each key to the result of `describePair`. */
 export type Pairs = ReadonlyMap<string, string>;
@@ -55,4 +61,13 @@ export async function readContents(path: string): Promise<FileContents> {
     }),
   );
   return { revision, pairs, records };
+}
+
+/** Like `readContents`, for a file that may be compressed. */
+export async function readSavedContents(path: string): Promise<FileContents> {
+  const bytes = await readFile(path);
+  if (bytes.readUInt16BE() !== GZIP_MAGIC) return readContents(path);
+  const copy = join(makeTempDir("uncompressed"), "snapshot.db");
+  await writeFile(copy, gunzipSync(bytes));
+  return readContents(copy).finally(() => rm(copy));
 }

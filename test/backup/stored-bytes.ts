@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** Returns the files under a directory that contain the text. An archiver may delete files during the search. */
+/** Returns the files under a directory that contain the text. A member may delete files during the search. */
 export function findFilesWith(directory: string, text: string): string[] {
   return readdirSync(directory, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())

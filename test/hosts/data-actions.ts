@@ -1,9 +1,10 @@
 /** The operator actions that change keys, history or settings, and leave the members running. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { readdirSync, readFileSync, rmSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { deleteOp, prefixRange, putOp, toText } from "@kvorum/client";
+import { findFilesWith } from "../backup/stored-bytes.ts";
 import { waitUntilArchived } from "./archive-checks.ts";
 import { overwriteQuota } from "./early-compaction.ts";
 import type { FaultCluster } from "./fault-cluster.ts";
@@ -147,23 +148,6 @@ async function undo(round: Round): Promise<Action> {
   return rerunnable(round, args, checkReverted);
 }
 
-/** Ignores files that the member deletes meanwhile. */
-function findFiles(directory: string, text: string): string[] {
-  const read = (file: string): Buffer => {
-    try {
-      return readFileSync(file);
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === "ENOENT") return Buffer.alloc(0);
-      throw error;
-    }
-  };
-  return readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
-    const path = join(directory, entry.name);
-    if (entry.isDirectory()) return findFiles(path, text);
-    return entry.isFile() && read(path).includes(text) ? [path] : [];
-  });
-}
-
 async function purge(round: Round): Promise<Action> {
   const { cluster, random } = round;
   const [key, secret] = [`/app/password/${random.below(1e9)}`, randomBytes(24).toString("base64")];
@@ -174,7 +158,7 @@ async function purge(round: Round): Promise<Action> {
   return rerunnable(round, ["history", "purge", "--exact", key, "--erase", "--yes"], async () => {
     const history = await cluster.operator.retry("history", key);
     assert.ok(!history.includes(secret), "the history still has the purged value");
-    const files = cluster.hosts.flatMap(({ dataDir }) => findFiles(dataDir, secret));
+    const files = cluster.hosts.flatMap(({ dataDir }) => findFilesWith(dataDir, secret));
     assert.deepEqual(files, [], "files still have the erased value");
   });
 }

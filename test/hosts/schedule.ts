@@ -1,5 +1,6 @@
 /** Draws the rounds of a run from its seed. Actions and faults are drawn independently. */
 import { Random } from "../diff/random.ts";
+import { BACKUP_ACTIONS } from "./backup-actions.ts";
 import { CLOCK_JUMPS } from "./clock-jumps.ts";
 import { MEMBER_ACTIONS, ONLINE_ACTIONS } from "./cluster-actions.ts";
 import { DATA_ACTIONS } from "./data-actions.ts";
@@ -10,6 +11,7 @@ import { TRAFFIC_ACTIONS } from "./traffic-actions.ts";
 
 export const ACTIONS = {
   ...DATA_ACTIONS,
+  ...BACKUP_ACTIONS,
   ...ONLINE_ACTIONS,
   ...MEMBER_ACTIONS,
   ...TRAFFIC_ACTIONS,

@@ -15,12 +15,12 @@ export async function useEndpoints(operator: Workstation, hosts: readonly Host[]
   await operator.out("context", "use", "kvorum");
 }
 
-/** Runs `kvorum init`, adds `settings` to the configuration file, and starts the member. */
+/** Runs `kvorum init`, adds `settings` to the configuration file, and starts the member. Resolves to init's output. */
 export async function initMember(
   host: Host,
   flags: readonly string[],
   settings: readonly string[],
-): Promise<void> {
+): Promise<string> {
   const file = join(host.dir, "kvorum.conf.yml");
   const args = [
     "init",
@@ -28,10 +28,11 @@ export async function initMember(
     `--data-dir=${host.dataDir}`,
     `--config-file=${file}`,
   ];
-  succeeded(await host.run("kvorum", [...args, ...flags]), "kvorum init");
+  const output = succeeded(await host.run("kvorum", [...args, ...flags]), "kvorum init");
   const timeouts = Object.entries(host.timeouts).map(([flag, ms]) => `${flag}: ${ms}`);
   for (const line of [...settings, ...timeouts]) appendFileSync(file, `${line}\n`);
   await host.start([`--config-file=${file}`]).ready(LONG_WAIT.timeoutMs);
+  return output;
 }
 
 /** Starts the first member, and returns a workstation that is connected as root. */

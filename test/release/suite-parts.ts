@@ -20,6 +20,7 @@ export const REPLACED_BY_TASK: Readonly<Record<string, string>> = {
 export const LONG_PERIOD = 8;
 
 const FAILOVER_MATRIX = "test/failover/matrix.long.test.ts";
+const BACKUP_MODEL = "test/backup/model.long.test.ts";
 /** These test the files that a release publishes, so they always run. */
 const ARTIFACT_SUITES = /^test\/package\/(archive|system-package)\./;
 /** These run on RocksDB in addition to the suites that CI repeats on it. */
@@ -33,14 +34,16 @@ function longSteps(suites: readonly Step[], scope: Scope): Step[] {
     return ARTIFACT_SUITES.test(suite.name) || draw(scope, siblings, LONG_PERIOD).includes(suite);
   };
   const matrix = suites.find(({ name }) => name === FAILOVER_MATRIX)!;
-  // The matrix takes the longest, so it starts first.
+  const backups = suites.find(({ name }) => name === BACKUP_MODEL)!;
+  // These two take the longest, so they start first.
   return [
     ...draw(scope, [...Array(ROTATIONS).keys()]).map((rotation) => ({
       ...matrix,
       name: `${matrix.name} (rotation ${rotation})`,
       env: { SEED: String(rotation) },
     })),
-    ...suites.filter((suite) => suite !== matrix && isDrawn(suite)),
+    { ...backups, env: { SEED: String(scope.seed) } },
+    ...suites.filter((suite) => suite !== matrix && suite !== backups && isDrawn(suite)),
   ];
 }
 

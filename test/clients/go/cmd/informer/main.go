@@ -4,16 +4,20 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"log"
+	"os"
 	"strings"
 
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 )
+
+var printsCache = flag.Bool("cache", false, "also print all keys and values as JSON after each change")
 
 func main() {
 	endpoints := flag.String("endpoints", "", "of the cluster, separated by commas")
@@ -41,9 +45,12 @@ func listAndWatch(client *clientv3.Client, prefix string) error {
 	if err != nil {
 		return err
 	}
+	cache := map[string]string{}
 	for _, kv := range list.Kvs {
 		fmt.Printf("listed %s\n", kv.Value)
+		cache[string(kv.Key)] = string(kv.Value)
 	}
+	printCache(cache)
 	for response := range client.Watch(ctx, prefix, clientv3.WithPrefix(), clientv3.WithRev(list.Header.Revision+1)) {
 		if response.CompactRevision != 0 {
 			fmt.Println("compacted")
@@ -54,7 +61,22 @@ func listAndWatch(client *clientv3.Client, prefix string) error {
 		}
 		for _, event := range response.Events {
 			fmt.Printf("watched %s\n", event.Kv.Value)
+			if event.Type == clientv3.EventTypeDelete {
+				delete(cache, string(event.Kv.Key))
+			} else {
+				cache[string(event.Kv.Key)] = string(event.Kv.Value)
+			}
 		}
+		printCache(cache)
 	}
 	return errors.New("the watch ended")
+}
+
+func printCache(cache map[string]string) {
+	if !*printsCache {
+		return
+	}
+	if err := json.NewEncoder(os.Stdout).Encode(cache); err != nil {
+		log.Fatal(err)
+	}
 }
