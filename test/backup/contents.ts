@@ -1,6 +1,7 @@
 /** The keys of a cluster or a snapshot file, in a form that tests can compare. */
 import { createHash } from "node:crypto";
-import { readFile, rm, writeFile } from "node:fs/promises";
+import { rmSync } from "node:fs";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { allKeys, type Client, toText } from "@kvorum/client";
@@ -69,5 +70,5 @@ export async function readSavedContents(path: string): Promise<FileContents> {
   if (bytes.readUInt16BE() !== GZIP_MAGIC) return readContents(path);
   const copy = join(makeTempDir("uncompressed"), "snapshot.db");
   await writeFile(copy, gunzipSync(bytes));
-  return readContents(copy).finally(() => rm(copy));
+  return readContents(copy).finally(() => rmSync(copy));
 }

@@ -91,7 +91,7 @@ for (const fault of ["SIGINT", "a conflict", "a crash of the member"]) {
     await ctl.run(["import", "-"], { input: jsonLines(entries) });
     const expected = await read();
     const watcher = client.watch(prefixRange("/many/"));
-    const [program = "", ...args] = [...ctl.command, `--endpoints=${ctl.endpoints}`];
+    const [program, ...args] = [...ctl.command, `--endpoints=${ctl.endpoints}`];
     const child = startCommand(program, [
       ...args,
       "snapshot",

@@ -115,7 +115,7 @@ test("a member without backup flags is given all of the archiver's settings", as
   await member.start();
   const advice = await waitFor(async () => {
     const { stdout } = await ctl.run(["backup", "status"]);
-    return stdout.includes("use one location") && stdout;
+    return stdout.includes("use one location") ? stdout : undefined;
   }, "the finding");
   await resume(advice);
 });

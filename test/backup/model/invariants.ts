@@ -28,7 +28,7 @@ export function waitForArchive(site: Site): Promise<Backup> {
       async () => {
         const { state, progress, timeline } = (await backup.status()).status!;
         assert.equal(state, BackupState.RESTORABLE, progress?.error);
-        return progress!.restorableRevision >= revision && timeline;
+        return progress!.restorableRevision >= revision ? timeline : undefined;
       },
       `revision ${revision} in the archive`,
       LONG_WAIT,

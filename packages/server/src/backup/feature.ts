@@ -4,6 +4,7 @@ import { electionTimeoutMs } from "../member/member-options.ts";
 import { backupMetrics } from "./archiver/backup-metrics.ts";
 import { BackupService } from "./archiver/backup-service.ts";
 import type { BackupDeps } from "./archiver/backup-target.ts";
+import { SettingsRecorder } from "./archiver/settings-recorder.ts";
 import { LiveRestorer } from "./live-restore/live-restorer.ts";
 import { RestoreService } from "./live-restore/restore-service.ts";
 import { RestoreSpace, walSegmentBytes } from "./live-restore/restore-space.ts";
@@ -18,7 +19,8 @@ export interface RunningBackup extends RunningFeature, BackupServices {
 export function backupFeature(deps: BackupDeps): Feature<RunningBackup> {
   return {
     attach(host) {
-      const service = new BackupService({ ...host, deps: { ...host.deps, ...deps } });
+      const recorder = new SettingsRecorder(host);
+      const service = new BackupService({ ...host, recorder, deps: { ...host.deps, ...deps } });
       const { restores, restorer, restoreSpace, uploads } = createLiveRestore(host);
       let stopped: Promise<void> | undefined;
       return {
@@ -45,7 +47,7 @@ export function backupFeature(deps: BackupDeps): Feature<RunningBackup> {
         },
         details() {
           const backup = service.status();
-          const backupSettings = service.briefSettings;
+          const backupSettings = recorder.brief;
           return {
             ...((backup.enabled || backup.timeline !== "") && { backup }),
             ...(backupSettings && { backupSettings }),

@@ -66,7 +66,7 @@ export const backupNow: Command = async (context) => {
     const remedy =
       findResumeStep(status) ??
       `run "${kvorumctl("config set", ["backup-to", "URL"])}", start the members with --backup-to, or use "snapshot save"`;
-    throw new CtlError(ExitCode.error, `continuous backup is not enabled; ${remedy}`);
+    throw new CtlError(ExitCode.error, `continuous backup is not enabled; ${String(remedy)}`);
   }
   const { index } = await session.call((options) => session.client.backup.snapshot(options));
   const spinner = await openSpinner(context.io, "waiting for the archiver");

@@ -1,16 +1,12 @@
 /** The commands of continuous backup. */
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
 import { DATA_DIR_FLAGS, LIVE_FLAGS, LIVE_HELP } from "../shared/restore/restore-flags.ts";
+import { IDENTITY_FLAG } from "../shared/identity-flag.ts";
 
 const FROM: FlagSpec = {
   name: "from",
   kind: "string",
   usage: "archive to use: s3://BUCKET/PATH, file:///PATH or a directory (default: the cluster's)",
-};
-const IDENTITY: FlagSpec = {
-  name: "identity",
-  kind: "string",
-  usage: "age key file for an encrypted archive, or - for stdin (default: $KVORUMCTL_IDENTITY)",
 };
 const FROM_HELP =
   "With --from, no cluster is contacted. S3 credentials come from the usual AWS variables and profiles.";
@@ -65,7 +61,7 @@ ${FROM_HELP}`,
   kvorumctl backup verify --from s3://backups/prod --identity key.txt --latest`,
   flags: [
     FROM,
-    IDENTITY,
+    IDENTITY_FLAG,
     { name: "timeline", kind: "string", usage: "verify only this timeline (an ID or its prefix)" },
     { name: "latest", kind: "bool", usage: "verify only the newest snapshot and the log after it" },
   ],
@@ -133,7 +129,7 @@ ${LIVE_HELP}`,
     { ...FROM, usage: FROM.usage.replace("default:", "default with --live:") },
     { name: "to", kind: "string", usage: "time or revision to restore (default: the latest)" },
     { name: "timeline", kind: "string", usage: "timeline to restore from (an ID or its prefix)" },
-    IDENTITY,
+    IDENTITY_FLAG,
     {
       name: "output",
       shorthand: "o",

@@ -99,27 +99,34 @@ export async function restoreFile(
   const live = flags.changed("prefix") ? undefined : await checkLiveRestore(context);
   if (live === undefined && !isDryRun) await (await context.session()).checkWritable();
   const name = path === "-" ? "stdin" : path;
-  return withSnapshotFile({ io, path, operation: "open", spoolFallbacks: ["."] }, async (file) => {
-    if (!skipsHashCheck) await verifyDigest(file, name);
-    const origin = await withOffline((offline) => offline.describeSnapshot(file));
-    const { isOtherCluster, warnings } = await compareOrigin(await context.session(), name, origin);
-    if (live === undefined) {
-      for (const warning of warnings) io.err(`Warning: ${warning}\n`);
-      await restorePrefix(context, file, name);
-      return undefined;
-    }
-    const { revision, totalKey: keys } = await verifyFile(io, file);
-    const description = `revision ${revision} of ${name}, ${formatKeyCount(keys)}`;
-    const fields = { dryRun: isDryRun, file: path, revision, keys, otherCluster: isOtherCluster };
-    const plan = await planLiveRestore(live, {
-      description,
-      warnings,
-      revisionMin: revision,
-      isOwn: isOtherCluster === false && origin.provenance?.originId !== undefined,
-      upload: await (skipsHashCheck ? openWithNewDigest(file) : openUnchanged(file)),
-      readContents: (purges) => withOffline((offline) => offline.snapshotContents(file, purges)),
-    });
-    const outcome = isDryRun ? undefined : await replaceContents(context, live, plan);
-    return liveReport(live, plan, fields, outcome);
-  });
+  return withSnapshotFile(
+    { io, flags, path, operation: "open", spoolFallbacks: ["."] },
+    async (file) => {
+      if (!skipsHashCheck) await verifyDigest(file, name);
+      const origin = await withOffline((offline) => offline.describeSnapshot(file));
+      const { isOtherCluster, warnings } = await compareOrigin(
+        await context.session(),
+        name,
+        origin,
+      );
+      if (live === undefined) {
+        for (const warning of warnings) io.err(`Warning: ${warning}\n`);
+        await restorePrefix(context, file, name);
+        return undefined;
+      }
+      const { revision, totalKey: keys } = await verifyFile(io, file);
+      const description = `revision ${revision} of ${name}, ${formatKeyCount(keys)}`;
+      const fields = { dryRun: isDryRun, file: path, revision, keys, otherCluster: isOtherCluster };
+      const plan = await planLiveRestore(live, {
+        description,
+        warnings,
+        revisionMin: revision,
+        isOwn: isOtherCluster === false && origin.provenance?.originId !== undefined,
+        upload: await (skipsHashCheck ? openWithNewDigest(file) : openUnchanged(file)),
+        readContents: (purges) => withOffline((offline) => offline.snapshotContents(file, purges)),
+      });
+      const outcome = isDryRun ? undefined : await replaceContents(context, live, plan);
+      return liveReport(live, plan, fields, outcome);
+    },
+  );
 }

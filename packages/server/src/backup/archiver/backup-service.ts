@@ -14,14 +14,7 @@ import {
   BackupStatusResponse,
   EtcdError,
   GrpcCode,
-  type RecordedBackupSettings,
 } from "@kvorum/proto";
-import {
-  adviseResume,
-  formatResumeCaveat,
-  formatResumeCommand,
-  RESUME_CONDITION,
-} from "@kvorum/proto/text";
 import { type Caller, type GetCaller, MEMBER } from "../../auth/caller.ts";
 import { deriveTimelineId } from "../format/layout.ts";
 import { sleep } from "../../env/sleep.ts";
@@ -29,14 +22,8 @@ import { CAPABILITY_SINCE } from "../../lib/capabilities.ts";
 import { formatId } from "../../membership/member.ts";
 import { NONE } from "../../raft/messages.ts";
 import type { BackupChangeResult, BackupStore } from "../../state/backup-store.ts";
-import {
-  isRecorded,
-  readRecordedSettings,
-  toBriefSettings,
-  toRecordChange,
-} from "../../state/recorded-backup-settings.ts";
 import type { SnapshotFileStream } from "../../member/interfaces.ts";
-import { type BackupTarget, getTargetSettings } from "./backup-target.ts";
+import type { BackupTarget } from "./backup-target.ts";
 import { NONE_VALUE } from "../format/backup-values.ts";
 import { readReplayTimes } from "./archive-maintenance.ts";
 import { Archiver } from "./archiver.ts";
@@ -64,7 +51,6 @@ export class BackupService {
   readonly #standby: BackupStandby;
   readonly #lag = new LagTracker();
   readonly #proposing: RetryingTask;
-  readonly #recording: RetryingTask;
   /** `key` identifies the claim and the timeline that the archiver was started for. */
   #running:
     | { readonly archiver: Archiver; readonly key: string; readonly timeline: string }
@@ -87,7 +73,6 @@ export class BackupService {
     const { env } = options.deps;
     this.#options = options;
     this.#proposing = new RetryingTask({ name: "replicate the backup's progress", ...env });
-    this.#recording = new RetryingTask({ name: "record the backup's settings", ...env });
     this.#standby = new BackupStandby(options);
   }
 
@@ -136,7 +121,7 @@ export class BackupService {
     const isLacking = this.#since.lacking < nowMs && !this.#isAlone;
     const archiver = this.#running?.archiver;
     if (archiver === undefined) return this.#claimIfDue(target, nowMs, isLacking);
-    this.#recordSettings(archiver, target);
+    if (archiver.maintenance.isConnected) this.#options.recorder.record(target);
     // Silence lets a member that has the missing entries take over, once all know which entries those are.
     const isReported = archiver.progress.archivedIndex === this.#backup.progress.archivedIndex;
     if (!isLacking || mayGiveUp || !isReported) this.#reportIfDue(archiver, target, nowMs);
@@ -210,26 +195,17 @@ export class BackupService {
       Promise.race([reading, timeout]),
       hasQuorum && Promise.race([this.#standby.checks?.refresh(), timeout]),
     ]);
-    const status = this.status(hasQuorum);
-    const recordedSettings = Object.entries(this.#recorded ?? {}).map(([flag, value]) => ({
-      flag,
-      value,
-    }));
+    const status = { ...this.status(hasQuorum), recordedSettings: this.#options.recorder.settings };
     return BackupStatusResponse.create({
-      status: { ...status, recordedSettings, progress: { ...status.progress!, ...times } },
+      status: { ...status, progress: { ...status.progress!, ...times } },
     });
   }
 
   async requestSnapshot(getCaller: GetCaller): Promise<BackupSnapshotResponse> {
     if (!this.#isEnabled) {
-      const advice = adviseResume(this.briefSettings);
-      const remedy =
-        this.#backup.lineage === ""
-          ? "run `kvorumctl config set backup-to URL`, or start the members with --backup-to"
-          : `run \`${formatResumeCommand(advice)}\` ${RESUME_CONDITION}${formatResumeCaveat(advice)}`;
       throw new EtcdError(
         GrpcCode.FailedPrecondition,
-        `continuous backup is not enabled; ${remedy}`,
+        `continuous backup is not enabled; ${this.#options.recorder.remedy}`,
       );
     }
     const change = BackupChange.create({ requestSnapshot: true });
@@ -254,28 +230,11 @@ export class BackupService {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#stopArchiver();
-    await Promise.all([
-      this.#stopping,
-      this.#standby.stop(),
-      this.#proposing.stop(),
-      this.#recording.stop(),
-    ]);
+    await Promise.all([this.#stopping, this.#standby.stop(), this.#proposing.stop()]);
   }
 
   get #backup(): BackupStore {
     return this.#options.opened.state.backup;
-  }
-
-  /** The recorded settings, as far as they fit into response metadata. */
-  get briefSettings(): RecordedBackupSettings | undefined {
-    const recorded = this.#recorded;
-    return recorded && toBriefSettings(recorded);
-  }
-
-  get #recorded(): RecordedBackupSettings | undefined {
-    // A rehearsal must not advise writing to the original's archive.
-    if (this.#options.deps.isRehearsal === true) return undefined;
-    return readRecordedSettings(this.#options.opened.state.settings.rawValues);
   }
 
   get #isEnabled(): boolean {
@@ -397,17 +356,6 @@ export class BackupService {
     this.#stoppingTimeline = running.timeline;
     this.#stopping = Promise.all([this.#stopping, running.archiver.stop()]).then(() => {
       if (this.#stoppingTimeline === running.timeline) this.#stoppingTimeline = undefined;
-    });
-  }
-
-  /** Waits until the archive has accepted the settings, so that a member without recipients cannot erase them. */
-  #recordSettings({ maintenance }: Archiver, target: BackupTarget): void {
-    const { opened, core } = this.#options;
-    if (!maintenance.isConnected || this.#backup.isLocal || this.#hasOldMember) return;
-    const settings = getTargetSettings(target);
-    if (isRecorded(opened.state.settings.rawValues, settings)) return;
-    this.#recording.run(async () => {
-      await core.proposals.submit("settingsChange", toRecordChange(settings), MEMBER);
     });
   }
 

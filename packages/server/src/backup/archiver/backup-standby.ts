@@ -2,22 +2,24 @@
  * Keeps this member ready to be the archiver: it follows the backup settings, retains the unarchived log while there is
  * a location, and tests that location.
  */
-import type { RecordedBackupSettings } from "@kvorum/proto";
 import { DirectoryStore } from "../store/directory-store.ts";
 import type { BackupStore } from "../../state/backup-store.ts";
 import type { FeatureHost } from "../../member/feature.ts";
-import { readRecordedSettings, toBriefSettings } from "../../state/recorded-backup-settings.ts";
-import { type BackupDeps, type BackupTarget, getTargetSettings } from "./backup-target.ts";
+import type { BackupDeps } from "./backup-target.ts";
 import { LOG_BYTES_MAX } from "../../member/snapshots/checkpointer.ts";
 import type { Archiver } from "./archiver.ts";
 import { LocationChecks } from "./location-checks.ts";
 import { reportTiming } from "./report-timing.ts";
 import { RescueGuard } from "./rescue-guard.ts";
 import { RetryingTask } from "./retrying-task.ts";
+import type { SettingsRecorder } from "./settings-recorder.ts";
 import { TargetSelector } from "./target-selector.ts";
 import { UnarchivedLog } from "./unarchived-log.ts";
 
-export type BackupHost = FeatureHost & { readonly deps: BackupDeps };
+export type BackupHost = FeatureHost & {
+  readonly deps: BackupDeps;
+  readonly recorder: SettingsRecorder;
+};
 
 /** Before a change of location, the log is uploaded to the old one, unless that stalls for this long. */
 const DRAIN_STALL_MS = 10_000;
@@ -74,7 +76,7 @@ export class BackupStandby {
 
   /** Call only once the member has caught up, because older state may name another location. */
   checkLocation(nowMs: number): void {
-    const { deps, opened } = this.#parts;
+    const { deps, opened, recorder } = this.#parts;
     const { record, progress, location } = this.#backup;
     const { target } = this.targets;
     if (target === undefined) return;
@@ -85,28 +87,19 @@ export class BackupStandby {
     const isInherited = record.rescued && location !== deps.backupSource?.flags.url?.text;
     const { idleMs } = reportTiming(Math.max(target.uploadIntervalMs, progress.uploadIntervalMs));
     if (isInherited) {
-      this.#rescueGuard ??= new RescueGuard(
-        deps.env,
-        target.store,
-        idleMs,
-        this.#getInheritedSettings(target),
-      );
+      const settings = recorder.getInherited(target);
+      this.#rescueGuard ??= new RescueGuard(deps.env, target.store, idleMs, settings);
     } else this.#rescueGuard = undefined;
     this.#rescueGuard?.tick(nowMs);
   }
 
-  /** The survivor may lack flags that the last archiver had. */
-  #getInheritedSettings(target: BackupTarget): RecordedBackupSettings {
-    const shared = this.#backup.record.settings.map(({ flag, value }) => [flag, value] as const);
-    return toBriefSettings({
-      ...getTargetSettings(target),
-      ...readRecordedSettings(this.#parts.opened.state.settings.rawValues),
-      ...Object.fromEntries(shared),
-    });
-  }
-
   async stop(): Promise<void> {
-    await Promise.all([this.targets.stop(), this.#unarchived?.stop(), this.#spoolRemoval.stop()]);
+    await Promise.all([
+      this.targets.stop(),
+      this.#unarchived?.stop(),
+      this.#spoolRemoval.stop(),
+      this.#parts.recorder.stop(),
+    ]);
   }
 
   get #backup(): BackupStore {
