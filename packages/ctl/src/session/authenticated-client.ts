@@ -1,11 +1,20 @@
 /** Creates the clients of a command, which share one login and one cluster. */
-import { type Client, type ClientOptions, createClient } from "@kvorum/client";
-import { EtcdError, EtcdErrors, Health, isMutation, PROBE_SERVICE } from "@kvorum/proto";
+import { type Client, type ClientOptions, createClient, UnreachableError } from "@kvorum/client";
+import {
+  EtcdError,
+  EtcdErrors,
+  Health,
+  isMutation,
+  isOutcomeUnknown,
+  PROBE_SERVICE,
+} from "@kvorum/proto";
 import type { CallKind } from "../contexts/cluster-check.ts";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { formatError } from "../format-error.ts";
 import { timeLimit } from "../io/pause.ts";
+
+const LOGIN_ATTEMPTS = 4;
 
 /** Rejects unless `client` may send the request to the endpoint. */
 export type Verify = (client: Client, endpoint: string, call: CallKind) => Promise<void>;
@@ -116,6 +125,23 @@ export async function createAuthenticatedClient(
     }
   }
   return { client, createExtra };
+}
+
+/** Repeats a login that got no answer on a new connection, which a load balancer may give to a member with a quorum. */
+export async function createClientWithRetries(
+  options: ClientOptions,
+  settings: ClientSettings,
+): Promise<AuthenticatedClient> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await createAuthenticatedClient(options, settings);
+    } catch (error) {
+      const { cause } = error as Error;
+      const isUnanswered = cause instanceof EtcdError && isOutcomeUnknown(cause);
+      if (attempt === LOGIN_ATTEMPTS || !isUnanswered || cause.cause instanceof UnreachableError)
+        throw error;
+    }
+  }
 }
 
 function throwIfMismatch(error: unknown): void {

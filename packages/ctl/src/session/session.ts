@@ -35,7 +35,7 @@ import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
 import { logLine, logWarning } from "../io/log.ts";
 import type { Printer } from "../printers/printer.ts";
-import { createAuthenticatedClient } from "./authenticated-client.ts";
+import { createAuthenticatedClient, createClientWithRetries } from "./authenticated-client.ts";
 import { type ContextRoute, type OwnEndpoints, routeContext } from "./context-route.ts";
 import type { Connection, ConnectionCache } from "./connection-cache.ts";
 import { choosePrinter } from "./choose-printer.ts";
@@ -328,7 +328,11 @@ async function connect(
   };
   // A roll can resume through other members than the given ones.
   const isPatient = isDiagnostic || commandName === "cluster roll";
-  const { client, createExtra } = await createAuthenticatedClient(
+  // An unattended job should rather take longer than fail, and its only endpoint may be a load balancer.
+  const retries = commandName === "snapshot save" && endpoints.length === 1;
+  const { client, createExtra } = await (retries
+    ? createClientWithRetries
+    : createAuthenticatedClient)(
     { ...baseOptions, ...cluster, ...route?.options, onMembers, guard: writeGuard.guard },
     {
       patienceMs: isPatient ? flags.number("dial-timeout") / MILLISECOND : undefined,
