@@ -81,4 +81,12 @@ export async function checkProxiedSnapshots(
     assert.match(refused.stderr, /no quorum confirmed|several clusters/);
     assert.ok(refused.code !== 0 && readFileSync(file).equals(before));
   }
+
+  const admin = kvorumctl(leader.endpoint);
+  await admin.out("user", "add", "root:secret");
+  await admin.out("auth", "enable");
+  // The first login goes to a member that does not answer it.
+  const pinned = kvorumctl(await balanceConnections(t, [cutOff, leader]));
+  await pinned.out("snapshot", "save", file, "--require-quorum", "--user=root:secret");
+  assert.ok(readFileSync(file).includes("root"));
 }

@@ -292,6 +292,15 @@ function describeEndpoints(
   };
 }
 
+/** A backup job should take longer rather than fail, and its only endpoint may be a load balancer. */
+function chooseFactory(
+  { commandName }: Target,
+  { endpoints }: ClientOptions,
+): typeof createAuthenticatedClient {
+  const retries = commandName === "snapshot save" && endpoints.length === 1;
+  return retries ? createClientWithRetries : createAuthenticatedClient;
+}
+
 async function connect(
   target: Target,
   authentication: Awaited<ReturnType<typeof readAuthentication>>,
@@ -328,11 +337,7 @@ async function connect(
   };
   // A roll can resume through other members than the given ones.
   const isPatient = isDiagnostic || commandName === "cluster roll";
-  // An unattended job should rather take longer than fail, and its only endpoint may be a load balancer.
-  const retries = commandName === "snapshot save" && endpoints.length === 1;
-  const { client, createExtra } = await (retries
-    ? createClientWithRetries
-    : createAuthenticatedClient)(
+  const { client, createExtra } = await chooseFactory(target, baseOptions)(
     { ...baseOptions, ...cluster, ...route?.options, onMembers, guard: writeGuard.guard },
     {
       patienceMs: isPatient ? flags.number("dial-timeout") / MILLISECOND : undefined,

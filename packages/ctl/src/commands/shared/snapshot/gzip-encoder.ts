@@ -3,7 +3,7 @@ import { finished } from "node:stream/promises";
 import { createGzip } from "node:zlib";
 
 /** See the measurements in docs/internals/snapshot-file.md. */
-const LEVEL = 2;
+const LEVEL = 3;
 const CHUNK_BYTES = 1024 * 1024;
 
 export class GzipEncoder {
