@@ -65,10 +65,13 @@ async function objectTarget(url: string, env: NodeJS.ProcessEnv): Promise<SaveTa
 
 /** A lower `--keep` frees space only if at least two old files would stay. */
 function describeRemedy(saved: SnapshotProvenance, totalBytes: number, survivors: number): string {
-  const fewer = survivors > 1 ? `lower --keep to ${survivors}` : "free some space";
-  return saved.isCompressed === true
-    ? `${fewer}, or save to another disk (the snapshot has ${humanizeBytes(totalBytes)} before compression)`
-    : `${fewer}, add --compress, or save to another disk`;
+  const options = [
+    ...(survivors > 1 ? [`lower --keep to ${survivors}`] : []),
+    ...(saved.isCompressed === true ? [] : ["add --compress"]),
+    "save to another disk",
+  ];
+  const size = ` (the snapshot has ${humanizeBytes(totalBytes)} before compression)`;
+  return options.join(", or ") + (saved.isCompressed === true ? size : "");
 }
 
 /** `keep` is 0 to keep all files. */
