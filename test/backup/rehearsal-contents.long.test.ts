@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { createClient } from "@kvorum/client";
-import { Auth, Lease } from "@kvorum/proto";
+import { type Client, createClient } from "@kvorum/client";
+import { AlarmRequest_AlarmAction, AlarmType, Auth, Lease, Maintenance } from "@kvorum/proto";
 import { NodeFileSystem } from "../../packages/server/src/env/node-file-system.ts";
 import {
   findDifference,
@@ -24,11 +24,25 @@ async function start(t: TestContext, values: readonly string[]) {
   return { client, path: join(cluster.dir, "snapshot.db") };
 }
 
-test("a member matches its snapshot until any part of its contents differs", async (t) => {
-  const { client, path } = await start(t, ["1", "2"]);
+async function save(client: Client, path: string): Promise<void> {
   const chunks = [];
   for await (const { blob } of client.maintenance.snapshot()) chunks.push(blob);
   await writeFile(path, chunks);
+}
+
+test("a snapshot's CORRUPT alarm causes a warning", async (t) => {
+  const { client, path } = await start(t, []);
+  const action = AlarmRequest_AlarmAction.ACTIVATE;
+  await client.call(Maintenance.alarm, { action, memberID: 1n, alarm: AlarmType.CORRUPT });
+  await save(client, path);
+  const warnings: string[] = [];
+  await readSnapshotContents(new NodeFileSystem(), path, (text) => void warnings.push(text));
+  assert.match(warnings.join(), /CORRUPT alarm/);
+});
+
+test("a member matches its snapshot until any part of its contents differs", async (t) => {
+  const { client, path } = await start(t, ["1", "2"]);
+  await save(client, path);
   const expected = await readSnapshotContents(new NodeFileSystem(), path);
   const compare = async (other = client) =>
     findDifference(expected, await readServedContents(other));

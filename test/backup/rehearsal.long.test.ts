@@ -116,6 +116,7 @@ test("bad input fails with one line", async () => {
   const bytes = fs.readFileSync(at("backup.db"));
   fs.writeFileSync(at("short.db"), bytes.subarray(0, -4096 - 32));
   fs.writeFileSync(at("corrupt.db"), bytes.fill(7, 9000, 9001));
+  await host.refuses(["-"], /stdin is empty/);
   await host.refuses(["short.db"], /truncated/);
   await host.refuses(["corrupt.db"], /corrupt\.db.*sha256/);
   await host.refuses(["backup.db", "--members=3"], /omit --members/);
@@ -259,6 +260,14 @@ test("a rehearsal leaves a local member the space that it needs", async (t) => {
   const { child } = await shared.serve(t, "backup.db");
   fs.writeFileSync(join(disk.dir, "other"), Buffer.alloc(45 << 20));
   assert.deepEqual([await waitForExit(child), shared.directories()], [1, []]);
+});
+
+test("restored rate limits do not fail a verification", async () => {
+  await production.ctl("put", "large", "x".repeat(100_000));
+  await production.ctl("limit", "set", "user", "root", "--requests=1", "--bytes=1kB");
+  await production.ctl("snapshot", "save", "limited.db");
+  await production.ctl("limit", "unset", "user", "root");
+  assert.equal((await host.report("limited.db"))["keys"], 2);
 });
 
 test("a CA backup from before a rotation fails", async () => {

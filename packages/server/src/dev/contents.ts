@@ -1,6 +1,15 @@
 /** Summarizes the contents of a snapshot file and of a serving member, by separate code, so that they can be compared. */
 import type { Client } from "@kvorum/client";
-import { Auth, KeyValue, Lease, Maintenance, Role, User } from "@kvorum/proto";
+import {
+  AlarmMember,
+  AlarmType,
+  Auth,
+  KeyValue,
+  Lease,
+  Maintenance,
+  Role,
+  User,
+} from "@kvorum/proto";
 import { describeRole } from "../auth/account-digests.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { FileSource } from "../env/random-access-source.ts";
@@ -45,7 +54,11 @@ function createSets(): Sets {
   return Object.fromEntries(SETS.map((name) => [name, new SetChecksum()])) as Sets;
 }
 
-export async function readSnapshotContents(fs: FileSystem, path: string): Promise<Contents> {
+export async function readSnapshotContents(
+  fs: FileSystem,
+  path: string,
+  warn?: (message: string) => void,
+): Promise<Contents> {
   const { hash, hashRevision: revision, compactRevision } = await readHashKv(fs, path, 0);
   const { isAuthEnabled } = await readDescription(fs, path);
   const sets = createSets();
@@ -57,6 +70,11 @@ export async function readSnapshotContents(fs: FileSystem, path: string): Promis
       const pair = KeyValue.decode(value);
       if (isTombstoneKey(key)) live.delete(bytesToKey(pair.key));
       else live.set(bytesToKey(pair.key), crc32c(KeyValue.encode(pair)) | 0);
+    } else if (
+      bucket === BUCKET_NAME.alarm &&
+      AlarmMember.decode(key).alarm === AlarmType.CORRUPT
+    ) {
+      warn?.("the cluster had a CORRUPT alarm, so its other members may have held other data");
     } else if (bucket === BUCKET_NAME.lease) {
       sets.leases.addTexts(String(decodeLease(value, 0).id));
     } else if (bucket === BUCKET_NAME.authUsers) {

@@ -79,7 +79,7 @@ export class RehearsalMember {
       "--client-cert-auth",
       "--peer-client-cert-auth",
       // A backup does not record the quota that its members had as a flag.
-      "--quota-backend-bytes=-1",
+      "--quota-backend-bytes=1TiB",
     );
     // The process's variables may configure a member of the original cluster.
     const input = await loadConfigInput(argv, {});

@@ -51,9 +51,14 @@ export async function restoreCopy(
   const decryptor = await readIdentity(request);
   const saved = await readCaBackup({ ca: undefined, restore: request }, decryptor, env);
   const source: { contents?: Contents; readMs: number } = { readMs: 0 };
+  const alarms = new Set<string>();
   const inspect = async (getPath: () => Promise<string>): Promise<void> => {
     const startMs = performance.now();
-    source.contents = await readSnapshotContents(env.fs, await getPath());
+    source.contents = await readSnapshotContents(
+      env.fs,
+      await getPath(),
+      (text) => void alarms.add(text),
+    );
     source.readMs = performance.now() - startMs;
   };
   const rehearsal = { space, inspect: verifies ? inspect : undefined };
@@ -81,7 +86,7 @@ export async function restoreCopy(
     ...outcome,
     restoreSeconds,
     totalSeconds: toSeconds(performance.now()),
-    warnings: [...data.warnings, ...(caWarnings ?? [])],
+    warnings: [...data.warnings, ...alarms, ...(caWarnings ?? [])],
   };
 }
 

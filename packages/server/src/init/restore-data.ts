@@ -199,7 +199,15 @@ async function loadFile(
   if (request.to !== undefined) {
     throw new ValueError(`${name} is a snapshot file, which holds one point in time: omit --to`);
   }
-  await rehearsal?.space.reserve((await stat(path)).size);
+  const { size } = await stat(path);
+  if (size === 0)
+    throw new ValueError(
+      `${name} is empty: check the command that wrote it, or use another backup`,
+    );
+  await rehearsal?.space.reserve(size);
+  if (request.skipsHashCheck && rehearsal !== undefined) {
+    warn(`--skip-hash-check is set, so corrupt values in ${name} are not detected`);
+  }
   let point!: RestoredRevision;
   await createDataDir(deps, member, name, async (directory) => {
     await importFile(deps, path, directory, request.skipsHashCheck).catch((cause: unknown) => {
