@@ -82,6 +82,18 @@ test("files, pipes and directories pass on both engines", async () => {
   assert.deepEqual(caBackup, { path: "ca.age", matches: true });
 });
 
+test("the job may delete a file that is being verified", {
+  skip: process.platform !== "linux" && "needs Linux",
+}, async () => {
+  fs.copyFileSync(at("backup.db"), at("expiring.db"));
+  const report = host.report("expiring.db");
+  const isRestoring = (name: string): boolean =>
+    ["init.tmp/data", "member"].some((path) => fs.existsSync(join(host.tmp, name, "data", path)));
+  await waitFor(() => host.directories().some(isRestoring), "the restore", { intervalMs: 1 });
+  fs.rmSync(at("expiring.db"));
+  assert.equal((await report)["verified"], true);
+});
+
 test("an S3 prefix yields its newest snapshot", async (t) => {
   const s3 = await S3Server.start("rclone");
   if (s3.skip !== false) return t.skip(s3.skip);

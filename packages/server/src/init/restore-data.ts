@@ -2,7 +2,8 @@
  * Builds the `member` directory for `kvorum init --restore` and its rehearsal. It contacts no member and only reads the
  * backup. After a failure, the caller removes what it has written.
  */
-import { stat } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { open, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { chooseRestoreRevision } from "@kvorum/proto";
 import { FreeSpaceGuard } from "@kvorum/proto/disk";
@@ -99,7 +100,9 @@ export async function restoreData(
     warn: job.warn,
   });
   const loaded =
-    source.kind === "archive" ? await replayArchive(job, source.url) : await loadFile(job, source);
+    source.kind === "archive"
+      ? await replayArchive(job, source.url)
+      : await withPinnedFile(source.path, (path) => loadFile(job, { ...source, path }));
   await fs.rename(join(member.dataDir, "member"), join(target.dataDir, "member"));
   await fs.remove(workDirectory);
   await fs.syncDirectory(target.dataDir);
@@ -186,6 +189,13 @@ async function inspectReplay(
 ): Promise<void> {
   const path = join(workDirectory, "replayed.db");
   await rehearsal?.inspect?.(() => writeSpool(path, chunks, rehearsal.space).then(() => path));
+}
+
+/** The snapshot job may replace or delete the file between two reads. On Linux, `use` gets a path that outlasts that. */
+async function withPinnedFile<T>(path: string, use: (path: string) => Promise<T>): Promise<T> {
+  const file = await open(path);
+  const pinned = `/proc/self/fd/${file.fd}`;
+  return use(existsSync(pinned) ? pinned : path).finally(() => file.close());
 }
 
 async function loadFile(
