@@ -99,12 +99,7 @@ test("an S3 prefix yields its newest snapshot", async (t) => {
   if (s3.skip !== false) return t.skip(s3.skip);
   const { server } = s3;
   t.after(() => server.kill());
-  const [program = "", ...args] = [
-    ...launcher("kvorumctl"),
-    "snapshot",
-    "save",
-    server.url("job/"),
-  ];
+  const [program, ...args] = [...launcher("kvorumctl"), "snapshot", "save", server.url("job/")];
   const env = minimalEnv({ ...server.environment, KVORUMCTL_CONTEXTS: production.contextsFile });
   for (const flags of [[], ["--compress"]]) await runCommand(program, [...args, ...flags], { env });
   const { source } = await new RehearsalHost(production.dir, env).report(server.url("job"));

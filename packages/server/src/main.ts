@@ -1,5 +1,5 @@
 /**
- * The process entry point. Apart from `env/`, this is the only code that deals with arguments, signals and exit codes.
+ * The process entry point. Apart from `env/` and `dev/`, only this code deals with arguments, signals and exit codes.
  */
 import type { Config } from "./config/config.ts";
 import { ExitCode } from "./config/exit-codes.ts";

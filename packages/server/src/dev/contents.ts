@@ -17,6 +17,7 @@ import { decodeLease } from "../lease/lease-record.ts";
 import { asBuffer, bytesToKey } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";
 import { isTombstoneKey } from "../mvcc/revision.ts";
+import type { BucketEntry } from "../snapshot-file/bolt/bucket-source.ts";
 import { BUCKET_NAME } from "../snapshot-file/buckets/names.ts";
 import { readDescription } from "../snapshot-file/offline/describe-snapshot.ts";
 import { readHashKv } from "../snapshot-file/offline/hash-kv.ts";
@@ -63,8 +64,7 @@ export async function readSnapshotContents(
   const { isAuthEnabled } = await readDescription(fs, path);
   const sets = createSets();
   const live = new Map<string, number>();
-  const source = await FileSource.open(fs, path);
-  await walkSnapshot(source, (bucket, { key, value }) => {
+  const visit = (bucket: string, { key, value }: BucketEntry): void => {
     // An empty record marks a raised revision.
     if (bucket === BUCKET_NAME.key && value.length > 0) {
       const pair = KeyValue.decode(value);
@@ -83,7 +83,13 @@ export async function readSnapshotContents(
       const name = asBuffer(key).toString();
       sets.roles.addTexts(name, describeRole(name, Role.decode(value).keyPermission).grantsDigest);
     }
-  }).finally(() => source.close());
+  };
+  const source = await FileSource.open(fs, path);
+  try {
+    await walkSnapshot(source, visit);
+  } finally {
+    await source.close();
+  }
   for (const crc of live.values()) sets.keys.add(crc);
   return { ...sets, revision, compactRevision, hash, isAuthEnabled };
 }

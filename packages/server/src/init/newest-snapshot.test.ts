@@ -75,5 +75,5 @@ test("files of two clusters are refused", async () => {
 test("other snapshots must be named", async () => {
   await assert.rejects(choose({ [named(1, "-partial.db")]: {} }), /only unconfirmed or partial/);
   await assert.rejects(choose({ "backup.db": {} }), /name one, such as .*backup\.db/);
-  assert.equal(await choose({ "notes.txt": {} }), undefined);
+  await assert.rejects(choose({ "notes.txt": {} }), /holds no backups/);
 });

@@ -25,11 +25,11 @@ interface SavedFile {
   readonly isBackup: boolean;
 }
 
-/** Returns the name of the newest confirmed snapshot, or undefined if the listing holds no snapshots at all. */
+/** Returns the name of the newest confirmed snapshot. Rejects with `ValueError` if there is no clear choice. */
 export async function findNewestSnapshot(
   listing: SnapshotListing,
   warn: (message: string) => void,
-): Promise<string | undefined> {
+): Promise<string> {
   const { location, names } = listing;
   const files = names.flatMap(parseName).toSorted((a, b) => (a.time < b.time ? -1 : 1));
   const backups = files.filter(({ isBackup }) => isBackup);
@@ -39,7 +39,11 @@ export async function findNewestSnapshot(
       .filter((name) => /^[^/]*\.db(\.gz)?(\.age)?$/.test(name))
       .toSorted()
       .at(-1);
-    if (example === undefined) return undefined;
+    if (example === undefined) {
+      throw new ValueError(
+        `${location} holds no backups: name a snapshot, the directory of the snapshot job, or the cluster's backup-to`,
+      );
+    }
     const kind = files.length > 0 ? "only unconfirmed or partial snapshots" : "snapshot files";
     throw new ValueError(`${location} holds ${kind}: name one, such as ${example}`);
   }

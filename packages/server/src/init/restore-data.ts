@@ -195,7 +195,11 @@ async function inspectReplay(
 async function withPinnedFile<T>(path: string, use: (path: string) => Promise<T>): Promise<T> {
   const file = await open(path);
   const pinned = `/proc/self/fd/${file.fd}`;
-  return use(existsSync(pinned) ? pinned : path).finally(() => file.close());
+  try {
+    return await use(existsSync(pinned) ? pinned : path);
+  } finally {
+    await file.close();
+  }
 }
 
 async function loadFile(

@@ -15,6 +15,7 @@ import { openObjectStore } from "../backup/store/open-store.ts";
 import { objectUrl, parseStoreUrl } from "../backup/store/store-url.ts";
 import type { Environment } from "../config/environment.ts";
 import type { Env } from "../env/env.ts";
+import { getPipedInput } from "../env/piped-input.ts";
 import { errorCode, toError } from "../lib/error-code.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { openObject } from "../offline/objects.ts";
@@ -73,10 +74,10 @@ async function openDirectory(path: string, options: SourceOptions): Promise<Rest
     throw unreadableError("restore", path, error);
   });
   const read = (name: string): AsyncIterable<Uint8Array> => createReadStream(join(path, name));
-  const newest = names.some((name) => `${name}/` === TIMELINES)
-    ? undefined
-    : await findNewestSnapshot({ location: path, names, read }, options.warn);
-  if (newest === undefined) return { kind: "archive", url: pathToFileURL(path).href };
+  if (names.some((name) => `${name}/` === TIMELINES)) {
+    return { kind: "archive", url: pathToFileURL(path).href };
+  }
+  const newest = await findNewestSnapshot({ location: path, names, read }, options.warn);
   return openPath(join(path, newest), options);
 }
 
@@ -103,7 +104,6 @@ async function openPrefix(url: string, options: SourceOptions): Promise<RestoreS
     const names = (await store.list("")).map(({ name }) => name);
     const listing = { location: objectUrl(store.url, ""), names, read: store.get.bind(store) };
     const newest = await findNewestSnapshot(listing, options.warn);
-    if (newest === undefined) return { kind: "archive", url };
     return await spool(objectUrl(store.url, newest), await peekStream(store.get(newest)), options);
   } finally {
     store.close();
@@ -111,8 +111,9 @@ async function openPrefix(url: string, options: SourceOptions): Promise<RestoreS
 }
 
 async function openStdin(options: SourceOptions): Promise<RestoreSource> {
-  if (process.stdin.isTTY) throw new ValueError("--restore - reads stdin: pipe a snapshot into it");
-  return spool("stdin", await peekStream(process.stdin), options);
+  const input = getPipedInput();
+  if (input === undefined) throw new ValueError("--restore - reads stdin: pipe a snapshot into it");
+  return spool("stdin", await peekStream(input), options);
 }
 
 /** Creates a private file, and rejects before it takes the space that `space` protects. */
