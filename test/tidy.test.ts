@@ -183,8 +183,9 @@ test("packages import only the public entry points of lower layers", () => {
   const allowed: Record<(typeof PACKAGES)[number], RegExp> = {
     proto: /^$/,
     client: /^@kvorum\/proto$/,
-    server: /^@kvorum\/(proto|proto\/disk|proto\/go|proto\/text|proto\/version|client)$/,
-    ctl: /^@kvorum\/(proto|proto\/disk|proto\/go|proto\/text|proto\/version|client|server\/offline)$/,
+    server:
+      /^@kvorum\/(proto|proto\/disk|proto\/go|proto\/text|proto\/time|proto\/version|client)$/,
+    ctl: /^@kvorum\/(proto|proto\/disk|proto\/go|proto\/text|proto\/time|proto\/version|client|server\/offline)$/,
   };
   const violations: string[] = [];
   for (const name of PACKAGES) {

@@ -271,8 +271,10 @@ test("a rehearsal leaves a local member the space that it needs", async (t) => {
 
 test("restored rate limits do not fail a verification", async () => {
   await production.ctl("put", "large", "x".repeat(100_000));
+  await production.ctl("user", "add", "job:secret");
+  await production.ctl("user", "grant-role", "job", "root");
   await production.ctl("limit", "set", "user", "root", "--requests=1", "--bytes=1kB");
-  await production.ctl("snapshot", "save", "limited.db");
+  await production.ctl("snapshot", "save", "limited.db", "--user=job:secret");
   await production.ctl("limit", "unset", "user", "root");
   assert.equal((await host.report("limited.db"))["keys"], 2);
 });

@@ -218,7 +218,7 @@ test("bad input gets one line, and changes nothing", async () => {
     [from("rotated.db", "first.age"), /was saved before the cluster moved to CA/],
     [from("rotating.db", "first.age"), /was saved before the cluster moved to CA/],
     [[good[0]!, ...foreign], /does not hold CA/],
-    [[...good, `--identity=${at("other-key")}`], /holds no key that decrypts/],
+    [[...good.slice(0, 2), `--identity=${at("other-key")}`], /holds no key that decrypts/],
     [[...good, `--identity=${identity}`], /takes a file name, not a key/],
     [good.slice(0, 2), /needs --identity/],
     [good.slice(1), /requires --restore/],

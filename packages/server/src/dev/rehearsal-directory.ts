@@ -1,8 +1,8 @@
 /** The private, temporary directory of a rehearsal. Its lock tells a running rehearsal from one that was killed. */
-import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { lstat, readdir, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import type { Random } from "../env/env.ts";
 import { errorCode } from "../lib/error-code.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { tryLock } from "../storage/engines.ts";
@@ -20,18 +20,22 @@ export class RehearsalDirectory {
   readonly #parent: string;
   #unlock: (() => Promise<void>) | undefined;
 
-  constructor(parent: string) {
+  constructor(parent: string, random: Random) {
     this.#parent = resolve(parent);
-    this.path = join(this.#parent, `kvorum-rehearsal-${randomBytes(6).toString("hex")}`);
+    this.path = join(
+      this.#parent,
+      `kvorum-rehearsal-${Buffer.from(random.bytes(6)).toString("hex")}`,
+    );
     this.dataDir = join(this.path, DATA);
   }
 
   /** Also removes the directories that this user's killed rehearsals have left. */
-  async create(): Promise<void> {
+  async create(nowMs: number): Promise<void> {
     const parent = this.#parent;
     for (const name of await readdir(parent).catch(() => [])) {
       // A concurrent run may be removing the same directory.
-      if (NAME.test(name)) await removeIfAbandoned(join(parent, name)).catch(() => undefined);
+      if (NAME.test(name))
+        await removeIfAbandoned(join(parent, name), nowMs).catch(() => undefined);
     }
     try {
       mkdirSync(this.path, 0o700);
@@ -61,10 +65,10 @@ export class RehearsalDirectory {
   }
 }
 
-async function removeIfAbandoned(path: string): Promise<void> {
+async function removeIfAbandoned(path: string, nowMs: number): Promise<void> {
   const stats = await lstat(path);
   if (!stats.isDirectory() || stats.uid !== (process.geteuid?.() ?? stats.uid)) return;
-  if (!existsSync(join(path, DATA)) && Date.now() - stats.mtimeMs < UNLOCKED_AGE_MS) return;
+  if (!existsSync(join(path, DATA)) && nowMs - stats.mtimeMs < UNLOCKED_AGE_MS) return;
   const unlock = await tryLock(join(path, LOCK));
   if (unlock === undefined) return;
   await unlock();

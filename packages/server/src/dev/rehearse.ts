@@ -31,14 +31,14 @@ export async function rehearse(flags: FlagSet, onLog: (line: string) => void): P
   const printsJson = flags.get("write-out", "choice") === "json";
   const writeLog = flags.get("verbose", "bool") ? onLog : () => undefined;
   const env = createNodeEnv({ logLevel: "info", logFormat: "console", writeLog });
-  const directory = new RehearsalDirectory(tmpdir());
+  const directory = new RehearsalDirectory(tmpdir(), env.random);
   const member = new RehearsalMember(directory, env);
   const exit = handleExits(directory, member);
   const ended = createDeferred<never>();
   const onStopped = (failure = new Error("the member has stopped")): void => ended.reject(failure);
   const run = async (): Promise<void> => {
     const options = await parseOptions(flags);
-    await directory.create();
+    await directory.create(env.clock.wallMs());
     const name = `a rehearsal in ${tmpdir()}`;
     const space = new FreeSpaceGuard(tmpdir(), { name, remedy: OTHER_DISK });
     monitor(space).catch(ended.reject);

@@ -47,19 +47,20 @@ export async function restoreCopy(
 ): Promise<RehearsalReport> {
   const { request, verifies } = options;
   const env = createNodeEnv({ logLevel: "error", writeLog: () => undefined });
+  const beganMs = env.clock.monotonicMs();
   const deps = guardFreeSpace({ env, engines: createEngines(env, options.engine), tryLock });
   const decryptor = await readIdentity(request);
   const saved = await readCaBackup({ ca: undefined, restore: request }, decryptor, env);
   const source: { contents?: Contents; readMs: number } = { readMs: 0 };
   const alarms = new Set<string>();
   const inspect = async (getPath: () => Promise<string>): Promise<void> => {
-    const startMs = performance.now();
+    const startMs = env.clock.monotonicMs();
     source.contents = await readSnapshotContents(
       env.fs,
       await getPath(),
       (text) => void alarms.add(text),
     );
-    source.readMs = performance.now() - startMs;
+    source.readMs = env.clock.monotonicMs() - startMs;
   };
   const rehearsal = { space, inspect: verifies ? inspect : undefined };
   const data = await restoreData({ deps, request, decryptor, rehearsal }, member.target);
@@ -68,7 +69,7 @@ export async function restoreCopy(
   const caWarnings =
     saved && (await checkCa(saved, data, { ...options, subject: member.subject, env }));
   const access = await member.start(options.port, onStopped);
-  const restoreSeconds = toSeconds(performance.now() - source.readMs);
+  const restoreSeconds = toSeconds(env.clock.monotonicMs() - beganMs - source.readMs);
   const outcome =
     source.contents === undefined ? access : await compare(source.contents, access, data);
   const { timeMs } = backup;
@@ -85,7 +86,7 @@ export async function restoreCopy(
     caBackup: saved && { path: saved.path, matches: matchesData(saved, data) },
     ...outcome,
     restoreSeconds,
-    totalSeconds: toSeconds(performance.now()),
+    totalSeconds: toSeconds(env.clock.monotonicMs() - beganMs),
     warnings: [...data.warnings, ...alarms, ...(caWarnings ?? [])],
   };
 }
