@@ -64,7 +64,7 @@ backup:
   # A Secret whose keys become environment variables, such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. A restore
   # uses it too. For workload identity, set serviceAccount.annotations instead.
   credentialsSecret: ""
-  # The age public keys to encrypt to.
+  # The age or SSH public keys to encrypt to. An item may be the contents of a recipients file.
   recipients: []
   # Durations, such as 168h. Empty selects the daemon's default.
   retention: ""

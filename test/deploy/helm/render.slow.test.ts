@@ -59,6 +59,8 @@ const REJECTED: readonly (readonly [Values, RegExp])[] = [
   [{ "backup.retention": "1h" }, /set backup.to/],
   [{ "backup.to": "file:///backups" }, /backup.to is on no volume/],
   [{ "backup.to": "s3://key:secret@b/p" }, /contains credentials/],
+  [{ backup: { ...ENCRYPTED, recipients: ["AGE-SECRET-KEY-1QQQQQQ"] } }, /holds a private key/],
+  [{ backup: { ...ENCRYPTED, recipients: ["backup.pub"] } }, /holds no key/],
   [{ "restore.at": 5 }, /set restore.from/],
   [{ backup: ENCRYPTED, "restore.from": ENCRYPTED.to }, /set restore.identitySecret/],
   [{ "prometheus.rule.enabled": true }, /set prometheus.serviceMonitor.enabled/],
@@ -130,6 +132,12 @@ describe("with Helm", { skip: findHelm() === undefined && "helm is not on PATH" 
       [true, false],
     );
     assert.match(read(deployDir, "kubernetes.yaml"), hook);
+  });
+
+  test("a recipient with a comment gets a line of its own", async () => {
+    const backup = { ...ENCRYPTED, recipients: ["ssh-ed25519 AAAA ops", "age1x"] };
+    const manifests = await render({ "tls.source": "cert-manager", backup });
+    assert.match(JSON.stringify(manifests), /"--backup-recipients=ssh-ed25519 AAAA ops\\nage1x"/);
   });
 
   test("a large revision stays an integer", async () => {

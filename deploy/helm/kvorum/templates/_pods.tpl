@@ -69,7 +69,7 @@ instead, which keeps client certificates out even if one CA issues both kinds.
 {{- $restore := .Values.restore -}}
 {{- range $flag, $value := dict
   "backup-to" $backup.to
-  "backup-recipients" (join "," $backup.recipients)
+  "backup-recipients" (join (ternary "\n" "," (regexMatch "\\s" (join "," $backup.recipients))) $backup.recipients)
   "backup-retention" $backup.retention
   "backup-snapshot-interval" $backup.snapshotInterval
   "backup-upload-interval" $backup.uploadInterval

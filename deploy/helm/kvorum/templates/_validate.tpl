@@ -28,6 +28,11 @@
 {{- end -}}
 {{- end -}}
 
+{{- /* The schema's error would print a private key. */ -}}
+{{- range $backup.recipients -}}
+{{- if regexMatch "(?i)AGE-(SECRET-KEY|PLUGIN)-\\S*1\\w{6}|PRIVATE KEY-" . }}{{ fail "backup.recipients holds a private key: give the public key" }}{{ end -}}
+{{- if not (regexMatch "(?m)^\\s*(age1[a-z0-9]+|ssh-(ed25519|rsa) AAAA)" .) }}{{ fail "an item of backup.recipients holds no key: give an age or SSH public key" }}{{ end -}}
+{{- end -}}
 {{- if not $backup.to -}}
 {{- range $key := list "recipients" "retention" "snapshotInterval" "uploadInterval" -}}
 {{- if get $backup $key }}{{ fail (printf "backup.%s is set, but nothing is backed up: set backup.to" $key) }}{{ end -}}
