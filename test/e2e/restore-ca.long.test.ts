@@ -72,6 +72,7 @@ test("expired survivors of a restored cluster come back in place, and so does th
   assert.match((await cluster.ctl("get", "a")).stderr, /certificate expired.*kvorumctl doctor/);
   assert.match((await cluster.ctl("cert", "issue", "root", "--data-dir=m2")).stderr, /restore-ca/);
   assert.match(await cluster.advice("doctor"), /cert restore-ca/);
+  assert.match((await cluster.ctl("cert", "status")).stdout, /kvorumctl doctor/);
   fs.rmSync(cluster.contextsFile);
 
   // This file is older than the restore, and names the former cluster.

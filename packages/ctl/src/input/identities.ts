@@ -4,6 +4,7 @@ import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
+import { formatOsError } from "../io/os-error.ts";
 
 export interface IdentitySource {
   readonly io: Io;
@@ -17,10 +18,7 @@ const isStdin = (path: string): boolean => path === "-" || path === "/dev/stdin"
 
 function listPaths({ flags, io }: IdentitySource): readonly string[] {
   if (flags?.has("identity") !== true) return [];
-  if (flags.changed("identity"))
-    return flags.strings("identity").length > 0
-      ? flags.strings("identity")
-      : [flags.string("identity")];
+  if (flags.changed("identity")) return flags.strings("identity");
   const path = io.env["KVORUMCTL_IDENTITY"] || io.env["ETCDCTL_IDENTITY"];
   return path ? [path] : [];
 }
@@ -43,7 +41,12 @@ async function readFiles(paths: readonly string[], io: Io): Promise<string | und
   return readIdentityFiles(paths, () => io.stdin).catch((error: unknown) => {
     const { message, cause } = error as Error;
     // Only the failure to read a file has a cause.
-    throw new CtlError(cause === undefined ? ExitCode.error : ExitCode.io, message);
+    if (cause === undefined) throw new CtlError(ExitCode.error, message);
+    const { path } = cause as NodeJS.ErrnoException;
+    throw new CtlError(
+      ExitCode.io,
+      path === undefined ? message : formatOsError("open", cause, path),
+    );
   });
 }
 

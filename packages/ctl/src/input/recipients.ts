@@ -19,3 +19,14 @@ export async function parseRecipientLists(
     throw new CtlError(exitCode, `${label}: ${(error as Error).message}`);
   }
 }
+
+/** Releases before 0.7.0 give these reasons for keys that `parseRecipientLists` has accepted. */
+const OLD_REJECTION = /recipient is not an age public key|has an unsupported key type/;
+
+export function explainRejectedRecipient(error: unknown): never {
+  if (!(error instanceof Error) || !OLD_REJECTION.test(error.message)) throw error;
+  throw new CtlError(
+    ExitCode.error,
+    "SSH and hardware keys need Kvorum 0.7.0 or later: upgrade the members, or use a key from age-keygen",
+  );
+}

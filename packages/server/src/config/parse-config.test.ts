@@ -243,7 +243,7 @@ test("defaults: match etcd's", () => {
 test("no flag is declared twice, or with a misspelled property, which the compiler would allow", () => {
   const flags = FLAG_SECTIONS.flatMap((section) => section.flags);
   const known =
-    /^(name|kind|unit|valid|default|displayedDefault|scope|support|extension|deprecation|help)$/;
+    /^(name|kind|unit|valid|default|displayedDefault|scope|support|extension|isRepeatable|deprecation|help)$/;
   for (const flag of flags) {
     assert.equal(FLAGS.get(flag.name), flag, flag.name);
     for (const key of Object.keys(flag)) assert.match(key, known, `--${flag.name} has ${key}`);
@@ -877,4 +877,21 @@ test("--initial-restore-at rejects a day that its month lacks", () => {
   const at = (day: string): string[] => [...argv, `--initial-restore-at=${day}T23:30:00-05:00`];
   assert.equal(run(at("2026-02-28")).initialRestore?.kind, "archive");
   assert.match(String(getRejection(at("2026-02-30"))), /must be a revision or a time/);
+});
+
+test("recipients come from a repeated flag, a variable or a list in the file", () => {
+  const age = "age1xzdq4qmjj56qepuj3g2vf2gm5j8ve9zr5cwlk72vlklnns9rsggqt2dll5";
+  const ssh = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIPfay+SV3E+zSObhLxhS7ecSERsSSo6MUgXPAUB3/h+q";
+  const items = [`${ssh} Doe, J\r\n# Ops, on call`, age];
+  const readFile = () => Buffer.from(JSON.stringify({ "backup-recipients": items }));
+  for (const { backup, flags } of [
+    run(items.map((item) => `--backup-recipients=${item}`)),
+    run([], { env: { ETCD_BACKUP_RECIPIENTS: items.join("\n") } }),
+    run(["--config-file=kvorum.yml"], { readFile }),
+  ]) {
+    assert.deepEqual(backup.recipients, [age, ssh]);
+    assert.deepEqual(flags["backup-recipients"], [age, ssh]);
+  }
+  const env = { ETCD_BACKUP_RECIPIENTS: "AGE-SECRET-KEY-1EXAMPLE" };
+  assert.doesNotMatch(JSON.stringify(exit([], { env })), /EXAMPLE/);
 });

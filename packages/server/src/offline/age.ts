@@ -1,6 +1,6 @@
 /** Files and keys in the age format. The library is loaded on the first use. */
 export { isAgeFile } from "../backup/format/age-armor.ts";
-export { hasNewerRecipientType, parseRecipients } from "../backup/format/recipients.ts";
+export { parseRecipients } from "../backup/format/recipients.ts";
 
 export interface EncryptedInput {
   readonly name: string;

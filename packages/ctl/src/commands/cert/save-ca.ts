@@ -1,11 +1,11 @@
 /** `cert save-ca`: writes the CA backup that `kvorum init --restore` takes. */
-import { Certificates, EtcdError, GrpcCode } from "@kvorum/proto";
+import { Certificates } from "@kvorum/proto";
 import { shellQuote, toUtf8 } from "@kvorum/proto/text";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { shortFingerprint } from "../../diagnosis/cluster-pki.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { parseRecipientLists } from "../../input/recipients.ts";
+import { explainRejectedRecipient, parseRecipientLists } from "../../input/recipients.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
 import { tryStat } from "../../io/file-identity.ts";
 import { withOffline } from "../../offline.ts";
@@ -51,16 +51,7 @@ export const certSaveCa: Command = async (context) => {
       session.client.call(Certificates.saveCa, { recipients }, { ...options, ...target }),
     ),
     "the signer cannot save the CA: upgrade it to Kvorum 0.6.0 or later",
-  ).catch(async (error: unknown) => {
-    const { hasNewerRecipientType } = await import("@kvorum/server/offline");
-    const isInvalid = error instanceof EtcdError && error.code === GrpcCode.InvalidArgument;
-    if (!isInvalid || !hasNewerRecipientType(recipients)) throw error;
-    const remedy = "SSH and hardware keys need a signer of Kvorum 0.7.0 or later";
-    throw new CtlError(
-      ExitCode.error,
-      `the signer rejected a recipient (${error.message}); ${remedy}`,
-    );
-  });
+  ).catch(explainRejectedRecipient);
   const bytes = flags.bool("armor")
     ? await withOffline((offline) => offline.addArmor(saved.file))
     : saved.file;

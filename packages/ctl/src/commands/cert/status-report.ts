@@ -1,4 +1,5 @@
 /** Renders the output of `cert status`. */
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { formatExpiry, formatRelative, shortFingerprint } from "../../diagnosis/cluster-pki.ts";
 import { diagnosisJson, diagnosisLines, sanitize } from "../../diagnosis/format-findings.ts";
 import type { Style } from "../../io/style.ts";
@@ -71,7 +72,9 @@ function statusLines(summary: StatusSummary, style: Style): readonly string[] {
   ].map(sanitize);
   // Without findings, the first line is a verdict on the cluster, which is left to `status`.
   const problems = diagnosisLines(diagnosis, style).slice(diagnosis.findings.length === 0 ? 1 : 0);
-  const sections = [details, problems].filter((lines) => lines.length > 0);
+  const isUnchecked = summary.members.every(({ isChecked }) => !isChecked);
+  const next = isUnchecked ? [`For the remedy, run: ${kvorumctl("doctor")}`] : [];
+  const sections = [details, problems, next].filter((lines) => lines.length > 0);
   return [style.dim(header), ...rows, ...sections.flatMap((lines) => ["", ...lines])];
 }
 

@@ -3,7 +3,7 @@ import { toGoDuration } from "@kvorum/proto";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { parseRecipientLists } from "../../input/recipients.ts";
+import { explainRejectedRecipient, parseRecipientLists } from "../../input/recipients.ts";
 import type { Io } from "../../io/io.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
@@ -40,7 +40,7 @@ export const configSet: Command = async ({ args, io, session }) => {
   await withUnsupportedMessage(
     call((options) => client.cluster.changeSettings({ set: sent }, options)),
     SETTINGS_UNSUPPORTED,
-  );
+  ).catch(explainRejectedRecipient);
   return {
     kind: "listing",
     lines: () => [

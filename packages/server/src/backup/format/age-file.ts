@@ -4,6 +4,7 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { hasPrivateKey } from "@kvorum/proto/text";
 import { type AskPassphrase, askPassphrase } from "../../env/ask-passphrase.ts";
+import { getProcessStdin } from "../../env/process-stdin.ts";
 import { errorCode } from "../../lib/error-code.ts";
 import { ValueError } from "../../lib/value-error.ts";
 import { AGE_HEAD_BYTES, isAgeFile, isArmored, removeArmor } from "./age-armor.ts";
@@ -102,7 +103,7 @@ export const isStdinPath = (path: string): boolean => path === "-" || path === "
 export async function readKeyFile(
   label: string,
   path: string,
-  getStdin: () => AsyncIterable<Uint8Array> = () => process.stdin,
+  getStdin: () => AsyncIterable<Uint8Array> = getProcessStdin,
 ): Promise<Buffer> {
   if (path === "") throw new ValueError(`${label} is empty; give it a value or omit it`);
   if (hasPrivateKey(path)) throw keyAsPathError(label);

@@ -1,0 +1,2 @@
+/** Opens the standard input on the first call. */
+export const getProcessStdin = (): NodeJS.ReadStream => process.stdin;
