@@ -26,7 +26,7 @@ async function start(t: TestContext, values: readonly string[]) {
 
 async function save(client: Client, path: string): Promise<void> {
   const chunks = [];
-  for await (const { blob } of client.maintenance.snapshot()) chunks.push(blob);
+  for await (const { blob } of client.maintenance.snapshot(client.endpoints[0]!)) chunks.push(blob);
   await writeFile(path, chunks);
 }
 

@@ -302,9 +302,10 @@ test("nothing connects to the addresses of the backup's members", async (t) => {
     }).listen(Number(new URL(url).port), "127.0.0.1");
     t.after(() => server.close());
   }
-  const copy = await host.serve(t, "backup.db");
+  const copy = await host.serve(t, "saved");
   const status = await copy.ctl("status");
   assert.equal(status.code, 0, status.stdout);
+  assert.doesNotMatch(status.stdout, /backup-to/);
   await copy.ctl("doctor");
   await host.report("archive", IDENTITY);
   assert.deepEqual([urls.length, contacted], [2, []]);

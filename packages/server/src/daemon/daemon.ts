@@ -161,7 +161,7 @@ export class Daemon {
         ...getHealthDetails(
           member,
           [...(this.#transport?.links ?? []), ...this.#migration.links],
-          config,
+          this.#options,
           limits,
         ),
         advertisedPeerURLs: config.flags["initial-advertise-peer-urls"].map(({ text }) => text),

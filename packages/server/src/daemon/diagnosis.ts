@@ -23,7 +23,7 @@ import type { ResourceLimits } from "./resource-limits.ts";
 export function getHealthDetails(
   { health: { unavailableReason: unavailable }, core }: Pick<Member, "health" | "core">,
   peers: readonly PeerLink[],
-  config: Config,
+  { config, isRehearsal }: { readonly config: Config; readonly isRehearsal?: boolean | undefined },
   limits: Pick<ResourceLimits, "connections">,
 ): Pick<
   MemberDetails,
@@ -45,7 +45,9 @@ export function getHealthDetails(
   const { connections } = limits;
   const { lineage, timeline, location } = core.state.backup;
   const hasEndedBackup =
-    lineage !== "" && (timeline ?? location ?? config.backup.url) === undefined;
+    isRehearsal !== true &&
+    lineage !== "" &&
+    (timeline ?? location ?? config.backup.url) === undefined;
   const policy = core.state.settings.values.autoCompaction ?? autoCompaction(config);
   const earlyCompaction = findEarlyCompaction(core.state, policy, core.state.clock.wallMs());
   return {

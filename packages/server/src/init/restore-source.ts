@@ -15,7 +15,7 @@ import { openObjectStore } from "../backup/store/open-store.ts";
 import { objectUrl, parseStoreUrl } from "../backup/store/store-url.ts";
 import type { Environment } from "../config/environment.ts";
 import type { Env } from "../env/env.ts";
-import { getPipedInput } from "../env/piped-input.ts";
+import { getPipedInput } from "../env/process-stdin.ts";
 import { errorCode, toError } from "../lib/error-code.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { openObject } from "../offline/objects.ts";
