@@ -80,7 +80,7 @@ export const get: CommandSpec = {
       kind: "string",
       usage: "read from this snapshot file instead of a cluster",
     },
-    IDENTITY_FLAG,
+    { ...IDENTITY_FLAG, extension: true },
     { name: "keys-only", kind: "bool", usage: "omit the values" },
     {
       name: "count-only",

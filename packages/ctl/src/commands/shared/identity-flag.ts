@@ -4,7 +4,6 @@ export const IDENTITY_FLAG: FlagSpec = {
   name: "identity",
   kind: "strings",
   isUnsplit: true,
-  extension: true,
   usage:
     "age or SSH key file that decrypts the input, or - for stdin; may be repeated (default: $KVORUMCTL_IDENTITY)",
 };

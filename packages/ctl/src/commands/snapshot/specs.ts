@@ -5,6 +5,8 @@ import { DATA_DIR_FLAGS, LIVE_FLAGS, LIVE_HELP } from "../shared/restore/restore
 
 const SOURCE_HELP = `The snapshot is a file, an s3://BUCKET/KEY URL, or - for stdin. It may be compressed with gzip, and then encrypted with age.`;
 
+const IDENTITY: FlagSpec = { ...IDENTITY_FLAG, extension: true };
+
 const QUIET: FlagSpec = {
   name: "quiet",
   shorthand: "q",
@@ -21,7 +23,7 @@ export const status: CommandSpec = {
 ${SOURCE_HELP}
 
 In a pipe, the output is one comma-separated line: hash, revision, keys, size and storage version.`,
-  flags: [IDENTITY_FLAG, QUIET],
+  flags: [IDENTITY, QUIET],
   extension: true,
   load: async () => (await import("./status.ts")).snapshotStatus,
 };
@@ -60,7 +62,7 @@ ${LIVE_HELP}`,
       usage:
         "raise the revision above those of the lost cluster and of earlier restores, so that watchers list again",
     },
-    IDENTITY_FLAG,
+    IDENTITY,
     QUIET,
     ...LIVE_FLAGS,
   ],
@@ -78,7 +80,7 @@ export const hashKv: CommandSpec = {
     args.length === 1 ? undefined : `accepts 1 arg(s), received ${args.length}`,
   flags: [
     { name: "rev", kind: "int", usage: "hash the history up to this revision (default: latest)" },
-    IDENTITY_FLAG,
+    IDENTITY,
   ],
   load: async () => (await import("./status.ts")).hashKv,
 };
