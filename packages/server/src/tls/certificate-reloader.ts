@@ -34,6 +34,13 @@ const GROUPS: readonly (readonly FileName[])[] = [
 interface ReloaderEnv extends Pick<Env, "clock" | "fs" | "log"> {
   /** Reports whether a signer will renew the served certificate in time, so that its expiry needs no warning. */
   readonly isRenewedOnSchedule?: (() => boolean) | undefined;
+  /** Reports whether signers renew the served certificate. */
+  readonly isRenewed?: (() => boolean) | undefined;
+}
+
+interface ExpiryLogEnv extends Pick<ReloaderEnv, "isRenewed"> {
+  readonly clock: Pick<Clock, "wallMs">;
+  readonly log: Log;
 }
 
 export class CertificateReloader {
@@ -165,14 +172,14 @@ const THRESHOLDS_DAYS = [0, 1, 7, 14, 30] as const;
  * Logs a warning when a certificate is about to expire: at startup, and each time it crosses one of `THRESHOLDS_DAYS`.
  */
 class ExpiryLog {
-  readonly #env: { readonly clock: Pick<Clock, "wallMs">; readonly log: Log };
+  readonly #env: ExpiryLogEnv;
   /**
    * The last threshold logged for each certificate. The key includes the expiry date, so a renewed
    * certificate starts over.
    */
   readonly #logged = new Map<string, number>();
 
-  constructor(env: { readonly clock: Pick<Clock, "wallMs">; readonly log: Log }) {
+  constructor(env: ExpiryLogEnv) {
     this.#env = env;
   }
 
@@ -194,7 +201,10 @@ class ExpiryLog {
     { remainingDays, endMs }: { readonly remainingDays: number; readonly endMs: number },
   ): void {
     const fields = { file, use, "not-after": formatTimestamp(endMs), "days-left": remainingDays };
-    const remedy = "replace the file; the member reloads it without a restart";
+    const remedy =
+      use === "server" && this.#env.isRenewed?.() === true
+        ? "start a signer; if every signer is lost, run kvorumctl cert restore-ca on a member's host"
+        : "replace the file; the member reloads it without a restart";
     if (remainingDays < 0) this.#env.log.error("a certificate has expired", { ...fields, remedy });
     else this.#env.log.warn("a certificate expires soon", { ...fields, remedy });
   }

@@ -129,6 +129,7 @@ export class TlsConfig implements TlsListenerConfig {
       fs,
       log,
       isRenewedOnSchedule,
+      isRenewed: () => policy?.isRenewed() === true,
     });
     const { side, certFile, trustedCaFile } = settings;
     env.log.info(`starting with ${side} TLS`, { cert: certFile, "trusted-ca": trustedCaFile });

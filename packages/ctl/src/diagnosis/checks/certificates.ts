@@ -1,6 +1,7 @@
 /** Checks of certificates, their renewal and the CA. */
 import type { CertificateValidity, PkiDetails, RotationPhase } from "@kvorum/proto";
 import { type Step, step } from "../../advice/step.ts";
+import { RESTORE_CA } from "../../advice/restore-ca.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import { pluralize } from "../../printers/format-key.ts";
 import {
@@ -127,7 +128,7 @@ function signerSteps({ views, isManaged }: PkiState, members: readonly MemberSta
       : `start the signer ${names}`;
   if (!isManaged) return [start];
   const remove = down.length === 0 ? "" : "remove the members that are down, then ";
-  return [start, step`if the key is lost, ${remove}create a new CA: ${ROTATE}`];
+  return [start, RESTORE_CA, step`if the key is lost, ${remove}create a new CA: ${ROTATE}`];
 }
 
 function missingSigner(pki: PkiState, state: ClusterState): readonly Finding[] {
