@@ -19,6 +19,8 @@ export function exitCodesPage(): string[] {
     codeTable(server.EXIT_CODE_DESCRIPTIONS),
     "On SIGTERM or SIGINT, kvorum shuts down gracefully and then re-raises the signal, so a shell reports 143 or " +
       "130. As PID 1, for example in a container, it exits with 0 instead.",
+    "`kvorum dev --restore SOURCE --verify` exits with 0 only if the backup has passed, and otherwise with 1. After a " +
+      "signal, a shell reports 128 plus the signal's number, also if the rehearsal ran as PID 1.",
   ];
 }
 
