@@ -1,5 +1,6 @@
 /** A destination in an object store. The object appears only on `commit`. */
 import { PassThrough } from "node:stream";
+import { setImmediate } from "node:timers/promises";
 import type { OpenedObject } from "@kvorum/server/offline";
 import type { Destination } from "../../io/output-stream.ts";
 import { trapSignals } from "../../io/signals.ts";
@@ -30,6 +31,8 @@ export class ObjectUpload implements Destination {
       });
     });
     if (!isWritten) await upload;
+    // Otherwise all buffered data could be committed before the event loop handles a pending signal.
+    await setImmediate();
   }
 
   commit(): Promise<void> {
