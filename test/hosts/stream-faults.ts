@@ -6,8 +6,9 @@ import type { Host } from "./network.ts";
 const PACKET_BYTES_MAX = 1000;
 const LARGE = { key: "/padding", value: "x".repeat(20 * PACKET_BYTES_MAX) };
 
+/** The writes are concurrent, because a leader keeps its quorum until large packets have been lost on both of its links. */
 async function writeThroughEach(cluster: FaultCluster, hosts: readonly Host[]): Promise<void> {
-  for (const host of hosts) await cluster.retry([host], ({ kv }) => kv.put(LARGE));
+  await Promise.all(hosts.map((host) => cluster.retry([host], ({ kv }) => kv.put(LARGE))));
 }
 
 /** Drops the packets of one connection. The two that have sent the most segments to a peer are the Raft streams. */
