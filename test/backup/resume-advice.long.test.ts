@@ -51,10 +51,13 @@ async function startOriginal(t: TestContext, source: "flags" | "config set", siz
     member.wipe();
     const names = ["name", "data-dir", "initial-cluster", "initial-advertise-peer-urls"];
     const flags = names.map((name) => `--${name}=${member.flags[name]}`);
-    const { code, stdout, stderr } = await ctl.run([...command, ...flags]);
-    assert.equal(code, 0, stderr);
+    const { code, stdout, stderr } = await ctl.run([...command, ...flags], {
+      pty: true,
+      env: { TERM: "xterm", NO_COLOR: "1" },
+    });
+    assert.equal(code, 0, stdout + stderr);
     await member.start();
-    return stdout.replaceAll("RESTORED_MEMBER_URL", member.endpoint);
+    return stdout.replaceAll("\r", "").replaceAll("RESTORED_MEMBER_URL", member.endpoint);
   };
   const resume = async (advice: string): Promise<void> => {
     await follow(advice, "config set backup-to");
@@ -84,9 +87,9 @@ test("after a restore of a snapshot file, nothing is archived, and all commands 
   const { directory, archive, member, ctl, restore, resume } = await startOriginal(t, "flags");
   const file = join(directory, "saved.db");
   await ctl.out("snapshot", "save", file);
-  await restore("snapshot", "restore", file);
+  const output = await restore("snapshot", "restore", file);
   renameSync(archive, `${archive}.old`);
-  const commands = new Set<string>();
+  const commands = new Set([findCommand(output, "config set backup-to")]);
   for (const args of [["status"], ["doctor"], ["backup", "status"], ["backup", "now"]]) {
     const { stdout, stderr } = await ctl.run(args);
     commands.add(findCommand(stdout + stderr, "config set backup-to"));

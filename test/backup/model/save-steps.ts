@@ -152,7 +152,8 @@ async function killSource(site: Site, random: Random): Promise<void> {
   assert.equal(source.isRunning, false, "the download did not begin");
   if (code === 0) record(site, stdout);
   else assert.equal(existsSync(file), false, "a failed save has left its file");
-  await source.start([`--data-dir=${source.dataDir}`]).ready(LONG_WAIT.timeoutMs);
+  await source.member!.start();
+  source.mayExit = false;
 }
 
 /** Runs the job on a member's disk until it fails. */
