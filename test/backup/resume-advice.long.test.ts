@@ -4,7 +4,7 @@ import { existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { pathToFileURL } from "node:url";
-import { adviseResume, formatResumeCommand } from "@kvorum/proto/text";
+import { adviseResume, formatResumeCommand, shellQuote } from "@kvorum/proto/text";
 import { startCluster } from "../client/connect.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { kvorumctl } from "../harness/ctl.ts";
@@ -51,10 +51,9 @@ async function startOriginal(t: TestContext, source: "flags" | "config set", siz
     member.wipe();
     const names = ["name", "data-dir", "initial-cluster", "initial-advertise-peer-urls"];
     const flags = names.map((name) => `--${name}=${member.flags[name]}`);
-    const { code, stdout, stderr } = await ctl.run([...command, ...flags], {
-      pty: true,
-      env: { TERM: "xterm", NO_COLOR: "1" },
-    });
+    // `snapshot restore` prints its next steps only on a terminal that has a size.
+    const line = `stty cols 100 rows 40; kvorumctl ${[...command, ...flags].map(shellQuote).join(" ")}`;
+    const { code, stdout, stderr } = await paste(line, { pty: true });
     assert.equal(code, 0, stdout + stderr);
     await member.start();
     return stdout.replaceAll("\r", "").replaceAll("RESTORED_MEMBER_URL", member.endpoint);

@@ -81,13 +81,13 @@ function getTotals({ counts, unchanged, skipped }: Plan, written: Written | unde
   const skippedFields = skipped?.fields;
   return {
     ...(written?.revision ? { revision: written.revision } : {}),
-    ...written?.wayBack,
     dryRun: written === undefined,
     created: counts.create,
     changed: counts.change,
     deleted: counts.delete,
     unchanged,
     ...(skippedFields && { skipped: skippedFields }),
+    ...written?.wayBack,
   };
 }
 
