@@ -93,7 +93,10 @@ test("with --auto-bump, each restore compacts the revisions of the one before, o
   await assertCompacted(seen);
   await restoreAndStart("early", [cluster.member(2)], "--auto-bump");
   const hashes = JSON.parse(await ctl.out("endpoint", "hashkv", "--cluster", "-w", "json"));
-  const states = hashes.map(({ HashKV }) => `${HashKV.header.revision} ${HashKV.hash}`);
+  const states = hashes.map(
+    ({ HashKV }: { HashKV: { header: { revision: number }; hash: number } }) =>
+      `${HashKV.header.revision} ${HashKV.hash}`,
+  );
   assert.deepEqual(states, Array(3).fill(states[0]));
 });
 
