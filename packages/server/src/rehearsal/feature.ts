@@ -38,7 +38,7 @@ export function rehearsalFeature(): Feature {
   };
 }
 
-/** The renewals never end, so a lease also outlasts a suspended process. Leases granted by this member expire. */
+/** The renewals never end, so a lease also survives a suspension of the process. Leases granted by this member expire. */
 function renewRestoredLeases(lessor: Lessor): void {
   for (const { id, sequence } of lessor.list()) if (sequence === 0) lessor.beginRenewal(id);
 }
