@@ -11,6 +11,7 @@ import {
   type Observation,
 } from "./observations.ts";
 import { Metrics } from "./metrics.ts";
+import { withNotes } from "./notes.ts";
 import { CHECKS, QUICK_CHECKS } from "./diagnose.ts";
 import { diagnose } from "./testing/diagnose.ts";
 import {
@@ -148,18 +149,23 @@ test("reports a week without a backup, unless a member may have served one", () 
   assert.deepEqual([findings, gaps.map(({ check }) => check)], [[], ["faults", "backups"]]);
 });
 
-test("reports backups that stopped two days ago, unless an older member has restarted since", () => {
-  const findings = (version: string, days: number): string => {
-    const restarted = member(1, {
-      metrics: metrics({ kvorum_last_backup_time_seconds: (NOW - days * DAY_MS) / 1000 }),
+test("a snapshot causes a note after two days, and a finding only after a week without a restart", () => {
+  const count = (version: string, days: number, uptimeDays: number): number[] => {
+    const only = member(1, {
+      metrics: metrics({
+        kvorum_last_backup_time_seconds: (NOW - days * DAY_MS) / 1000,
+        process_start_time_seconds: (NOW - uptimeDays * DAY_MS) / 1000,
+      }),
     });
-    return listFindings(
-      cluster([{ ...restarted, about: { ...restarted.about!, version } }]),
-    ).join();
+    const state = cluster([{ ...only, about: { ...only.about!, version } }]);
+    const { findings, notes = [] } = withNotes(diagnose(state, CHECKS), state);
+    return [findings.length, notes.length];
   };
-  assert.equal(findings("0.7.0", 1.9), "");
-  assert.match(findings("0.7.0", 2.1), /^cluster, backups: no snapshot/);
-  assert.equal(findings("0.6.0", 2.1), "");
+  assert.deepEqual(count("0.7.0", 1.9, 30), [0, 0]);
+  assert.deepEqual(count("0.7.0", 6.9, 30), [0, 1]);
+  assert.deepEqual(count("0.7.0", 7.1, 30), [1, 1]);
+  assert.deepEqual(count("0.7.0", 7.1, 1), [0, 1]);
+  assert.deepEqual(count("0.6.0", 6.9, 30), [0, 0]);
 });
 
 test("reports operating system resource limits", () => {

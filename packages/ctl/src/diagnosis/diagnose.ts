@@ -150,5 +150,10 @@ export function diagnose(state: ClusterState, checks: readonly Check[]): Diagnos
   );
   const gaps = results.filter((result) => "reason" in result);
   const rank = ({ severity }: Finding): number => (severity === "critical" ? 0 : 1);
-  return { findings: findings.toSorted((a, b) => rank(a) - rank(b)), gaps };
+  const notes = checks.flatMap(({ listNotes }) => listNotes?.(state) ?? []);
+  return {
+    findings: findings.toSorted((a, b) => rank(a) - rank(b)),
+    gaps,
+    ...(notes.length > 0 && { notes }),
+  };
 }

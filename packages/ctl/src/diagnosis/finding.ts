@@ -45,6 +45,7 @@ export interface Check {
   /** True if `status` also runs the check. */
   readonly isQuick?: true;
   readonly examine: (state: ClusterState) => readonly (Finding | Gap)[];
+  readonly listNotes?: (state: ClusterState) => readonly Note[];
 }
 
 export const CLUSTER = "cluster";

@@ -26,6 +26,7 @@ export function withNotes(diagnosis: Diagnosis, state: ClusterState): Diagnosis 
     else gaps.push({ where: name, check: "limits", reason: restraints.missing });
   }
   const notes = [
+    ...(diagnosis.notes ?? []),
     ...truncate("block", blockNotes(all)),
     ...truncate("limit", limitNotes(all)),
     ...backupNotes(state),

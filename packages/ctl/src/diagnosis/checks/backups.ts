@@ -6,7 +6,7 @@ import { resumeStep } from "../../advice/resume-backup.ts";
 import { findRecordedSettings } from "../recorded-settings.ts";
 import { formatAge } from "../../printers/format-age.ts";
 import { examineMembers, findBackupView } from "../backup-members.ts";
-import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
+import { type Check, CLUSTER, type Finding, type Gap, type Note } from "../finding.ts";
 import { processStartTime } from "../metrics.ts";
 import {
   type ClusterState,
@@ -194,24 +194,24 @@ const LAST_BACKUP_METRIC = "kvorum_last_backup_time_seconds";
 const SNAPSHOT_COUNT_METRIC = "etcd_disk_backend_snapshot_duration_seconds_count";
 
 /** Detects clusters without a recent backup. */
-export const backups: Check = { name: "backups", examine: examineBackups };
+export const backups: Check = {
+  name: "backups",
+  examine: examineBackups,
+  listNotes: stoppedBackupNotes,
+};
 
 function examineBackups(state: ClusterState): readonly (Finding | Gap)[] {
   // The archive check reports whether continuous backup works.
   const status = findBackupStatus(state);
   if (status !== undefined) return examineDivergence(status, state);
   const responsive = responsiveMembers(state).map(([member]) => member);
-  const lastMs = Math.max(0, ...responsive.map(lastBackupTime));
-  if (lastMs > 0 && responsive.every(sharesBackupTime)) return examineAge(lastMs, state.now);
   if (responsive.length < state.members.length) {
     return [gap("a member that is down may have served a backup")];
   }
   const starts = responsive.map(({ metrics }) => processStartTime(valueOf(metrics)));
   if (starts.includes(undefined)) return [gap("not all members report their start time")];
-  // An older member may have served a backup just before its last restart, so its start time is a possible backup time.
-  const latestPossible = Math.max(...starts.map(Number), lastMs);
-  if (lastMs > 0 && !responsive.some(hasUndatedBackup))
-    return examineAge(latestPossible, state.now);
+  // A member before 0.7.0 may have served a backup just before its last restart, so a start time is a possible backup time.
+  const latestPossible = Math.max(...starts.map(Number), ...responsive.map(lastBackupTime));
   if (responsive.length === 0 || state.now - latestPossible < BACKUP_DAYS_MAX * DAY_MS) return [];
   if (responsive.some(hasUndatedBackup)) {
     return [gap("etcd does not report the time of its last snapshot")];
@@ -230,15 +230,18 @@ function examineBackups(state: ClusterState): readonly (Finding | Gap)[] {
   return [{ where: CLUSTER, severity: "warning", problem, since: latestPossible, next }];
 }
 
-function examineAge(lastMs: number, now: number): readonly Finding[] {
-  if (now - lastMs <= STOPPED_DAYS * DAY_MS) return [];
+/** A weekly job is healthy, so the alert's shorter limit must not change the exit status. */
+function stoppedBackupNotes(state: ClusterState): readonly Note[] {
+  const responsive = responsiveMembers(state).map(([member]) => member);
+  if (findBackupStatus(state) !== undefined || !responsive.every(sharesBackupTime)) return [];
+  const lastMs = Math.max(0, ...responsive.map(lastBackupTime));
+  if (lastMs === 0 || state.now - lastMs <= STOPPED_DAYS * DAY_MS) return [];
   const next = [
-    "check the backup job's log, such as journalctl -u kvorum-snapshot, or save one by hand:",
+    "if one was due, check the job's log, such as journalctl -u kvorum-snapshot, or save one by hand:",
     kvorumctl("snapshot save", ["backup.db"]),
-    step`if you save less often, or use another backup method: ${kvorumctl("doctor", [], { skip: "backups" })}`,
   ];
-  const problem = "no snapshot has been saved";
-  return [{ where: CLUSTER, severity: "warning", problem, since: lastMs, next }];
+  const text = `the last snapshot was saved ${formatAge(lastMs, state.now)} ago`;
+  return [{ kind: "backup", text, next }];
 }
 
 /** From 0.7.0 on, members keep the time across restarts and tell one another. */
