@@ -5,8 +5,10 @@ import type { Session } from "../../session/session.ts";
 import { formatMembers, provenanceWarnings } from "./snapshot-summary.ts";
 
 export interface OriginComparison {
-  /** Null if the file records neither its cluster nor its members, or if the IDs match but an origin is unknown. */
+  /** Null if the file records neither its cluster nor its members. */
   readonly isOtherCluster: boolean | null;
+  /** True only if the origin IDs prove it. Equal cluster or member IDs do not. */
+  readonly isOwn: boolean;
   readonly warnings: readonly string[];
 }
 
@@ -26,7 +28,7 @@ function readDetails(
   return Promise.any(endpoints.map(read)).catch(() => undefined);
 }
 
-/** Resolves to undefined if the file comes from the session's cluster, and to null if that is unknown. */
+/** Resolves to undefined if the file comes from the session's cluster, and to null if only the IDs that flags determine match. */
 async function findDifference(
   session: Session,
   description: SnapshotDescription,
@@ -38,7 +40,7 @@ async function findDifference(
   );
   if (provenance === undefined) {
     const ids = new Set(members.map(({ ID }) => ID.toString(16)));
-    if (description.members.some(({ id }) => ids.has(id))) return undefined;
+    if (description.members.some(({ id }) => ids.has(id))) return null;
     return `seems to come from another cluster: none of its members (${names}) has the ID of a current one`;
   }
   const clusterId = header?.clusterId.toString(16);
@@ -58,9 +60,10 @@ export async function compareOrigin(
 ): Promise<OriginComparison> {
   const { provenance, members } = description;
   const warnings = provenanceWarnings(provenance);
-  if (provenance === undefined && members.length === 0) return { isOtherCluster: null, warnings };
+  if (provenance === undefined && members.length === 0)
+    return { isOtherCluster: null, isOwn: false, warnings };
   const difference = await findDifference(session, description);
-  if (difference === null) return { isOtherCluster: null, warnings };
-  if (difference === undefined) return { isOtherCluster: false, warnings };
-  return { isOtherCluster: true, warnings: [`${name} ${difference}`, ...warnings] };
+  if (typeof difference !== "string")
+    return { isOtherCluster: false, isOwn: difference === undefined, warnings };
+  return { isOtherCluster: true, isOwn: false, warnings: [`${name} ${difference}`, ...warnings] };
 }

@@ -104,7 +104,7 @@ export async function restoreFile(
     async (file) => {
       if (!skipsHashCheck) await verifyDigest(file, name);
       const origin = await withOffline((offline) => offline.describeSnapshot(file));
-      const { isOtherCluster, warnings } = await compareOrigin(
+      const { isOtherCluster, isOwn, warnings } = await compareOrigin(
         await context.session(),
         name,
         origin,
@@ -121,7 +121,7 @@ export async function restoreFile(
         description,
         warnings,
         revisionMin: revision,
-        isOwn: isOtherCluster === false && origin.provenance?.originId !== undefined,
+        isOwn,
         upload: await (skipsHashCheck ? openWithNewDigest(file) : openUnchanged(file)),
         readContents: (purges) => withOffline((offline) => offline.snapshotContents(file, purges)),
       });
