@@ -38,6 +38,9 @@ export async function checkProxiedSnapshots(
     assert.deepEqual([code, stderr], [0, ""]);
     assert.ok(readFileSync(file).includes(text), `the snapshot lacks ${text}`);
   };
+  const readMemberName = async (): Promise<unknown> =>
+    JSON.parse(await kvorumctl(leader.endpoint).out("snapshot", "status", file, "-ojson"))
+      .memberName;
   // A pipe has received data by the time that a file of this size proves stale.
   for (const key of ["large-1", "large-2"]) await client.put(key).value(randomBytes(1_000_000));
 
@@ -50,6 +53,10 @@ export async function checkProxiedSnapshots(
     try {
       const all = await balanceCalls(t, () => cluster.members);
       for (const run of [save, pipe, save]) await assertHolds(run(all), "large-2");
+      if (server.kind === "etcd") assert.equal(await readMemberName(), null);
+      // No member advertises this address.
+      await assertHolds(save(await balanceConnections(t, [leader])), "large-2");
+      assert.equal(await readMemberName(), leader.name);
     } finally {
       load.abort();
       await writers;

@@ -8,7 +8,6 @@ import {
   type SnapshotProvenance,
   type SnapshotResponse,
   toBuffer,
-  UNKNOWN_MEMBER_ID,
 } from "@kvorum/proto";
 import type { ScannedPosition } from "@kvorum/server/offline";
 import { kvorumctl } from "../../../advice/suggested-command.ts";
@@ -219,11 +218,10 @@ class Download {
   /** Resolves to undefined unless the endpoint leads to a quorum, and another round can end differently. */
   async #reconnect(
     { endpoint, status }: SnapshotSource,
-    { provenance, isBalanced }: Expectation,
+    { isBalanced, isDirect }: Expectation,
     error: unknown,
   ): Promise<SnapshotSource | undefined> {
     const mayBeSameMember = isBalanced || error instanceof StaleError;
-    const isDirect = provenance.memberId !== UNKNOWN_MEMBER_ID;
     if (error instanceof MixedClustersError || (isDirect && !mayBeSameMember)) return undefined;
     const { createExtraClient } = this.#session;
     const confirmMs = this.#limit(CONFIRM_MS);

@@ -23,6 +23,8 @@ export interface Expectation {
   readonly memberIds: readonly string[];
   /** True if the calls on one connection reached several members, or if only some were answered. */
   readonly isBalanced: boolean;
+  /** True if no other member than the one in `provenance` can send the snapshot. */
+  readonly isDirect: boolean;
 }
 
 interface Limits {
@@ -71,15 +73,13 @@ async function extend(
 
 const toAddress = (url: string): string => canonicalUrl(url.replace(/^https?:\/\/|\/+$/g, ""));
 
-/** Returns the member's ID if no other can have sent the snapshot. Equal responses alone may be a proxy's chance. */
-function identifyMember(endpoint: string, memberId: string, members: readonly Member[]): string {
+/** Reports whether the endpoint can lead to no other member. A proxy may send every status call to one member by chance. */
+function ownsEndpoint(endpoint: string, memberId: string, members: readonly Member[]): boolean {
   const owners = members.filter(
     ({ clientURLs }) =>
       members.length === 1 || clientURLs.map(toAddress).includes(toAddress(endpoint)),
   );
-  return owners.length === 1 && owners[0]!.ID.toString(16) === memberId
-    ? memberId
-    : UNKNOWN_MEMBER_ID;
+  return owners.length === 1 && owners[0]!.ID.toString(16) === memberId;
 }
 
 /** A read returns no index, but the member that has answered one has applied every entry that was committed before. */
@@ -112,17 +112,15 @@ export async function findExpectation(
   }
   const others = [status, ...statuses].filter(({ memberId }) => memberId !== target.memberId);
   const isBalanced = others.length > 0;
-  const memberId = isBalanced
-    ? UNKNOWN_MEMBER_ID
-    : identifyMember(endpoint, target.memberId, sample.members);
+  const isDirect = !isBalanced && ownsEndpoint(endpoint, target.memberId, sample.members);
   const releases = [...new Set(statuses.map(({ release }) => release))].toSorted();
-  const canVerifyIndex = memberId !== UNKNOWN_MEMBER_ID || !hasEtcd34;
+  const canVerifyIndex = isDirect || !hasEtcd34;
   const indexes = [...new Map(others.map((other) => [other.memberId, other.index])).values()];
   return {
     provenance: {
       timeMs: Date.now(),
       clusterId,
-      memberId,
+      memberId: isBalanced ? UNKNOWN_MEMBER_ID : target.memberId,
       release: releases.slice(0, 3).join(" or "),
       isConfirmed: read !== undefined,
       isPartial: false,
@@ -135,7 +133,8 @@ export async function findExpectation(
       ...sample.members.map(({ ID }) => ID.toString(16)),
       ...statuses.map((each) => each.memberId),
     ],
-    isBalanced: isBalanced || (memberId === UNKNOWN_MEMBER_ID && statuses.length < sample.calls),
+    isBalanced: isBalanced || (!isDirect && statuses.length < sample.calls),
+    isDirect,
   };
 }
 
@@ -143,9 +142,8 @@ export async function findExpectation(
 export function meetsExpectation(
   file: ScannedPosition | undefined,
   record: SnapshotProvenance,
-  { index, laggingIndex, memberIds }: Expectation,
+  { index, laggingIndex, memberIds, isDirect }: Expectation,
 ): boolean {
-  const isDirect = record.memberId !== UNKNOWN_MEMBER_ID;
   // A corrupt database may be the only copy of the data.
   if (file === undefined) return isDirect || !record.isConfirmed;
   const sharesMember = file.memberIds.some((id) => memberIds.includes(id));
