@@ -317,7 +317,7 @@ export class MaintenanceService {
     const omitted: VersionId[] = [];
     try {
       const buckets = await etcdBuckets(view, isPartial ? omitted : undefined);
-      const stream = await openSnapshotStream(buckets, undefined, provenance);
+      const stream = await openSnapshotStream(buckets, undefined, provenance, omitted);
       const position = readCheckpointPosition(view);
       return { ...stream, omitted, position, close: () => view.close() };
     } catch (error) {
