@@ -210,6 +210,7 @@ test("contexts: no command goes to the old side unnoticed", async (t) => {
       const { code, stderr } = await site.run("kvorumctl", [...line.split(" "), context]);
       assert.notEqual(code, 0, `${line}: ${stderr}`);
       assert.match(stderr, pattern, `${line}: ${stderr}`);
+      assert.doesNotMatch(stderr, /CtlError/);
     }
   };
   await site.restore("elsewhere", 3);

@@ -134,6 +134,16 @@ describe("unary calls", () => {
     assert.equal(puts, 1);
   });
 
+  test("a pending check fails the call with its own error", async (t) => {
+    const server = new ScriptedServer().unary(rpc.KV.range, () => rpc.RangeResponse.create());
+    const { endpoint } = await start(t, server);
+    const refusal = new Error("refused");
+    const pending = Promise.reject(refusal);
+    pending.catch(() => undefined);
+    const client = connect(t, { endpoints: [endpoint], guard: () => async () => ({ pending }) });
+    await assert.rejects(client.kv.range({ key: "a" }), (error) => error === refusal);
+  });
+
   test("a write that may have been processed is not retried", async (t) => {
     let puts = 0;
     const count = (): never => {

@@ -110,18 +110,22 @@ export class RetryingCall<Result> {
       if (passed === false) continue;
       scope.throwIfDone();
       const sentAt = performance.now();
+      let isChecking = false;
       try {
         const attempt = this.#attempt(route, scope, sentAt, hedging);
         if (passed) {
           // The check's error explains a failed attempt, so it takes precedence.
           await Promise.allSettled([attempt]);
+          isChecking = true;
           await scope.race(passed.pending);
+          isChecking = false;
         }
         const result = await attempt;
         this.#spec.onResult?.(result, route.connection.endpoint.text);
         return result;
       } catch (thrown) {
-        if (thrown instanceof CallError) throw thrown;
+        const isRefusal = isChecking && !(thrown instanceof EtcdError);
+        if (isRefusal || thrown instanceof CallError) throw thrown;
         const error = toEtcdError(thrown);
         const elapsedMs = performance.now() - sentAt;
         const canRetry = this.#canRetry(route, error, elapsedMs);
