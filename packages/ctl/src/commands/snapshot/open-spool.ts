@@ -5,6 +5,9 @@ import { humanizeBytes } from "../../go/humanize.ts";
 import { createSpoolFileIn, type SpoolFile } from "../../input/spool-file.ts";
 import { tryStat } from "../../io/file-identity.ts";
 
+/** The usual temporary directory is often a small tmpfs, whereas this one is on a disk. */
+const LARGE_TMPDIR = "/var/tmp";
+
 async function openIn(
   directory: string,
   bytes: number,
@@ -24,7 +27,9 @@ export async function openSpool(
   destination: string | undefined,
   pendingBytes = 0,
 ): Promise<SpoolFile> {
-  const directories = [destination, tmpdir()].filter((each) => each !== undefined);
+  const directories = [...new Set([destination, tmpdir(), LARGE_TMPDIR])].filter(
+    (each) => each !== undefined,
+  );
   const device = destination === undefined ? undefined : (await tryStat(destination))?.dev;
   for (const directory of directories) {
     const extra = (await tryStat(directory))?.dev === device ? pendingBytes : 0;
