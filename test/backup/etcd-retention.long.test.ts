@@ -118,3 +118,27 @@ test("the files of an emptied or restored etcd stay, and corrupt ones do not cou
   const { file } = await save("--keep=2");
   assert.deepEqual(list(), [...before, truncated, corrupt, file]);
 });
+
+test("a file with only leased keys does not lead to the deletion of a lost cluster's data", {
+  skip,
+}, async (t) => {
+  const { member, ctl, write, save, list } = await setUp(t);
+  await write("precious");
+  const lease = (await ctl.out("lease", "grant", "31536000")).split(" ")[1]!;
+  await ctl.out("put", "license", "1", `--lease=${lease}`);
+  await save("--keep=9");
+  await ctl.out("del", "precious");
+  await write();
+  await save("--keep=9");
+  const lost = list();
+  await member.kill();
+  member.wipe();
+  await member.start();
+  for (let entry = 0; entry < 3; entry++) await ctl.out("lease", "grant", "60");
+  // No key from the lost cluster's revisions remains to contradict its files.
+  await write(...Array<string>(20).fill("scratch"));
+  await ctl.out("del", "scratch");
+  await write("new");
+  const { file } = await save("--keep=1");
+  assert.deepEqual(list(), [...lost, file]);
+});

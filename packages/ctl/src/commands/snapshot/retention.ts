@@ -163,6 +163,7 @@ export class Retention {
     const options = {
       isEtcd: [file, saved].every(({ release }) => release.startsWith("etcd")),
       isSameMember: file.memberId === saved.memberId && file.memberId !== UNKNOWN_MEMBER_ID,
+      elapsedMs: saved.timeMs - file.timeMs,
     };
     const ancestry = await this.#withFile(file, (path) =>
       withOffline((offline) => offline.compareAncestry(path, copy, options)),

@@ -89,3 +89,16 @@ test("two clusters with one ID share a directory, and a corrupt file does not en
     [1, 3],
   );
 });
+
+test("an expendable file does not vouch for its ancestors, nor reopen the files that it ruled out", async () => {
+  const files: SnapshotProvenance[] = [];
+  for (const [time, history] of [0, 1, 1, 1].entries())
+    files.push((await trace(files, record(time, history, false))).saved);
+  const saved = record(4, 2, false);
+  const verdicts = ["ancestor", "unproven", "expendable", "expendable"] as const;
+  const ancestors = await traceAncestors(files, saved, async ({ timeMs }) => verdicts[timeMs]!);
+  assert.deepEqual(
+    files.filter((file) => sharesHistory(file, { ...saved, ancestors })),
+    files.slice(2),
+  );
+});

@@ -83,6 +83,16 @@ export async function traceAncestors(
       corrupt.push(file);
       continue;
     }
+    if (ancestry === "expendable") {
+      found.add(file);
+      // The file may be another cluster's, so its ancestors need their own evidence. The files that it ruled out stay so.
+      if (ancestors === undefined) revisionMax = file.revision;
+      else
+        undecided = undecided.filter(
+          (other) => sharesHistory(other, file) || other.timeMs > ancestors.examinedMs,
+        );
+      continue;
+    }
     undecided = undecided.filter((other) => !sharesHistory(other, file));
     if (ancestry !== "ancestor") {
       mismatches++;

@@ -2,13 +2,15 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { KeyValue } from "@kvorum/proto";
 import fc from "fast-check";
+import { encodeLease } from "../../lease/lease-record.ts";
+import type { Lease } from "../../lease/lease.ts";
 import { encodeRevision } from "../../mvcc/revision.ts";
 import { memoryBucket } from "../bolt/bucket-source.ts";
 import { buildImage, bytesSource } from "../testing/images.ts";
 import { compareWithBaseline, readBaseline } from "./compare-ancestry.ts";
 
 type Step = readonly [
-  "put" | "delete" | "compact" | "other entry" | "restore" | "add user",
+  "put" | "delete" | "compact" | "other entry" | "restore" | "add user" | "add role" | "use lease",
   string?,
 ];
 
@@ -17,6 +19,8 @@ function replay(steps: readonly Step[]): Promise<Buffer> {
   let records: KeyValue[] = [];
   let [revision, index, compacted] = [1, 4, 0];
   const users = [];
+  const roles = [];
+  const leases = [];
   const lastOf = (key: Uint8Array) =>
     records.findLast((record) => Buffer.compare(record.key, key) === 0);
   for (const [kind, name = ""] of steps) {
@@ -31,6 +35,7 @@ function replay(steps: readonly Step[]): Promise<Buffer> {
           modRevision,
           createRevision: createRevision || modRevision,
           version: version + 1,
+          lease: BigInt(leases.length),
         }),
       );
     } else if (kind === "delete" && version > 0) {
@@ -40,10 +45,18 @@ function replay(steps: readonly Step[]): Promise<Buffer> {
       compacted = revision;
     } else if (kind === "add user") {
       users.push({ key: Buffer.from("root"), value: Buffer.from(`$2a$10$${name}`) });
+    } else if (kind === "add role") {
+      roles.push({ key, value: key });
+    } else if (kind === "use lease") {
+      leases.push({
+        key,
+        value: encodeLease({ id: 1n, ttlSeconds: Number(name), remainingTtlSeconds: 0 } as Lease),
+      });
     }
   }
   const uint64 = (value: number) => encodeRevision(value, 0).subarray(0, 8);
   return buildImage([
+    memoryBucket("authRoles", roles),
     memoryBucket("authUsers", users),
     memoryBucket(
       "key",
@@ -52,6 +65,7 @@ function replay(steps: readonly Step[]): Promise<Buffer> {
         value: KeyValue.encode(record),
       })),
     ),
+    memoryBucket("lease", leases),
     memoryBucket("meta", [
       { key: Buffer.from("consistent_index"), value: uint64(index) },
       { key: Buffer.from("finishedCompactRev"), value: encodeRevision(compacted, 0) },
@@ -61,7 +75,7 @@ function replay(steps: readonly Step[]): Promise<Buffer> {
 }
 
 async function compare(earlier: readonly Step[], later: readonly Step[], keysMax = 100) {
-  const options = { isEtcd: true, isSameMember: true, keysMax };
+  const options = { isEtcd: true, isSameMember: true, elapsedMs: 60_000, keysMax };
   const baseline = await readBaseline(bytesSource("earlier", await replay(earlier)), options);
   return compareWithBaseline(baseline, bytesSource("later", await replay(later)), options);
 }
@@ -119,8 +133,18 @@ test("a cluster that was restored from an older file is told apart by its restar
 test("without a shared key, only a password's salt or an empty file decides", async () => {
   const future = [["delete", "a"], ...puts("b"), COMPACT] as const;
   const user = ["add user", "salt"] as const;
-  assert.equal(await compare([], []), "ancestor");
+  assert.equal(await compare([], []), "expendable");
   assert.equal(await compare(puts("a"), [...puts("a"), ...future]), "unproven");
   assert.equal(await compare([user, ...puts("a")], [user, ...puts("a"), ...future]), "ancestor");
   assert.equal(await compare([user], [["add user", "another salt"]]), "diverged");
+});
+
+test("a file is expendable only without long leases, deleted keys and roles of its own", async () => {
+  const emptied = [...puts("new", 9), ["delete", "new"], COMPACT] as const;
+  const deleted = [...puts("a"), ["delete", "a"]] as const;
+  assert.equal(await compare([["use lease", "60"], ...puts("a")], emptied), "expendable");
+  assert.equal(await compare([["use lease", "61"], ...puts("a")], emptied), "unproven");
+  assert.equal(await compare([["add role", "reader"]], emptied), "unproven");
+  assert.equal(await compare(deleted, emptied), "unproven");
+  assert.equal(await compare(deleted, deleted), "ancestor");
 });

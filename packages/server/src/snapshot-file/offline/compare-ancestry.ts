@@ -5,6 +5,7 @@
 import { KeyValue } from "@kvorum/proto";
 import type { FileSystem } from "../../env/file-system.ts";
 import type { RandomAccessSource } from "../../env/random-access-source.ts";
+import { decodeLease } from "../../lease/lease-record.ts";
 import { asBuffer } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { crc32c } from "../../lib/crc32c.ts";
@@ -14,14 +15,19 @@ import { SnapshotDigestError } from "../digest.ts";
 import { readVerified, walkSnapshot } from "./read-snapshot.ts";
 import { type SnapshotPosition, toPosition } from "./snapshot-position.ts";
 
-/** `unproven` means that no record agrees and none contradicts. `corrupt` refers to the earlier file. */
-export type Ancestry = "ancestor" | "diverged" | "unproven" | "corrupt";
+/**
+ * `unproven` means that no record agrees and none contradicts. `expendable` adds that the earlier file holds no lasting
+ * data of its own. `corrupt` also refers to the earlier file.
+ */
+export type Ancestry = "ancestor" | "diverged" | "unproven" | "expendable" | "corrupt";
 
 export interface AncestryOptions {
   /** True if etcd wrote both files. It needs a log entry for each revision. */
   readonly isEtcd: boolean;
   /** True if one member wrote both files. Each member of etcd 3.4 salts the passwords by itself. */
   readonly isSameMember: boolean;
+  /** The time between the two files. */
+  readonly elapsedMs: number;
   /** Bounds the memory use. A file with more keys is sampled. */
   readonly keysMax?: number;
 }
@@ -31,7 +37,6 @@ interface Version {
   readonly createRevision: number;
   /** Zero for a tombstone. */
   readonly version: number;
-  readonly hasLease: boolean;
   readonly checksum: number;
 }
 
@@ -46,6 +51,9 @@ interface KeyHistory {
 interface Contents extends SnapshotPosition {
   readonly authRevision: number;
   readonly users: ReadonlyMap<string, Buffer>;
+  readonly roles: ReadonlyMap<string, Buffer>;
+  /** The longest TTL in seconds. It is infinite if any version of a key has no lease, even outside the sample. */
+  readonly ttlMax: number;
 }
 
 interface Baseline {
@@ -96,11 +104,13 @@ async function readContents(
   visit: (history: KeyHistory, version: Version) => void,
 ): Promise<Contents> {
   const [meta, users] = [new Map<string, Buffer>(), new Map<string, Buffer>()];
-  let modRevision = 0;
+  const roles = new Map<string, Buffer>();
+  let [modRevision, ttlMax] = [0, 0];
   await walkSnapshot(source, (bucket, entry) => {
     if (bucket === BUCKET_NAME.key) {
       modRevision = parseRevisionKey(entry.key)?.main ?? modRevision;
       const { key, value, createRevision, version, lease } = KeyValue.decode(entry.value);
+      if (key.length > 0 && version > 0 && lease === 0n) ttlMax = Infinity;
       // The record that marks a raised revision has no key.
       const history = key.length > 0 ? sample.find(key) : undefined;
       if (history === undefined) return;
@@ -108,18 +118,21 @@ async function readContents(
         modRevision,
         createRevision,
         version,
-        hasLease: lease !== 0n,
         checksum: crc32c(value),
       });
     } else if (bucket === BUCKET_NAME.meta || bucket === BUCKET_NAME.auth) {
       meta.set(asBuffer(entry.key).toString(), Buffer.from(entry.value));
     } else if (bucket === BUCKET_NAME.authUsers) {
       users.set(asBuffer(entry.key).toString("latin1"), Buffer.from(entry.value));
+    } else if (bucket === BUCKET_NAME.authRoles) {
+      roles.set(asBuffer(entry.key).toString("latin1"), Buffer.from(entry.value));
+    } else if (bucket === BUCKET_NAME.lease) {
+      ttlMax = Math.max(ttlMax, decodeLease(entry.value, 0).ttlSeconds);
     }
   });
   const stored = meta.get("authRevision");
   const authRevision = Math.max(1, stored?.length === 8 ? Number(stored.readBigUInt64BE()) : 0);
-  return { ...toPosition(meta, modRevision), authRevision, users };
+  return { ...toPosition(meta, modRevision), authRevision, users, roles, ttlMax };
 }
 
 function hasRegressed(earlier: Contents, later: Contents, { isEtcd }: AncestryOptions): boolean {
@@ -153,7 +166,10 @@ function compareKey(
   const isRetained = before !== undefined && (after?.modRevision ?? Infinity) > compactRevision;
   if (isRetained || compactRevision <= revision) {
     if (!isSameVersion(live, ifLive(before))) return "contradicts";
-    return live === undefined ? "none" : "agrees";
+    // Without a later compaction, every key is compared exactly, so a tombstone is evidence too.
+    const sharesTombstone =
+      compactRevision <= revision && earlier !== undefined && isSameVersion(earlier, before);
+    return live !== undefined || sharesTombstone ? "agrees" : "none";
   }
   // The key may have been deleted since, and its tombstone compacted.
   if (next === undefined || next.createRevision > revision) return "none";
@@ -173,6 +189,13 @@ function compareUsers(
     if (later.users.get(name)?.equals(record) === true) return "agrees";
     return isSameMember && earlier.authRevision === later.authRevision ? "contradicts" : "none";
   });
+}
+
+/** A key whose lease would have expired by the time of the later file is of use only to an owner that still renews it. */
+function isExpendable(earlier: Contents, later: Contents, { elapsedMs }: AncestryOptions): boolean {
+  const keepsAll = (kind: "users" | "roles"): boolean =>
+    [...earlier[kind]].every(([name, record]) => later[kind].get(name)?.equals(record) === true);
+  return earlier.ttlMax * 1000 <= Math.max(0, elapsedMs) && keepsAll("users") && keepsAll("roles");
 }
 
 export async function readBaseline(
@@ -204,11 +227,8 @@ export async function compareWithBaseline(
     ...compareUsers(earlier, later, options),
   ]);
   if (evidence.has("contradicts") || hasRegressed(earlier, later, options)) return "diverged";
-  // A file without permanent keys can offer no evidence, and holds nothing that the later one should still have.
-  const hasOwnData =
-    histories.some((history) => ifLive(history.earlier)?.hasLease === false) ||
-    [...earlier.users.keys()].some((name) => !later.users.has(name));
-  return evidence.has("agrees") || !hasOwnData ? "ancestor" : "unproven";
+  if (evidence.has("agrees")) return "ancestor";
+  return isExpendable(earlier, later, options) ? "expendable" : "unproven";
 }
 
 export async function compareAncestry(
