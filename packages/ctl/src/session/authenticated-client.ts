@@ -137,7 +137,10 @@ export async function createClientWithRetries(
       return await createAuthenticatedClient(options, settings);
     } catch (error) {
       const { cause } = error as Error;
-      const isUnanswered = cause instanceof EtcdError && isOutcomeUnknown(cause);
+      // etcd 3.4 reports the call's deadline with code Unknown, if it notices that before the client does.
+      const isUnanswered =
+        cause instanceof EtcdError &&
+        (isOutcomeUnknown(cause) || cause.message === EtcdErrors.contextDeadlineExceeded.message);
       if (attempt === LOGIN_ATTEMPTS || !isUnanswered || cause.cause instanceof UnreachableError)
         throw error;
     }
