@@ -70,7 +70,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       await assertCause(
         get(`https://${expiredEndpoint}`, CA),
         expiredEndpoint,
-        `certificate expired on ${date}; for the remedy, run kvorumctl doctor`,
+        `certificate expired on ${date}; for the remedy, run kvorumctl doctor --endpoints=https://${expiredEndpoint} ${CA.replace("=", " ")}`,
       );
       const wrongName = "certificate is not valid for 127.0.0.1: it is valid for node1.example";
       await assertCause(get(other, CA), other, wrongName);
