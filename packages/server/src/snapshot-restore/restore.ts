@@ -279,6 +279,7 @@ function applyBump(backend: Backend, options: MemberOptions, contents: StoreCont
   const revision = Number(bumped);
   bumpRevision(backend, revision);
   if (highestRevision !== undefined) {
+    options.log("the revision is provisional, and the cluster raises it at its first start", {});
     writeProvisionalRevision(backend, { revision, highestRevision });
   }
 }
