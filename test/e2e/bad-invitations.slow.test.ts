@@ -139,7 +139,7 @@ describe("unusable invitations", { skip }, () => {
     );
     mkdirSync(join(dir, "etcd/member/snap"), { recursive: true });
     writeFileSync(join(dir, "etcd/member/snap/db"), "");
-    await assertRejects(`${line} --data-dir=etcd`, /already contains an etcd member: choose/, dir);
+    await assertRejects(`${line} --data-dir=etcd`, /already contains an etcd member: .*aside/, dir);
     assert.ok(existsSync(join(dir, "own/member/wal")));
   });
 });

@@ -19,3 +19,8 @@ export function findJoinRefusal(message: string): JoinRefusal | undefined {
   const kinds = Object.keys(JoinRefusals) as JoinRefusal[];
   return kinds.find((kind) => message.startsWith(JoinRefusals[kind]));
 }
+
+/** Advises a joining host whose data is from an unknown cluster. Old members that start again can form a second quorum. */
+export const USED_DIRECTORY_ADVICE: string =
+  "it may belong to another cluster, for example from before a restore, so move the directory aside, then join again; " +
+  "remove the join setting only if it is a current member of the cluster to join";

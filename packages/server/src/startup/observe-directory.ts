@@ -17,6 +17,7 @@ import { checkEngine, createEngines } from "../storage/engines.ts";
 import { POINTER, readPointer, storeName } from "../storage/store-pointer.ts";
 import { hasWal } from "../wal/open-wal.ts";
 import { listSegments } from "../wal/segment-files.ts";
+import { USED_DIRECTORY_ADVICE } from "../lib/join-refusals.ts";
 import { decodeHeader, HEADER_BYTES } from "../wal/segment-header.ts";
 import { readWal } from "../wal/wal-reader.ts";
 import { checkNoUnfinishedInit } from "./init-journal.ts";
@@ -79,8 +80,7 @@ async function observe(context: StartupContext): Promise<DirectoryState> {
     await checkEngine(context.env, dataDir, config.storageEngine);
     const owner = (await has("member/snap/db")) ? "an etcd member" : "a member";
     throw new StartError(
-      `data directory ${config.dataDir} already contains ${owner}: ` +
-        "choose another directory with --data-dir, or start the member there without --join",
+      `data directory ${config.dataDir} already contains ${owner}: ${USED_DIRECTORY_ADVICE}`,
     );
   }
   // `--auto-join` cleans up after its own interrupted restore or deletion.

@@ -120,9 +120,27 @@ test("a joined member restarts when its join file is gone, empty, damaged or sta
 
 test("an invitation to another cluster is never ignored", () => {
   const member = { "d/joined/settings.json": saved({ clusterId: "2" }) };
-  const result = parse(["--data-dir=d"], member, { ETCD_JOIN: createToken("cd") });
-  assert.equal(result.kind, "exit");
-  assert.match(JSON.stringify(result.notices), /another cluster/);
+  const token = createToken("cd");
+  for (const result of [
+    parse(["--data-dir=d"], member, { ETCD_JOIN: token }),
+    parse(["--data-dir=d", `--join=${token}`], member),
+    parse(["--data-dir=d", "--join-file=f"], { ...member, f: token }),
+    parse(["--data-dir=d", "--join=http://10.0.0.1:2379"], member),
+  ]) {
+    assert.equal(result.kind, "exit");
+    assert.match(JSON.stringify(result.notices), /another cluster.*move the directory aside/);
+  }
+});
+
+test("a joined member warns about an invitation that it cannot compare", () => {
+  const member = { "d/joined/settings.json": saved({}) };
+  const warns = (argv: string[], env?: Environment): boolean =>
+    parse(["--data-dir=d", ...argv], member, env).notices.some(({ msg }) =>
+      msg.startsWith("ignoring the invitation"),
+    );
+  assert.ok(warns([], { ETCD_JOIN: TOKEN.slice(0, 20) }));
+  assert.ok(warns(["--join-file=-"]));
+  assert.ok(!warns([], { ETCD_JOIN: TOKEN }) && !warns(["--join-file=deleted"]) && !warns([]));
 });
 
 test("the unedited values of the file shipped with 0.2.0 yield to the cluster's", () => {

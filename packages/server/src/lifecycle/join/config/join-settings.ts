@@ -3,6 +3,7 @@
  * configuration file overrides them.
  */
 import { captureCallSite } from "../../../lib/call-site.ts";
+import { USED_DIRECTORY_ADVICE } from "../../../lib/join-refusals.ts";
 import { ValueError } from "../../../lib/value-error.ts";
 import { getDataDir } from "../../../config/data-dir.ts";
 import type { FlagSet } from "../../../config/flags/flag-set.ts";
@@ -111,20 +112,33 @@ function checkLeftoverSource(
 ): ConfigNotice[] {
   const isArgument = source?.isArgument === true;
   if (line instanceof ValueError && isArgument) throw line;
-  if (line === undefined || line instanceof ValueError) return [];
-  if (joined.invitation === (line.token?.invitation ?? "")) return [];
-  if (isArgument) {
+  if (line === undefined || line instanceof ValueError) {
+    // Operators delete or empty a token file after the join.
+    return source?.file === "" || source?.file === STDIN ? ignoredNotices(dataDir) : [];
+  }
+  const { token } = line;
+  if (joined.invitation === (token?.invitation ?? "")) return [];
+  if (token === undefined) {
     throw new ValueError(
-      `data directory ${dataDir} already has a member: start it without --join, ` +
-        "or choose another directory with --data-dir",
+      `data directory ${dataDir} already has a member: ${USED_DIRECTORY_ADVICE}`,
     );
   }
-  if (line.token?.clusterId !== BigInt(`0x${joined.clusterId}`)) {
+  if (token.clusterId !== BigInt(`0x${joined.clusterId}`)) {
     throw new ValueError(
-      `data directory ${dataDir} has a member that may belong to another cluster than the one to join: ` +
-        "move the directory away to join, or remove the join setting to start that member",
+      `data directory ${dataDir} belongs to another cluster, for example from before a restore ` +
+        `(${joined.clusterId}, but the invitation is for ${token.clusterId.toString(16)}): ` +
+        "move the directory aside, then join again",
     );
   }
+  if (!isArgument) return ignoredNotices(dataDir);
+  // A rescue keeps the cluster ID, so the member may still be one that must not start.
+  throw new ValueError(
+    `data directory ${dataDir} already has a member: move the directory aside to join as a new one, ` +
+      `or start it without --join if kvorumctl member list still shows its ID, ${joined.memberId}`,
+  );
+}
+
+function ignoredNotices(dataDir: string): ConfigNotice[] {
   const msg = "ignoring the invitation, because the data directory already has a member";
   const remedy = "to join as a new member, stop this one and move its data directory aside";
   return [{ level: "warn", msg, fields: { "data-dir": dataDir, remedy }, site: captureCallSite() }];
