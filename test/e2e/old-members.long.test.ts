@@ -1,15 +1,15 @@
 /** Members from before a restore that return, with each kind of restore and of certificates. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { renameSync } from "node:fs";
+import { cpSync, renameSync, writeFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { goTools } from "../harness/go-tools.ts";
 import { startLinkRelay } from "../harness/link-relay.ts";
-import { runCommand } from "../harness/run-command.ts";
-import { serverCommand } from "../harness/server-kind.ts";
+import { minimalEnv, runCommand } from "../harness/run-command.ts";
+import { launcher, serverCommand } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { releasedBuild } from "../upgrade/released-build.ts";
 import { RELEASES } from "../upgrade/releases.ts";
@@ -60,6 +60,57 @@ test("same CA: the old side keeps serving until the operator follows the advice"
   renameSync(join(site.dir, "old1"), join(site.dir, "kept"));
   await site.waitForHealth(NEW);
   assert.match((await site.run("kvorumctl", ["diff", "b.db", "old.db"])).stdout, /stray/);
+});
+
+test("a new invitation starts no old member, and the advice lets its host join", async (t) => {
+  const site = await Site.create(t, "https");
+  await startProduction(site);
+  await site.kill("prod", "old1");
+  await site.init("new", 0, [RESTORE, ...SAME_CA]);
+  const { token } = await site.json<{ token: string }>("member", "invite", "--name=old1", NEW);
+  const [program, ...args] = [...launcher("kvorum"), "--config-file=old.yml"];
+  // A member that --initial-cluster created has no saved settings.
+  cpSync(join(site.dir, "old1/member"), join(site.dir, "static/member"), { recursive: true });
+  for (const name of ["old1", "prod", "static"]) {
+    writeFileSync(join(site.dir, "old.yml"), `data-dir: ${name}`);
+    for (const { code, stderr } of [
+      await site.run("kvorum", ["--config-file=old.yml", `--join=${token}`]),
+      await runCommand(program, args, { cwd: site.dir, env: minimalEnv({ ETCD_JOIN: token }) }),
+    ]) {
+      assert.equal(code, 1, stderr);
+      assert.match(stderr, /another cluster, for example from before a restore/);
+      assert.match(stderr, /move the directory aside/);
+    }
+  }
+  renameSync(join(site.dir, "old1"), join(site.dir, "kept"));
+  site.spawn("old1", 1, [`--join=${token}`]);
+  await site.out("member", "wait", "old1", NEW);
+});
+
+test("a learned address is reported only if an old member responds there", async (t) => {
+  const site = await Site.create(t, "https");
+  await startProduction(site);
+  await site.out("status", PROD);
+  const [home, saved] = [join(site.dir, "home"), join(site.dir, "saved")];
+  await site.kill("prod", "old1");
+  await site.init("new", 0, [RESTORE, ...SAME_CA]);
+  cpSync(home, saved, { recursive: true });
+  const run = (...args: string[]) => {
+    // Each command replaces the addresses that the context has learned.
+    cpSync(saved, home, { recursive: true });
+    return site.run("kvorumctl", [...args, PROD]);
+  };
+  for (const command of ["status", "doctor"]) {
+    const { code, stdout } = await run(command);
+    assert.doesNotMatch(stdout, /not a member/);
+    assert.equal(code, (await site.run("kvorumctl", [command, NEW])).code, stdout);
+  }
+  assert.match((await run("status", site.endpoints(0, 1))).stdout, /not a member of this cluster/);
+  site.respawn("old1");
+  await site.waitForFinding(NEW, /old1 at /);
+  const { code, stdout } = await run("status");
+  assert.notEqual(code, 0);
+  assert.match(stdout, /old members from before the restore|two clusters are running/);
 });
 
 test("new CA: an invited member at an old address hears old members", async (t) => {

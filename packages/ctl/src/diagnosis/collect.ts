@@ -115,12 +115,16 @@ export class Collector {
       if ("value" in state.status) return state;
       return { ...state, relayed: await this.#endpoints.relay(state.id, views) };
     });
+    // The user cannot correct a learned address, and the member list has just replaced it.
+    const reportable = configured.filter(
+      (view) => this.#session.isLearned?.(view.endpoint) !== true || hasResponded(view),
+    );
     return {
       now: Date.now(),
       callerCertificate: this.#callerCertificate,
       members: await Promise.all(members),
       ...("missing" in list && { memberListError: list.missing }),
-      unknownEndpoints: known === undefined ? [] : findUnknownEndpoints(configured, known.members),
+      unknownEndpoints: known === undefined ? [] : findUnknownEndpoints(reportable, known.members),
       responders: await observeSides(
         [...configured, ...probed.map(({ view }) => view)],
         this.#endpoints,
@@ -342,6 +346,13 @@ function placeholderMember({ endpoint, status }: EndpointView): Member {
   const { header, isLearner = false, isReadReplica = false } = valueOf(status) ?? {};
   const ID = header?.memberId ?? 0n;
   return { ID, name: "", isLearner, isReadReplica, clientURLs: [endpoint], peerURLs: [] };
+}
+
+/** A failure that comes with advice is a server's rejection of the TLS handshake or the credentials. */
+function hasResponded({ status, isForeign }: EndpointView): boolean {
+  if ("value" in status || isForeign === true) return true;
+  const { advice, kind = "unreachable" } = status;
+  return advice !== undefined || !["unreachable", "silent"].includes(kind);
 }
 
 function findUnknownEndpoints(

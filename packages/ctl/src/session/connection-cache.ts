@@ -12,6 +12,7 @@ type Authentication = Awaited<ReturnType<typeof readAuthentication>>;
 /** The part of a session that can outlive a command. */
 export interface Connection extends Pick<Authentication, "login"> {
   readonly getOwn?: ContextRoute["getOwn"] | undefined;
+  readonly isLearned?: (endpoint: string) => boolean;
   readonly getEndpoints: () => readonly string[];
   /** Returns false once a command has redirected the client. */
   readonly isIntact: () => boolean;

@@ -88,6 +88,8 @@ export interface Session {
   readonly endpoints: readonly string[];
   /** Set if `endpoints` also has members that a context has learned. */
   readonly own?: OwnEndpoints | undefined;
+  /** Reports whether a context has added one of `endpoints` to those that the user chose. */
+  readonly isLearned?: Connection["isLearned"];
   /** The password or token, for requests that cannot use the client. */
   readonly login?: Login | undefined;
   /** Reports whether a call to the endpoint fails with `clusterIdMismatch` if that belongs to another cluster. */
@@ -282,10 +284,11 @@ function describeEndpoints(
   client: Client,
   { endpoints, authToken }: ClientOptions,
   route: ContextRoute | undefined,
-): Pick<Connection, "getEndpoints" | "getOwn" | "isIntact" | "verifies"> {
+): Pick<Connection, "getEndpoints" | "getOwn" | "isLearned" | "isIntact" | "verifies"> {
   return {
     getEndpoints: route?.getEndpoints ?? (() => endpoints),
     getOwn: route?.getOwn,
+    isLearned: (endpoint) => route !== undefined && !endpoints.includes(endpoint),
     isIntact: route?.isIntact ?? (() => client.endpoints.join() === [...new Set(endpoints)].join()),
     verifies: (endpoint) =>
       route?.isVerified() === true || (authToken !== undefined && !endpoints.includes(endpoint)),
@@ -409,6 +412,7 @@ function toSession(
     printer,
     endpoints: connection.getEndpoints(),
     own: connection.getOwn?.(),
+    isLearned: connection.isLearned,
     login,
     verifies: connection.verifies,
     openProbe: connection.openProbe,
