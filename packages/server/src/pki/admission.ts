@@ -89,12 +89,14 @@ export class Admission implements SignerOperations {
     if (hasKey) throw ownError;
     if (!keystore.isManaged) return undefined;
     const known = candidates.filter(({ id }) => holders.has(id.toString(16))).map(memberLabel);
-    throw failedPrecondition(
+    const [start, remove] =
       known.length > 0
-        ? `no signer can issue a certificate: start ${known.join(" or ")}; if the CA key is lost, ` +
-            "remove its holder and run kvorumctl cert rotate-ca, or cert restore-ca with a CA backup"
-        : "no signer can issue a certificate: send the request to a member that has the CA key; " +
-            "if the key is lost, run kvorumctl cert rotate-ca, or cert restore-ca with a CA backup",
+        ? [`start ${known.join(" or ")}`, "remove its holder and "]
+        : ["send the request to a member that has the CA key", ""];
+    throw failedPrecondition(
+      `no signer can issue a certificate: ${start}; if every signer is lost, run on a member's host: ` +
+        "kvorumctl cert restore-ca CA_BACKUP --identity KEYFILE --data-dir DIR; " +
+        `if the CA key is lost, ${remove}run kvorumctl cert rotate-ca`,
     );
   }
 

@@ -50,7 +50,7 @@ test("an invited member gets a certificate in its name and no CA key, also throu
   cluster.member(1n).isDown = true;
   await assert.rejects(
     cluster.join(4n, 2n),
-    /no signer can issue a certificate: start member "m1"/,
+    /no signer can issue a certificate: start member "m1".*restore-ca.*rotate-ca/,
   );
 });
 
