@@ -2,9 +2,10 @@
  * Builds the `member` directory for `kvorum init --restore` and its rehearsal. It contacts no member and only reads the
  * backup. After a failure, the caller removes what it has written.
  */
-import { existsSync } from "node:fs";
+import { createReadStream, existsSync } from "node:fs";
 import { open, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
 import { chooseRestoreRevision } from "@kvorum/proto";
 import { FreeSpaceGuard } from "@kvorum/proto/disk";
 import { parseTimeSpec } from "@kvorum/proto/time";
@@ -20,7 +21,9 @@ import { pathWithin } from "../env/path-within.ts";
 import { createPrivateDirectory } from "../env/private-directory.ts";
 import { toError } from "../lib/error-code.ts";
 import { ValueError } from "../lib/value-error.ts";
+import { isCaBackup } from "../pki/ca-backup.ts";
 import { readTrustRecords, type TrustRecord } from "../pki/trust-record.ts";
+import { hasMagic } from "../snapshot-file/bolt/meta.ts";
 import { readDescription } from "../snapshot-file/offline/describe-snapshot.ts";
 import {
   createDataDir,
@@ -35,6 +38,8 @@ import { openRestoreSource, writeSpool } from "./restore-source.ts";
 
 /** This subdirectory of the data directory holds the temporary files. */
 export const RESTORE_WORK_DIR = "init.tmp";
+/** This many bytes identify a file's format. */
+const HEAD_BYTES = 64;
 
 export interface RestoreTarget extends DataLocation {
   readonly name: string;
@@ -202,6 +207,20 @@ async function withPinnedFile<T>(path: string, use: (path: string) => Promise<T>
   }
 }
 
+async function explainImportFailure(name: string, path: string, cause: unknown): Promise<string> {
+  const head = await buffer(createReadStream(path, { end: HEAD_BYTES - 1 }));
+  if (isCaBackup(head)) {
+    return "it is a CA backup, which holds no data: pass it to --ca-backup, and a snapshot or an archive to --restore";
+  }
+  if (!hasMagic(head)) {
+    return "it is not a snapshot, or its header is corrupt: use a file from kvorumctl snapshot save";
+  }
+  const { message } = toError(cause);
+  return message.startsWith("snapshot missing hash")
+    ? "it has no digest, so it is truncated: use another backup; only a copy of etcd's database file needs --skip-hash-check"
+    : message.replaceAll(path, name);
+}
+
 async function loadFile(
   job: Job,
   { name, path }: { readonly name: string; readonly path: string },
@@ -224,13 +243,12 @@ async function loadFile(
   }
   let point!: RestoredRevision;
   await createDataDir(deps, member, name, async (directory) => {
-    await importFile(deps, path, directory, request.skipsHashCheck).catch((cause: unknown) => {
-      const { message } = toError(cause);
-      const reason = message.startsWith("snapshot missing hash")
-        ? "it has no digest, so it is truncated: use another backup; only a copy of etcd's database file needs --skip-hash-check"
-        : message.replaceAll(path, name);
-      throw new Error(`cannot restore ${name}: ${reason}`, { cause });
-    });
+    await importFile(deps, path, directory, request.skipsHashCheck).catch(
+      async (cause: unknown) => {
+        const reason = await explainImportFailure(name, path, cause);
+        throw new Error(`cannot restore ${name}: ${reason}`, { cause });
+      },
+    );
     // This clears the old members' alarms, as the replay of an archive does.
     const store = await ReplayedStore.open(deps, directory);
     const { revision, keys } = store;

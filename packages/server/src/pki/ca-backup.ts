@@ -57,6 +57,11 @@ export async function createCaBackup(
   return SaveCaResponse.create({ file, ca: getFingerprint(newest) });
 }
 
+/** Takes the start of a decrypted file. */
+export function isCaBackup(head: Buffer): boolean {
+  return head.toString("latin1").startsWith(`{"format":"${FORMAT}"`);
+}
+
 /** Takes the decrypted file. Throws a `ValueError` that never quotes it. */
 export function parseCaBackup(plaintext: Uint8Array, path: string): CaBackup {
   try {

@@ -49,10 +49,14 @@ export function encodeMetaPage(meta: Meta): Buffer {
   return page;
 }
 
+export function hasMagic(page: Buffer): boolean {
+  return page.length >= 20 && page.readUInt32LE(16) === MAGIC;
+}
+
 /** Decodes a meta page. Returns an error description if the page is invalid. */
 export function decodeMeta(page: Buffer): Meta | string {
   if (page.length < META_BYTES) return "file too short for a meta page";
-  if (page.readUInt32LE(16) !== MAGIC) return "invalid database: bad magic";
+  if (!hasMagic(page)) return "invalid database: bad magic";
   if (page.readUInt32LE(20) !== VERSION) return `version mismatch: ${page.readUInt32LE(20)}`;
   if (page.readBigUInt64LE(CHECKSUM_OFFSET) !== metaChecksum(page)) return "checksum error";
   const pageSize = page.readUInt32LE(24);
