@@ -7,6 +7,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { gzipSync } from "node:zlib";
+import { lowDiskBytes, measureDisk } from "../../packages/proto/src/disk/disk-space.ts";
 import { createEncryptor } from "../../packages/server/src/backup/format/age.ts";
 import { goTools } from "../harness/go-tools.ts";
 import { InitHost } from "../harness/init-host.ts";
@@ -124,6 +125,9 @@ test("bad input fails with one line", async () => {
   fs.writeFileSync(at("short.db"), bytes.subarray(0, -4096 - 32));
   fs.writeFileSync(at("corrupt.db"), bytes.fill(7, 9000, 9001));
   await host.refuses(["-"], /stdin is empty/);
+  await host.refuses(["ca.age", IDENTITY], /ca\.age: it is a CA backup.*--ca-backup/);
+  await host.refuses(["key"], /key: it is not a snapshot/);
+  await host.refuses(["key", "--skip-hash-check"], /key: it is not a snapshot/);
   await host.refuses(["short.db"], /truncated/);
   await host.refuses(["corrupt.db"], /corrupt\.db.*sha256/);
   await host.refuses(["backup.db", "--members=3"], /omit --members/);
@@ -257,15 +261,20 @@ test("a later run removes what a killed one left, and spares a running one", asy
 });
 
 test("a rehearsal leaves a local member the space that it needs", async (t) => {
-  const disk = SmallDisk.create(64);
+  const disk = SmallDisk.create(256);
   if (typeof disk === "string") return t.skip(disk);
-  fs.mkdirSync(join(disk.dir, "data/member"), { recursive: true });
-  fs.writeFileSync(join(disk.dir, "data/member/STORE"), "");
-  fs.writeFileSync(at("large.gz"), gzipSync(Buffer.alloc(60 << 20)));
+  const local = await InitHost.create();
+  const args = [...local.initArgs, `--data-dir=${disk.dir}/data`, "--start"];
+  const neighbor = local.spawnMember("m1", args);
+  t.after(() => neighbor.stop());
+  await neighbor.waitForLog("published local member");
+  const need = 2 * lowDiskBytes(await measureDisk(disk.dir));
+  fs.writeFileSync(at("large.gz"), gzipSync(Buffer.alloc(256 << 20)));
   const shared = new RehearsalHost(production.dir, { TMPDIR: disk.dir });
-  await shared.refuses(["large.gz"], /MiB missing.*set TMPDIR/);
+  await shared.refuses(["large.gz"], new RegExp(`needs ${need >> 20} MiB free.*set TMPDIR`));
   const { child } = await shared.serve(t, "backup.db");
-  fs.writeFileSync(join(disk.dir, "other"), Buffer.alloc(45 << 20));
+  const { freeBytes } = await measureDisk(disk.dir);
+  fs.writeFileSync(join(disk.dir, "other"), Buffer.alloc(freeBytes - need * 0.75));
   assert.deepEqual([await waitForExit(child), shared.directories()], [1, []]);
 });
 
@@ -280,7 +289,9 @@ test("restored rate limits do not fail a verification", async () => {
 });
 
 test("a CA backup from before a rotation fails", async () => {
-  await production.ctl("cert", "rotate-ca");
+  const { stdout, stderr } = await production.run("kvorumctl", ["cert", "rotate-ca"]);
+  const advice = /kvorumctl (cert save-ca.*)"/.exec(stdout + stderr)![1]!;
+  await production.ctl(...advice.replace("PUBLIC_KEY", TEST_KEY.recipient).split(" "));
   await waitFor(async () => {
     await production.ctl("snapshot", "save", "rotated.db");
     return fs.readFileSync(at("rotated.db")).includes("overlapping");

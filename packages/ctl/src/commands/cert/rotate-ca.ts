@@ -56,7 +56,8 @@ async function introduceCa(step: Step, signerNames: readonly string[]): Promise<
   const names = after
     .filter(({ id, pki }) => pki?.isSigner === true || signers.includes(id))
     .map(({ name }) => name);
-  report(`Earlier CA backups lack the new CA: run "${kvorumctl("cert save-ca")}".`);
+  const saveCa = kvorumctl("cert save-ca", ["FILE"], { recipients: "PUBLIC_KEY" });
+  report(`Earlier CA backups lack the new CA: run "${saveCa}".`);
   const problem = caller.findProblem(rotation);
   const context = caller.managedContext?.name;
   const lines = [
