@@ -190,6 +190,22 @@ test("the copy and production share no credentials, members, archive or snapshot
   assert.match((await host.verify([`saved/${added}`])).stderr, /^Error: .* from a rehearsal/);
 });
 
+test("a live restore into the copy saves a marked file, which undoes it", async (t) => {
+  const copy = await host.serve(t, "backup.db");
+  await copy.ctl("put", "rehearsed", "1");
+  for (const [file, previous, expected] of [
+    ["backup.db", "undo.db", ""],
+    ["undo.db", "redo.db", "rehearsed\n1\n"],
+  ] as const) {
+    const flags = ["--live", "--yes", `--save-previous=${previous}`];
+    const { code, stderr } = await copy.ctl("snapshot", "restore", file, ...flags);
+    assert.equal(code, 0, stderr);
+    assert.equal((await copy.ctl("get", "rehearsed")).stdout, expected);
+    assert.match((await copy.ctl("snapshot", "status", previous)).stderr, /from a rehearsal/);
+  }
+  assert.notEqual((await copy.ctl("snapshot", "save", "job.db", "--require-quorum")).code, 0);
+});
+
 test("another user reads nothing, even without auth", {
   skip: process.geteuid?.() !== 0 && "needs root",
 }, async (t) => {

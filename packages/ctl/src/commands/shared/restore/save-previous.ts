@@ -70,6 +70,7 @@ async function download(session: Session, { path, signal, onProgress }: Download
     },
     canRestart: true,
     requiresQuorum: true,
+    acceptsRehearsal: true,
     signal,
     onProgress,
     onWarning: () => undefined,

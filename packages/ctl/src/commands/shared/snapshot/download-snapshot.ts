@@ -66,6 +66,8 @@ export interface DownloadOptions {
   /** False for a stream, which cannot take back what it has sent. */
   readonly canRestart: boolean;
   readonly requiresQuorum: boolean;
+  /** True to save a rehearsal despite `requiresQuorum`. The file is still marked. */
+  readonly acceptsRehearsal?: boolean;
   readonly compresses?: boolean;
   readonly skipsCorrupt?: boolean;
   /** Limits the whole download. */
@@ -291,7 +293,8 @@ class Download {
 
   #checkRecord(record: SnapshotProvenance, { endpoint, read, status }: SnapshotSource): void {
     if (record.clusterId !== status.clusterId) throw new MixedClustersError();
-    const { requiresQuorum } = this.#options;
+    const { requiresQuorum, acceptsRehearsal } = this.#options;
+    if (record.isRehearsal === true && acceptsRehearsal === true) return;
     if (record.isConfirmed || !(record.isRehearsal ? requiresQuorum : this.#requiresQuorum)) return;
     if (record.isRehearsal === true)
       throw new Error(
