@@ -1,3 +1,4 @@
+import { UnreachableError } from "@kvorum/client";
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
 import { kvorumctl } from "../../advice/suggested-command.ts";
@@ -30,6 +31,16 @@ import {
   wantsSummary,
 } from "./snapshot-summary.ts";
 import { withQuiet } from "./with-quiet.ts";
+
+/** A TLS error or a wrong address also ends as a timeout, but says nothing about the member's health. */
+function mayBeDown(error: unknown): boolean {
+  if (!(error instanceof EtcdError) || error.code !== GrpcCode.DeadlineExceeded) return false;
+  const { cause } = error;
+  if (!(cause instanceof UnreachableError)) return true;
+  return cause.failures.every(
+    ({ reason }) => reason === "connectionRefused" || reason === "noAnswer",
+  );
+}
 
 /** The log lines are etcdctl's. */
 async function download(session: Session, io: Io, target: SaveTarget): Promise<DownloadedSnapshot> {
@@ -70,7 +81,7 @@ async function download(session: Session, io: Io, target: SaveTarget): Promise<D
   } catch (error) {
     for (const path of retention?.deleted ?? []) progress.warn(`deleted ${path} to make room`);
     const isCorrupt = error instanceof EtcdError && error.code === GrpcCode.DataLoss;
-    if (timeout === 0 && error instanceof EtcdError && error.code === GrpcCode.DeadlineExceeded) {
+    if (timeout === 0 && mayBeDown(error)) {
       progress.warn(
         "a member does not respond if it is stopped, or has had no quorum since it started; to save its data, stop it and use --data-dir",
       );
