@@ -106,8 +106,22 @@ test("a job recovers with a lower --keep, and keeps its last snapshot", { skip }
   assert.equal(kept.length, 2);
   leaveFree(disk, NEED_MIB - DATA_MIB);
   await assert.rejects(save(1), REFUSAL);
-  assert.equal(list().at(-1), kept.at(-1));
+  assert.deepEqual(list(), kept);
 });
+
+for (const flag of ["--compress", "--compress=false"]) {
+  test(`with ${flag}, backups are given up only if the save then fits`, { skip }, async (t) => {
+    const { disk, sh } = await setUp(t, "wal-dir");
+    const save = (keep: number) => sh(`"$@" snapshot save ${disk}/saved/ ${flag} --keep ${keep}`);
+    for (let run = 0; run < 3; run++) await save(14);
+    leaveFree(disk, NEED_MIB - 1.5 * DATA_MIB);
+    for (const keep of [14, 1]) await assert.rejects(save(keep), /or else save to another disk/);
+    leaveFree(disk, NEED_MIB - DATA_MIB / 2);
+    for (const keep of [14, 3]) await assert.rejects(save(keep), /lower --keep to 2,/);
+    assert.equal(readdirSync(`${disk}/saved`).length, 3);
+    await save(2);
+  });
+}
 
 test("temporary files and restores leave space, but may fill another disk", { skip }, async (t) => {
   const { disk, put, sh } = await setUp(t, "wal-dir");

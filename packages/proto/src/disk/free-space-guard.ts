@@ -10,17 +10,25 @@ const CHECK_BYTES = MIB;
 const GROWTH_BYTES_MAX = 384 * MIB;
 const SEARCH_INTERVAL_MS = 10_000;
 
+/** Both sizes include the data that is already written. */
+export interface Shortage {
+  /** The space that the file may take. It is negative if the disk is short even without the file. */
+  readonly roomBytes: number;
+  /** The file takes at least this much. */
+  readonly bytesMin: number;
+}
+
 export interface FreeSpaceOptions {
   /** Names the destination in errors. Defaults to the path. */
   readonly name?: string | undefined;
   /** The error's advice, such as "save to another disk". */
-  readonly remedy?: string | undefined;
+  readonly remedy?: string | ((shortage: Shortage) => Promise<string>) | undefined;
   /** Temporary files may use the room for a member's growth, and the space of a stopped member. */
   readonly isTemporary?: boolean | undefined;
   /** True to protect a member in this process too. */
   readonly includesSelf?: boolean | undefined;
   /** Deletes expendable files. It is called at most once, and only if the data would not fit otherwise. */
-  readonly reclaim?: (() => Promise<void>) | undefined;
+  readonly reclaim?: ((shortage: Shortage) => Promise<void>) | undefined;
 }
 
 /** The parts of the host that tests replace. */
@@ -55,6 +63,7 @@ export class FreeSpaceGuard {
   readonly #path: string;
   readonly #options: FreeSpaceOptions;
   readonly #host: DiskHost;
+  #writtenBytes = 0;
   #uncheckedBytes = 0;
   /** The part of the announced size that has yet to be written. */
   #expectedBytes = 0;
@@ -80,9 +89,11 @@ export class FreeSpaceGuard {
     const expected = this.#expectedBytes;
     this.#expectedBytes = Math.max(0, expected - bytes);
     this.#uncheckedBytes += bytes;
-    if (this.#uncheckedBytes < CHECK_BYTES) return;
-    await this.#check(Math.max(bytes, expected), expected >= bytes);
-    this.#uncheckedBytes = 0;
+    if (this.#uncheckedBytes >= CHECK_BYTES) {
+      await this.#check(Math.max(bytes, expected), expected >= bytes);
+      this.#uncheckedBytes = 0;
+    }
+    this.#writtenBytes += bytes;
   }
 
   async #check(bytes: number, isExact: boolean): Promise<void> {
@@ -93,9 +104,11 @@ export class FreeSpaceGuard {
     if (space === undefined || space.totalBytes === 0) return;
     const left = space.freeBytes - bytes;
     const need = configured ?? (await this.#findNeed(space, left));
+    const bytesMin = this.#writtenBytes + bytes;
+    const shortage = { roomBytes: bytesMin + left - need, bytesMin };
     if (reclaim && !this.#hasReclaimed && left < Math.max(need, CHECK_BYTES)) {
       this.#hasReclaimed = true;
-      await reclaim();
+      await reclaim(shortage);
       return this.#check(bytes, isExact);
     }
     // Without a need, the write decides: the file system may compress, or have blocks reserved for root.
@@ -103,9 +116,10 @@ export class FreeSpaceGuard {
     const missing = `${isExact ? "" : "at least "}${formatMib(need - left)}`;
     const reason =
       configured === undefined ? `${this.#member} shares the disk and needs` : `${VARIABLE} keeps`;
+    const advice = typeof remedy === "string" ? remedy : await remedy(shortage);
     throw new DiskSpaceError(
       `not enough space for ${name}: ${missing} missing, because ${reason} ${formatMib(need)} free; ` +
-        `free that much, or else ${remedy} (${VARIABLE}=0 skips this check)`,
+        `free that much, or else ${advice} (${VARIABLE}=0 skips this check)`,
     );
   }
 

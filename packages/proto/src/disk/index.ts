@@ -1,3 +1,8 @@
 /** The rules for free disk space that members and tools share. */
 export { lowDiskBytes, measureDisk } from "./disk-space.ts";
-export { DiskSpaceError, FreeSpaceGuard, type FreeSpaceOptions } from "./free-space-guard.ts";
+export {
+  DiskSpaceError,
+  FreeSpaceGuard,
+  type FreeSpaceOptions,
+  type Shortage,
+} from "./free-space-guard.ts";

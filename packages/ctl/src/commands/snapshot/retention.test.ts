@@ -39,14 +39,16 @@ async function setUp(t: TestContext) {
     writeFileSync(join(path, name), damage(name.endsWith(".gz") ? gzipSync(file) : file));
     return name;
   };
-  const run = (step: "prune" | "reclaim") => async (saved: SnapshotProvenance, keep: number) => {
-    const retention = await Retention.open(directory, keep);
-    if (step === "prune") add(saved);
-    const before = readdirSync(path);
-    await retention[step](saved);
-    return before.filter((name) => !readdirSync(path).includes(name));
-  };
-  return { add, prune: run("prune"), reclaim: run("reclaim") };
+  const run =
+    (step: "prune" | "reclaim") =>
+    async (saved: SnapshotProvenance, keep: number, missingBytes = 1) => {
+      const retention = await Retention.open(directory, keep);
+      if (step === "prune") add(saved);
+      const before = readdirSync(path);
+      await retention[step](saved, missingBytes);
+      return before.filter((name) => !readdirSync(path).includes(name));
+    };
+  return { directory, add, prune: run("prune"), reclaim: run("reclaim") };
 }
 
 test("only the cluster's own complete backups are counted and deleted", async (t) => {
@@ -106,6 +108,28 @@ test("making room leaves the newest file that matches its digest", async (t) => 
   assert.deepEqual(await reclaim(record(4, { originId: undefined }), 1), []);
   assert.deepEqual(await reclaim(record(4), 1), [oldest]);
   assert.deepEqual(await reclaim(record(4), 1), []);
+});
+
+test("files are deleted early, or a lower limit is suggested, only if that frees enough", async (t) => {
+  const { directory, add, reclaim } = await setUp(t);
+  const names = [1, 2, 3].map((revision) => add(record(revision)));
+  const retention = await Retention.open(directory, 14);
+  const limits = [8000, 16_000, 24_000].map((bytes) => retention.findLowerKeep(record(4), bytes));
+  assert.deepEqual(await Promise.all(limits), [3, 2, undefined]);
+  assert.deepEqual(await reclaim(record(4), 1, 24_000), []);
+  assert.deepEqual(await reclaim(record(4), 3, 16_000), []);
+  assert.deepEqual(await reclaim(record(4), 2, 16_000), names.slice(0, 2));
+});
+
+test("only an earlier compressed file lowers the estimated size", async (t) => {
+  const { directory, add } = await setUp(t);
+  const retention = await Retention.open(directory, 2);
+  const saved = record(2, { isCompressed: true });
+  assert.equal(await retention.estimateBytes(saved, 8224), 8224);
+  add(record(1, { isCompressed: true }));
+  assert.ok((await retention.estimateBytes(saved, 8224)) < 1000);
+  assert.ok((await retention.estimateBytes(saved, 8224 + 5000)) > 5000);
+  assert.equal(await retention.estimateBytes(record(2), 8224), 8224);
 });
 
 test("an S3 prefix keeps its query, with or without a final slash", async () => {

@@ -5,6 +5,7 @@ import { withOffline } from "../../offline.ts";
 import { openSpool } from "./open-spool.ts";
 import {
   isBackup,
+  measureFreed,
   removeLeftovers,
   type SnapshotDirectory,
   snapshotName,
@@ -29,6 +30,8 @@ export interface KeptFiles {
 
 const NONE_KEPT: KeptFiles = { ahead: [], unrelated: [], corrupt: [] };
 const READS_IN_FLIGHT = 8;
+/** Rewritten values may compress less well than the old ones. */
+const COMPRESSED_MARGIN = 1.1;
 
 export class Retention {
   /** The paths of the files that were deleted so far. */
@@ -97,22 +100,52 @@ export class Retention {
     };
   }
 
-  /** Makes room by deleting early what `prune` would delete. The save may still fail, so a verified file always stays. */
-  async reclaim(saved: SnapshotProvenance): Promise<void> {
-    if (!isBackup(saved)) return;
-    const older = findOlder(await this.#list(saved), saved);
+  /** Estimates the size of the new file. Growth since the newest compressed file counts as incompressible. */
+  async estimateBytes(saved: SnapshotProvenance, totalBytes: number): Promise<number> {
+    const older = saved.isCompressed === true ? await this.#listOlder(saved) : [];
+    const newest = older.find(({ isCompressed }) => isCompressed === true);
+    const stored = newest && this.#stored.get(snapshotName(newest));
+    if (stored === undefined) return totalBytes;
+    const growth = Math.max(0, totalBytes - stored.bytes);
+    return Math.min(totalBytes, COMPRESSED_MARGIN * stored.storedBytes + growth);
+  }
+
+  /** Deletes early what `prune` would delete, if that frees enough. The save may still fail, so a verified file always stays. */
+  async reclaim(saved: SnapshotProvenance, missingBytes: number): Promise<void> {
+    const older = await this.#listOlder(saved);
     const survivors = Math.max(1, this.#keep - 1);
-    for (; older.length > survivors; older.shift()) {
+    for (; (await this.#countSurvivors(older, missingBytes)) >= survivors; older.shift()) {
       const name = snapshotName(older[0]!);
       if (await matchesDigest(this.#directory, name)) return this.#remove(older.slice(survivors));
       this.#corrupt.add(name);
     }
   }
 
-  /** Resolves to the number of ancestors that `prune` would leave, or to 0 if they are unknown. */
-  async countSurvivors(saved: SnapshotProvenance): Promise<number> {
-    const files = isBackup(saved) ? await this.#list(saved).catch(() => []) : [];
-    return Math.min(findOlder(files, saved).length, this.#keep - 1);
+  /** Resolves to the highest `--keep` below the current one with which `reclaim` frees enough, if there is one. */
+  async findLowerKeep(
+    saved: SnapshotProvenance,
+    missingBytes: number,
+  ): Promise<number | undefined> {
+    const keep = 1 + (await this.#countSurvivors(await this.#listOlder(saved), missingBytes));
+    return keep > 1 && keep < this.#keep ? keep : undefined;
+  }
+
+  /** Resolves to the number of files that are left once the oldest ones have freed `missingBytes`. */
+  async #countSurvivors(
+    newestFirst: readonly SnapshotProvenance[],
+    missingBytes: number,
+  ): Promise<number> {
+    let freedBytes = 0;
+    for (let count = newestFirst.length - 1; count > 0; count--) {
+      freedBytes += await measureFreed(this.#directory, snapshotName(newestFirst[count]!));
+      if (freedBytes >= missingBytes) return count;
+    }
+    return 0;
+  }
+
+  /** A failure to list the files must not hide the lack of space. */
+  async #listOlder(saved: SnapshotProvenance): Promise<SnapshotProvenance[]> {
+    return isBackup(saved) ? findOlder(await this.#list(saved).catch(() => []), saved) : [];
   }
 
   async #remove(newestFirst: readonly SnapshotProvenance[]): Promise<void> {

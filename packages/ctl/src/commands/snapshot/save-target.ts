@@ -3,7 +3,6 @@ import type { SnapshotProvenance } from "@kvorum/proto";
 import type { FreeSpaceOptions } from "@kvorum/proto/disk";
 import type { CommandContext } from "../../command.ts";
 import { formatError } from "../../format-error.ts";
-import { humanizeBytes } from "../../go/humanize.ts";
 import { isObjectUrl, openObjectUrl } from "../../input/object-url.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
 import { tryStat } from "../../io/file-identity.ts";
@@ -15,10 +14,10 @@ import { Retention } from "./retention.ts";
 import {
   openLocalDirectory,
   openObjectPrefix,
-  removeLeftovers,
   type SnapshotDirectory,
   snapshotName,
 } from "./snapshot-directory.ts";
+import { createSpaceOptions } from "./space-options.ts";
 
 export interface SaveTarget {
   readonly stream?: OutputStream;
@@ -63,17 +62,6 @@ async function objectTarget(url: string, env: NodeJS.ProcessEnv): Promise<SaveTa
   };
 }
 
-/** A lower `--keep` frees space only if at least two old files would stay. */
-function describeRemedy(saved: SnapshotProvenance, totalBytes: number, survivors: number): string {
-  const options = [
-    ...(survivors > 1 ? [`lower --keep to ${survivors}`] : []),
-    ...(saved.isCompressed === true ? [] : ["add --compress"]),
-    "save to another disk",
-  ];
-  const size = ` (the snapshot has ${humanizeBytes(totalBytes)} before compression)`;
-  return options.join(", or ") + (saved.isCompressed === true ? size : "");
-}
-
 /** `keep` is 0 to keep all files. */
 async function directoryTarget(
   path: string,
@@ -96,15 +84,7 @@ async function directoryTarget(
         current = await objectTarget(file, env);
         return current.open(provenance, totalBytes);
       }
-      const survivors = (await retention?.countSurvivors(provenance)) ?? 0;
-      const reclaim = async (): Promise<void> => {
-        await removeLeftovers(directory, provenance);
-        await retention?.reclaim(provenance);
-      };
-      return createFile(file, {
-        remedy: describeRemedy(provenance, totalBytes, survivors),
-        reclaim,
-      });
+      return createFile(file, createSpaceOptions(directory, retention, provenance, totalBytes));
     },
     close: () => {
       directory.close();

@@ -81,16 +81,27 @@ export function snapshotName(provenance: SnapshotProvenance): string {
   return `kvorum-${clusterId}-${time}${marks}.db${provenance.isCompressed === true ? ".gz" : ""}`;
 }
 
-/** Removes the temporary files that killed runs left before `saved` began. */
+/** Resolves to the space that deleting a local file would free, which is none if it has another hard link. */
+export async function measureFreed(directory: SnapshotDirectory, name: string): Promise<number> {
+  const stats = await tryStat(directory.pathOf(name));
+  return stats === undefined || stats.nlink > 1 ? 0 : Number(stats.size);
+}
+
+/** Removes the temporary files that killed runs left before `saved` began, and resolves to their size. */
 export async function removeLeftovers(
   directory: SnapshotDirectory,
   saved: SnapshotProvenance,
-): Promise<void> {
-  for (const { name } of await directory.list()) {
+): Promise<number> {
+  let freedBytes = 0;
+  for (const { name, bytes } of await directory.list()) {
     const time = LEFTOVER_NAME.exec(name)?.[1];
     if (time === undefined || time >= formatTime(saved.timeMs)) continue;
     if (await isOpenElsewhere(directory.pathOf(name))) continue;
     // A leftover only wastes space, and may belong to another user's job.
-    await directory.remove(name).catch(() => undefined);
+    freedBytes += await directory.remove(name).then(
+      () => bytes,
+      () => 0,
+    );
   }
+  return freedBytes;
 }

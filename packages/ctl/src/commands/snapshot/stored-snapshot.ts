@@ -10,6 +10,8 @@ export interface StoredSnapshot {
   readonly provenance: SnapshotProvenance | undefined;
   /** The uncompressed size that the first page states. */
   readonly bytes: number;
+  /** The size after any compression. */
+  readonly storedBytes: number;
   readonly isComplete: boolean;
 }
 
@@ -55,19 +57,20 @@ export async function inspectStored(
   directory: SnapshotDirectory,
   entry: DirectoryEntry,
 ): Promise<StoredSnapshot | undefined> {
-  const { name } = entry;
+  const { name, bytes: storedBytes } = entry;
   try {
     const head = await readStart(readUncompressed(directory, name), PROVENANCE_END);
     const pages = Number(head.readBigUInt64LE(PAGE_COUNT_OFFSET));
     const bytes = pages * head.readUInt32LE(PAGE_SIZE_OFFSET) + DIGEST_BYTES;
-    const stored = { name, provenance: readProvenance(head), bytes };
+    const stored = { name, provenance: readProvenance(head), bytes, storedBytes };
     if (!name.endsWith(".gz") || pages === 0)
       return { ...stored, isComplete: entry.bytes === bytes };
     const end = await readStart(directory.read(name, entry.bytes - ISIZE_BYTES), ISIZE_BYTES);
     return { ...stored, isComplete: end.readUInt32LE() === bytes % 2 ** 32 };
   } catch (error) {
     if (isMissing(error)) return undefined;
-    if (isCorrupt(error)) return { name, provenance: undefined, bytes: 0, isComplete: false };
+    if (isCorrupt(error))
+      return { name, provenance: undefined, bytes: 0, storedBytes, isComplete: false };
     throw error;
   }
 }

@@ -1,0 +1,35 @@
+/** Decides what a save into a directory deletes or advises when the disk is short of space. */
+import type { SnapshotProvenance } from "@kvorum/proto";
+import type { FreeSpaceOptions, Shortage } from "@kvorum/proto/disk";
+import { humanizeBytes } from "../../go/humanize.ts";
+import type { Retention } from "./retention.ts";
+import { removeLeftovers, type SnapshotDirectory } from "./snapshot-directory.ts";
+
+export function createSpaceOptions(
+  directory: SnapshotDirectory,
+  retention: Retention | undefined,
+  saved: SnapshotProvenance,
+  totalBytes: number,
+): FreeSpaceOptions {
+  const estimateMissing = async ({ roomBytes, bytesMin }: Shortage): Promise<number> => {
+    const estimate = (await retention?.estimateBytes(saved, totalBytes)) ?? totalBytes;
+    // A file that has outgrown its estimate may not compress at all.
+    return (bytesMin > estimate ? Math.max(bytesMin, totalBytes) : estimate) - roomBytes;
+  };
+  return {
+    reclaim: async (shortage) => {
+      const freedBytes = await removeLeftovers(directory, saved);
+      await retention?.reclaim(saved, (await estimateMissing(shortage)) - freedBytes);
+    },
+    remedy: async (shortage) => {
+      const keep = await retention?.findLowerKeep(saved, await estimateMissing(shortage));
+      const options = [
+        ...(keep === undefined ? [] : [`lower --keep to ${keep}`]),
+        ...(saved.isCompressed === true || shortage.roomBytes <= 0 ? [] : ["add --compress"]),
+        "save to another disk",
+      ];
+      const size = ` (the snapshot has ${humanizeBytes(totalBytes)} before compression)`;
+      return options.join(", or ") + (saved.isCompressed === true ? size : "");
+    },
+  };
+}
