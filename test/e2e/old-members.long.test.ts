@@ -1,7 +1,7 @@
 /** Members from before a restore that return, with each kind of restore and of certificates. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { cpSync, renameSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, renameSync, writeFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -289,4 +289,59 @@ test("contexts: no command goes to the old side unnoticed", async (t) => {
   await assertRefused("--context=used", /used before a restore/);
   await site.out("context", "add", "used", site.endpoints(0, 1, 2));
   assert.equal(await site.out("get", "a", "--context=used"), "a\nold\n");
+});
+
+test("endpoints: no command advises removing the restored member", async (t) => {
+  const site = await Site.create(t, "http");
+  await site.bootstrap(3);
+  await site.out("context", "add", "all", site.endpoints(0, 1, 2));
+  await site.out("put", "a", "1", "--context=all");
+  await site.kill("old0");
+  const peers = [0, 4].map((i) => `new${i}=${site.peerUrl(i)}`).join();
+  const restore = ["snapshot", "restore", "b.db", "--auto-bump", `--initial-cluster=${peers}`];
+  for (const i of [0, 4]) {
+    const url = `--initial-advertise-peer-urls=${site.peerUrl(i)}`;
+    await site.out(...restore, `--name=new${i}`, `--data-dir=new${i}`, url);
+    site.spawn(`new${i}`, i);
+  }
+  await site.ready("new0", "new4");
+  const run = (line: string, target: string) => site.run("kvorumctl", [...line.split(" "), target]);
+  const job = "snapshot save mix/ --keep=2 --require-quorum -q";
+  assert.match((await run(job, site.endpoints(1, 2, 4))).stderr, /^Error: .*two clusters/m);
+  // Once the restored member has lost its quorum, the client prefers the old ones.
+  await site.kill("new4");
+  await waitFor(
+    async () => (await run("get a", site.endpoints(0, 1, 2))).stdout !== "",
+    "old data",
+  );
+  for (const target of [site.endpoints(0, 1, 2), site.endpoints(1, 2, 0), "--context=all"]) {
+    const { code, stderr } = await run(job, target);
+    assert.notEqual(code, 0, stderr);
+    assert.match(stderr, /serves a restored cluster.* status/);
+    assert.doesNotMatch(stderr, /remove it/);
+  }
+  assert.deepEqual(readdirSync(join(site.dir, "mix")), []);
+  for (const line of ["get a", "snapshot save old.db"]) {
+    const { stderr } = await run(line, site.endpoints(0, 1, 2));
+    assert.match(stderr, /two clusters are running.* status/);
+    assert.doesNotMatch(stderr, /remove it|list the endpoints/);
+  }
+  site.spawn("other", 3, [`--initial-cluster=other=${site.peerUrl(3)}`]);
+  await site.ready("other");
+  const { code, stderr } = await run(job, site.endpoints(1, 2, 3));
+  assert.equal(code, 0, stderr);
+  assert.match(stderr, /belongs to cluster/);
+});
+
+test("a save suggests --data-dir for a stopped member, but not for an untrusted one", async (t) => {
+  const site = await Site.create(t, "https");
+  await site.init("prod", 0);
+  const save = async (...flags: string[]): Promise<string> =>
+    (await site.run("kvorumctl", ["snapshot", "save", "b.db", ...flags])).stderr;
+  await site.init("other", 1);
+  const untrusted = await save(site.endpoints(0), "--cacert=home/other/ca.pem");
+  assert.match(untrusted, /certificate/);
+  assert.doesNotMatch(untrusted, /--data-dir/);
+  await site.kill("prod");
+  assert.match(await save(PROD), /use --data-dir/);
 });

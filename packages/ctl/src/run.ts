@@ -120,6 +120,7 @@ class Invocation {
       throw omitsMessage ? new SilentExit(describeError(error).code) : error;
     } finally {
       await this.#end("close");
+      if (!this.#isCanceled) await getScope().pendingWarnings;
     }
   }
 

@@ -7,6 +7,8 @@ export interface InvocationScope {
   env?: NodeJS.ProcessEnv;
   /** The context that the session applied, and whether another one could become current. */
   context?: { readonly name: string; readonly hasAlternatives: boolean } | undefined;
+  /** Resolves once the warnings whose advice depends on further requests are printed. */
+  pendingWarnings?: Promise<unknown>;
 }
 
 const processScope: InvocationScope = {};

@@ -2,6 +2,7 @@
 import type { Client, ClientOptions } from "@kvorum/client";
 import { EtcdError, EtcdErrors, quorumSize } from "@kvorum/proto";
 import { hasAddress } from "./address.ts";
+import { ForeignWarnings } from "./foreign-warnings.ts";
 import type { MemberRecord } from "./member-record.ts";
 
 type ReportedIds = ReadonlyMap<string, bigint>;
@@ -44,6 +45,7 @@ export interface CheckOptions {
 export class ClusterCheck {
   record: MemberRecord;
   readonly #settings: CheckOptions;
+  readonly #warnings: ForeignWarnings;
   readonly #reported = new Map<string, bigint>();
   readonly #pending = new WeakMap<Client, Map<string, Promise<void>>>();
   readonly #comparisons = new Map<string, Promise<void>>();
@@ -53,6 +55,7 @@ export class ClusterCheck {
   constructor(record: MemberRecord, settings: CheckOptions) {
     this.record = record;
     this.#settings = settings;
+    this.#warnings = new ForeignWarnings(settings);
     this.#id = BigInt(`0x${record.clusterId}`);
   }
 
@@ -211,10 +214,12 @@ export class ClusterCheck {
   }
 
   #warnOf(endpoint: string, id: bigint): void {
-    const { name, given, warn } = this.#settings;
+    const { name, given } = this.#settings;
     // The user can do nothing about a learned address, which the next member list replaces.
     if (!hasAddress(given, endpoint)) return;
-    warn(
+    this.#warnings.add(
+      { id: this.#id, endpoints: this.record.endpoints },
+      endpoint,
       `${endpoint} belongs to cluster ${id.toString(16)}, not to ${this.#id.toString(16)}; ` +
         `remove it from context ${name}, or add the context again to use that cluster`,
     );

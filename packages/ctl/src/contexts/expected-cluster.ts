@@ -3,6 +3,7 @@ import type { ClientOptions } from "@kvorum/client";
 import type { Io } from "../io/io.ts";
 import { cacheClusterId, readCachedId } from "./cluster-id-cache.ts";
 import type { Context } from "./context-file.ts";
+import { ForeignWarnings } from "./foreign-warnings.ts";
 
 /**
  * Returns the client options that select the cluster and warn of other clusters. A context's endpoints vote in every
@@ -10,9 +11,11 @@ import type { Context } from "./context-file.ts";
  */
 export function expectedCluster(
   context: Context | undefined,
-  endpoints: readonly string[],
+  options: ClientOptions,
+  timeoutMs: number,
   io: Io,
 ): Pick<ClientOptions, "clusterId" | "onClusterId"> {
+  const { endpoints } = options;
   const cachedId = context && readCachedId(io.env, context, "all");
   const source = context === undefined ? "--endpoints" : `context ${context.name}`;
   const warned = new Set<string>();
@@ -20,6 +23,7 @@ export function expectedCluster(
     if (!warned.has(text)) io.err(`Warning: ${text}\n`);
     warned.add(text);
   };
+  const warnings = new ForeignWarnings({ options, timeoutMs, warn });
   let previousId = cachedId;
   const onClusterId: ClientOptions["onClusterId"] = (id, reported) => {
     const own = id.toString(16);
@@ -31,7 +35,9 @@ export function expectedCluster(
     previousId = id;
     const foreign = [...reported].filter(([, other]) => other !== id);
     for (const [endpoint, other] of foreign) {
-      warn(
+      warnings.add(
+        { id, endpoints },
+        endpoint,
         `${endpoint} belongs to cluster ${other.toString(16)}, not to ${own}; remove it from ${source}`,
       );
     }

@@ -44,6 +44,16 @@ export class Probe {
     return (await this.#client.cluster.memberList({ linearizable: false, timeoutMs })).members;
   }
 
+  /** Resolves to the hexadecimal IDs of the members in the backup that the cluster was restored from. */
+  async readSourceMemberIds(timeoutMs: number): Promise<readonly string[]> {
+    let ids: readonly string[] = [];
+    await this.#client.maintenance.status(this.endpoint, {
+      timeoutMs,
+      onAbout: ({ restore }) => (ids = restore?.sourceMemberIds ?? []),
+    });
+    return ids;
+  }
+
   close(): void {
     this.#client.close();
   }

@@ -326,12 +326,12 @@ async function connect(
     hasEndpointOverride && !context.isReadOnly ? guardExplicitEndpoints : guardSession;
   const writeGuard = await createGuard(contexts, baseOptions, flags, io);
   const isDiagnostic = DIAGNOSTIC_COMMANDS.includes(commandName);
-  const { endpoints } = baseOptions;
+  const timeoutMs = commandTimeoutMs(flags);
   // A diagnosis reports endpoints of other clusters by itself.
   const cluster =
-    isDiagnostic || endpoints.length === 1
+    isDiagnostic || baseOptions.endpoints.length === 1
       ? {}
-      : expectedCluster(hasEndpointOverride ? undefined : context, endpoints, io);
+      : expectedCluster(hasEndpointOverride ? undefined : context, baseOptions, timeoutMs, io);
   const route = chooseRoute(target, baseOptions, io);
   const notice = await createRemovalNotice(target, io);
   const onMembers: ClientOptions["onMembers"] = (...list) => {
@@ -344,12 +344,12 @@ async function connect(
     { ...baseOptions, ...cluster, ...route?.options, onMembers, guard: writeGuard.guard },
     {
       patienceMs: isPatient ? flags.number("dial-timeout") / MILLISECOND : undefined,
-      timeoutMs: commandTimeoutMs(flags),
+      timeoutMs,
       ...route,
     },
   ).catch((error: unknown) => explainLoginFailure(error, commandName, io));
   route?.start(client);
-  notice?.start(client, createExtra({ onWait: undefined }), commandTimeoutMs(flags));
+  notice?.start(client, createExtra({ onWait: undefined }), timeoutMs);
   if (context?.isReadOnly === true && !hasEndpointOverride) {
     await recordClusterId(context, client, io);
   }

@@ -23,6 +23,7 @@ import {
   lowerExpectation,
   meetsExpectation,
 } from "./expected-position.ts";
+import { findRestores, type ListedCluster } from "./find-restores.ts";
 import type { Clients, MemberStatus, SnapshotSource } from "./probe-endpoint.ts";
 import { receiveSnapshot } from "./receive-snapshot.ts";
 import { type SnapshotDestination, SnapshotWriter } from "./snapshot-writer.ts";
@@ -79,7 +80,7 @@ export interface DownloadOptions {
   readonly onWarning: (text: string) => void;
 }
 
-type DownloadSession = Clients & Pick<Session, "endpoints">;
+type DownloadSession = Clients & Pick<Session, "endpoints" | "openProbe">;
 
 interface Incoming {
   readonly chunks: AsyncIterable<Uint8Array>;
@@ -135,9 +136,9 @@ class Download {
   }
 
   async run(): Promise<DownloadedSnapshot> {
-    const clusterId = await this.#findClusterId();
+    const cluster = await this.#findCluster();
     for (;;) {
-      const source = await this.#choose(clusterId);
+      const source = await this.#choose(cluster);
       // The cluster has a quorum, so a member without one has old data.
       this.#requiresQuorum ||= source.read !== undefined;
       try {
@@ -165,15 +166,19 @@ class Download {
   }
 
   /** Asks the client, because calls to a named endpoint bypass its check of the cluster. */
-  async #findClusterId(): Promise<string | undefined> {
+  async #findCluster(): Promise<ListedCluster | undefined> {
     const { client, endpoints } = this.#session;
     if (endpoints.length === 1) return undefined;
     const options = { signal: this.#signal, timeoutMs: this.#limit(this.#stallMs) };
-    const { header } = await client.cluster.memberList({ ...options, linearizable: false });
-    return header?.clusterId.toString(16);
+    const { header, members } = await client.cluster.memberList({
+      ...options,
+      linearizable: false,
+    });
+    return header && { id: header.clusterId, members };
   }
 
-  async #choose(clusterId: string | undefined): Promise<SnapshotSource> {
+  async #choose(cluster: ListedCluster | undefined): Promise<SnapshotSource> {
+    const clusterId = cluster?.id.toString(16);
     const isOwn = (status: MemberStatus): boolean =>
       clusterId === undefined || status.clusterId === clusterId;
     const survey = await surveySources(this.#session, this.#untried(), isOwn, {
@@ -181,9 +186,16 @@ class Download {
       stallMs: this.#limit(this.#stallMs),
       confirmMs: this.#limit(2 * CONFIRM_MS) / 2,
     });
+    const restores = await findRestores(this.#session, cluster, survey, this.#limit(this.#stallMs));
+    const [conflict] = restores.values();
+    // The quorum of a cluster that may have been replaced does not confirm that its data is current.
+    if (conflict !== undefined && this.#options.requiresQuorum)
+      throw new Error(`nothing was saved, because ${conflict}`);
     const foreign = survey.sources.filter(({ status }) => !isOwn(status));
     for (const { endpoint, status } of foreign) {
-      const text = `${endpoint} belongs to cluster ${status.clusterId}, not to ${clusterId}; list the endpoints of one cluster`;
+      const text =
+        restores.get(endpoint) ??
+        `${endpoint} belongs to cluster ${status.clusterId}, not to ${clusterId}; list the endpoints of one cluster`;
       if (2 * foreign.length >= this.#session.endpoints.length) throw new Error(text);
       this.#failures.set(endpoint, new SourceError(text));
       this.#options.onWarning(text);
