@@ -345,3 +345,20 @@ test("a save suggests --data-dir for a stopped member, but not for an untrusted 
   await site.kill("prod");
   assert.match(await save(PROD), /use --data-dir/);
 });
+
+test("a restored member is recognized before its first quorum", async (t) => {
+  const site = await Site.create(t, "http");
+  await site.bootstrap(3);
+  await site.kill("old0");
+  const all = site.endpoints(0, 1, 2);
+  const job = ["snapshot", "save", "job.db", "--require-quorum", all];
+  await site.out(...job);
+  const peers = [0, 1, 2].map((i) => `old${i}=${site.peerUrl(i)}`).join();
+  const member = [`--initial-cluster=${peers}`, `--initial-advertise-peer-urls=${site.peerUrl(0)}`];
+  const restore = ["snapshot", "restore", "b.db", "--auto-bump", "--name=old0", "--data-dir=new"];
+  await site.out(...restore, ...member);
+  site.spawn("new", 0, ["--name=old0"]);
+  await site.waitForFinding(all, /two clusters are running/);
+  assert.doesNotMatch((await site.run("kvorumctl", ["status", all])).stdout, /member replace/);
+  await assert.rejects(site.out(...job), /nothing was saved, because two clusters/);
+});

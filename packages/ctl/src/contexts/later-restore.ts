@@ -45,8 +45,12 @@ export async function describeLaterRestore(
   endpoint: string,
 ): Promise<string | undefined> {
   if (!(await isRestoreOf(cluster, endpoint).catch(() => false))) return undefined;
+  return formatLaterRestore(cluster.id, endpoint);
+}
+
+export function formatLaterRestore(olderId: bigint, endpoint: string): string {
   return (
-    `two clusters are running: ${endpoint} serves a restored cluster, and cluster ${cluster.id.toString(16)} ` +
+    `two clusters are running: ${endpoint} serves a restored cluster, and cluster ${olderId.toString(16)} ` +
     `is older; for details: ${kvorumctl("status").toString()}`
   );
 }

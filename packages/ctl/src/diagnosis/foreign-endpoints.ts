@@ -31,7 +31,19 @@ export function startForeignSurvey({ openProbe, client, endpoints, call }: Sessi
         ]);
         const name = members?.find(({ ID }) => ID === memberId)?.name;
         const isEtcd = status && view.about === undefined;
-        return [{ endpoint, clusterId, memberId, raftTerm, name, isEtcd, isFormer: !view }];
+        const sourceMemberIds = view?.about?.restore?.sourceMemberIds;
+        return [
+          {
+            endpoint,
+            clusterId,
+            memberId,
+            raftTerm,
+            name,
+            isEtcd,
+            isFormer: !view,
+            sourceMemberIds,
+          },
+        ];
       } catch {
         return [];
       } finally {

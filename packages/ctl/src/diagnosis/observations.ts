@@ -166,6 +166,8 @@ export interface ForeignEndpoint {
   readonly isEtcd?: boolean | undefined;
   /** True for an endpoint of the context that no member of the examined cluster advertises any more. */
   readonly isFormer?: boolean;
+  /** The members in the backup that its cluster was restored from. */
+  readonly sourceMemberIds?: readonly string[] | undefined;
 }
 
 /** Critical if a member's records differ from etcd's, and a warning if they could not be compared. */

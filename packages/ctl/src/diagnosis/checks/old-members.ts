@@ -5,6 +5,7 @@ import { kvorumctl } from "../../advice/suggested-command.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
 import { type ClusterState, type ForeignEndpoint, responsiveMembers } from "../observations.ts";
+import { isPendingRestore } from "../pending-restore.ts";
 
 export const oldMembers: Check = {
   name: "old-members",
@@ -23,8 +24,12 @@ function getTerm(state: ClusterState): number {
 /** The examined cluster may be production, so this finding never advises stopping its members. */
 export function findLaterRestore(state: ClusterState): Finding[] {
   const term = getTerm(state);
+  const ids = state.members.map(({ id }) => id);
   const later = (state.foreignEndpoints ?? []).filter(
-    ({ raftTerm, isFormer }) => term > 0 && isFormer !== true && isLaterRestore(raftTerm, term),
+    ({ raftTerm, isFormer, sourceMemberIds }) =>
+      term > 0 &&
+      isFormer !== true &&
+      (isLaterRestore(raftTerm, term) || isPendingRestore(raftTerm, sourceMemberIds, ids)),
   );
   const [first] = later;
   if (first === undefined) return [];

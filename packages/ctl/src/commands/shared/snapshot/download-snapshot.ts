@@ -23,7 +23,7 @@ import {
   lowerExpectation,
   meetsExpectation,
 } from "./expected-position.ts";
-import { findRestores, type ListedCluster } from "./find-restores.ts";
+import { findRestores, findStartingRestore, type ListedCluster } from "./find-restores.ts";
 import type { Clients, MemberStatus, SnapshotSource } from "./probe-endpoint.ts";
 import { receiveSnapshot } from "./receive-snapshot.ts";
 import { type SnapshotDestination, SnapshotWriter } from "./snapshot-writer.ts";
@@ -80,7 +80,7 @@ export interface DownloadOptions {
   readonly onWarning: (text: string) => void;
 }
 
-type DownloadSession = Clients & Pick<Session, "endpoints" | "openProbe">;
+type DownloadSession = Clients & Pick<Session, "endpoints" | "flags" | "openProbe">;
 
 interface Incoming {
   readonly chunks: AsyncIterable<Uint8Array>;
@@ -90,6 +90,7 @@ interface Incoming {
 
 const STALL_MS = 30_000;
 const CONFIRM_MS = 5000;
+const REPORT_MS_MIN = 1000;
 /** Consecutive calls reach the members behind a proxy in turn. Other calls in between could always skip the same ones. */
 const CALLS_PER_ROUND = 4;
 const ROUNDS = 4;
@@ -174,23 +175,29 @@ class Download {
       ...options,
       linearizable: false,
     });
-    return header && { id: header.clusterId, members };
+    return header && { id: header.clusterId, raftTerm: header.raftTerm, members };
   }
 
   async #choose(cluster: ListedCluster | undefined): Promise<SnapshotSource> {
     const clusterId = cluster?.id.toString(16);
     const isOwn = (status: MemberStatus): boolean =>
       clusterId === undefined || status.clusterId === clusterId;
+    const startMs = performance.now();
     const survey = await surveySources(this.#session, this.#untried(), isOwn, {
       signal: this.#signal,
       stallMs: this.#limit(this.#stallMs),
       confirmMs: this.#limit(2 * CONFIRM_MS) / 2,
     });
     const restores = await findRestores(this.#session, cluster, survey, this.#limit(this.#stallMs));
-    const [conflict] = restores.values();
     // The quorum of a cluster that may have been replaced does not confirm that its data is current.
-    if (conflict !== undefined && this.#options.requiresQuorum)
-      throw new Error(`nothing was saved, because ${conflict}`);
+    if (this.#options.requiresQuorum && survey.sources.some(({ read }) => read !== undefined)) {
+      // The time so far scales the wait with the distance. A silent host must leave time for the download.
+      const waitMs = this.#limit(4 * Math.max(REPORT_MS_MIN, performance.now() - startMs)) / 4;
+      const conflict =
+        [...restores.values()][0] ??
+        (await findStartingRestore(this.#session, cluster, survey, waitMs));
+      if (conflict !== undefined) throw new Error(`nothing was saved, because ${conflict}`);
+    }
     const foreign = survey.sources.filter(({ status }) => !isOwn(status));
     for (const { endpoint, status } of foreign) {
       const text =
