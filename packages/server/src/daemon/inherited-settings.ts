@@ -172,7 +172,9 @@ export class InheritedSettings implements LocalSettings {
   }
 
   async #verify(settings: JoinedSettings): Promise<void> {
-    const readSaved = (): Uint8Array => Buffer.from(JSON.stringify(settings));
+    const settingsPath = joinedFilePath(this.#config.dataDir);
+    const readSaved = (path: string): Uint8Array | undefined =>
+      path === settingsPath ? Buffer.from(JSON.stringify(settings)) : this.#input.readSaved(path);
     const config = requireConfig({ ...this.#input, readSaved });
     const { checkFiles } = await import("../lifecycle/join/joiner/joiner-flags.ts");
     await checkFiles(config, this.#env.fs);
