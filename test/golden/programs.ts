@@ -1,13 +1,22 @@
 /** Runs the two CLIs as subprocesses. kvorumctl can also run in-process, which is much faster. */
+import { AsyncLocalStorage } from "node:async_hooks";
 import type { ChildProcess } from "node:child_process";
 import { Readable } from "node:stream";
 import type { Io } from "../../packages/ctl/src/io/io.ts";
 import { unstyled } from "../../packages/ctl/src/io/style.ts";
+import {
+  type InvocationScope,
+  setScopeSource,
+} from "../../packages/ctl/src/advice/invocation-scope.ts";
 import { run } from "../../packages/ctl/src/run.ts";
 import { minimalEnv, startCommand } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import type { CommandLine } from "./scenario.ts";
+
+/** Scenarios run concurrently, and a suggested command must name its own scenario's endpoint. */
+const scopes = new AsyncLocalStorage<InvocationScope>();
+setScopeSource(() => scopes.getStore());
 
 export interface Outcome {
   readonly stdout: Buffer;
@@ -133,7 +142,7 @@ export async function runInProcess(
   const timeout = new Promise<string>((resolve) => {
     timer = setTimeout(() => resolve("timed out"), TIMEOUT_MS);
   });
-  const exit = await Promise.race([run(io, name), timeout]);
+  const exit = await Promise.race([scopes.run({}, () => run(io, name)), timeout]);
   clearTimeout(timer);
   return { stdout: Buffer.concat(io.stdout), stderr: Buffer.concat(io.stderr), exit };
 }
