@@ -395,12 +395,13 @@ function anchorsOf(page: string): string[] {
   );
 }
 
-test("documents have one title and no dead link", () => {
+test("documents have one title, and no dead link or conflict marker", () => {
   const violations: string[] = [];
   for (const file of listFiles(root, /\.md$/)) {
     const text = readFileSync(file, "utf8").replaceAll(/```[\s\S]*?```/g, "");
     const titles = text.match(/^# /gm)?.length ?? 0;
     if (titles !== 1) violations.push(`${relativePath(file)}: ${titles} titles (#), expected one`);
+    if (/^[<>]{7} /m.test(text)) violations.push(`${relativePath(file)}: conflict marker`);
     for (const [, link = ""] of text.matchAll(/\]\(([^)\s]+)\)/g)) {
       const [path = "", anchor] = link.split("#");
       if (/^[a-z]+:/.test(path)) continue;
