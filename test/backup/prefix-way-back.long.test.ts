@@ -65,7 +65,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
   });
 }
 
-test("a prefix that the backup lacks causes a warning, and the way back outlasts a compaction", async (t) => {
+test("a prefix that the backup lacks causes a warning, and the way back survives a compaction", async (t) => {
   const { client, ctl, file, write, read, restore } = await start(t, "kvorum");
   await ctl.out("snapshot", "save", file);
   await write("/new/", { a: "1", b: "2" });

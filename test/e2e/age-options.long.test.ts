@@ -21,7 +21,7 @@ import { releasedBuild } from "../upgrade/released-build.ts";
 import { RELEASES } from "../upgrade/releases.ts";
 import { ManagedCluster } from "./managed-cluster.ts";
 
-const PATIENT = { timeoutMs: 60_000 };
+const LONG_TIMEOUT = { timeoutMs: 60_000 };
 const host = await InitHost.create();
 const at = (name: string): string => join(host.dir, name);
 const read = (name: string): Buffer => fs.readFileSync(at(name));
@@ -43,7 +43,11 @@ const identities = ({ identityFile }: AgeKeyFiles, flag = "identity"): string[] 
 
 async function checkArchive(key: AgeKeyFiles, directory: string): Promise<void> {
   const verify = ["backup", "verify", `--from=${directory}`, ...identities(key)];
-  await waitFor(async () => (await host.run("kvorumctl", verify)).code === 0, "a backup", PATIENT);
+  await waitFor(
+    async () => (await host.run("kvorumctl", verify)).code === 0,
+    "a backup",
+    LONG_TIMEOUT,
+  );
   const name = fs
     .readdirSync(directory, { recursive: true, encoding: "utf8" })
     .find((path) => path.endsWith(".age"));
@@ -261,6 +265,6 @@ test("members of 0.6.0 get only the recipients that they can parse", { skip }, a
   await waitFor(
     async () => (await cluster.ctl("cert", "issue", "root")).code === 0,
     "a signer",
-    PATIENT,
+    LONG_TIMEOUT,
   );
 });

@@ -10,7 +10,7 @@ import type { OperatorHost } from "../harness/operator-host.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { ManagedCluster } from "./managed-cluster.ts";
 
-const PATIENT = { timeoutMs: 90_000 };
+const LONG_TIMEOUT = { timeoutMs: 90_000 };
 const SHORT_TTL = "--member-cert-ttl=15s";
 const KEY_FILE = "joined/authority-key-file.pem";
 const { identity, recipient } = await createAgeKey();
@@ -53,7 +53,7 @@ async function expire(cluster: ManagedCluster, survivors: readonly string[]): Pr
   await waitFor(
     () => survivors.every((name) => expiry(cluster, name) + 1000 < Date.now()),
     "expiry",
-    PATIENT,
+    LONG_TIMEOUT,
   );
   for (const name of survivors) cluster.spawn(name, [`--data-dir=${name}`]);
   for (const name of survivors) await cluster.waitForLog(name, /became follower/);
@@ -62,7 +62,7 @@ async function expire(cluster: ManagedCluster, survivors: readonly string[]): Pr
 async function waitForData(cluster: ManagedCluster, ...flags: string[]): Promise<void> {
   const hasData = async () =>
     /kept/.test((await cluster.ctl("get", "after-the-backup", ...flags)).stdout);
-  await waitFor(hasData, "the data", PATIENT);
+  await waitFor(hasData, "the data", LONG_TIMEOUT);
 }
 
 test("expired survivors of a restored cluster come back in place, and so does the admin", async (t) => {
@@ -82,7 +82,7 @@ test("expired survivors of a restored cluster come back in place, and so does th
   await waitForData(cluster);
   assert.match(await cluster.out(...restoreCa("m2")), /^m2 is already a signer/);
   const renewed = expiry(cluster, "m3");
-  await waitFor(() => expiry(cluster, "m3") > renewed, "the next renewal", PATIENT);
+  await waitFor(() => expiry(cluster, "m3") > renewed, "the next renewal", LONG_TIMEOUT);
   assert.match(readCertificate(cluster, "m3").subjectAltName ?? "", /urn:kvorum:restored:/);
   await cluster.out("member", "remove", "m1");
   assert.match(await cluster.out("cert", "add-signer", "m3"), /m3 is now a signer/);
@@ -135,7 +135,7 @@ test("only a backup with the current CA is accepted, during a rotation and after
   await waitFor(
     async () => (await cluster.ctl("member", "remove", "m1")).code === 0,
     "the removal",
-    PATIENT,
+    LONG_TIMEOUT,
   );
   await cluster.out("cert", "rotate-ca", "--finish", "--force");
   await refuse("ca.age", /is outdated/);

@@ -192,7 +192,7 @@ export class Daemon {
       "local-member-id": formatId(member.identity.memberId),
       "cluster-id": formatId(member.identity.clusterId),
     });
-    // The records of the original CA must outlast a rehearsal's temporary one.
+    // A rehearsal's temporary CA must not replace the records of the original one.
     if (this.#options.isRehearsal !== true) tls.pki?.recordTrust();
     this.#clients.serve();
     this.#rootResets = serveRootPasswordResets(member, env, this.#audit);

@@ -196,7 +196,7 @@ async function inspectReplay(
   await rehearsal?.inspect?.(() => writeSpool(path, chunks, rehearsal.space).then(() => path));
 }
 
-/** The snapshot job may replace or delete the file between two reads. On Linux, `use` gets a path that outlasts that. */
+/** The snapshot job may replace or delete the file between two reads. On Linux, `use` gets a path that stays valid. */
 async function withPinnedFile<T>(path: string, use: (path: string) => Promise<T>): Promise<T> {
   const file = await open(path);
   const pinned = `/proc/self/fd/${file.fd}`;

@@ -1,6 +1,6 @@
 /**
  * Finds the files in a directory that a new snapshot descends from, where no origin ID tells. The result goes into the new
- * file, so the next run compares only that one, and a verdict outlasts the compaction of the records that it rests on.
+ * file, so the next run compares only that one, and a verdict survives the compaction of the records that it rests on.
  */
 import { randomBytes } from "node:crypto";
 import type { SnapshotAncestors, SnapshotProvenance } from "@kvorum/proto";
