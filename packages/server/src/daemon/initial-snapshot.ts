@@ -2,11 +2,10 @@
 import { createReadStream } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { pipeline, Readable } from "node:stream";
+import { Readable } from "node:stream";
 import { finished } from "node:stream/promises";
-import { createGunzip } from "node:zlib";
-import { isAgeFile } from "../backup/format/age-armor.ts";
-import { decryptFile, peekStream } from "../backup/format/age-file.ts";
+import { isEncoded, toPlainSnapshot } from "../backup/format/encoded-snapshot.ts";
+import { peekStream } from "../backup/format/age-file.ts";
 import { readIdentityFiles } from "../backup/format/age-identities.ts";
 import { createDecryptor } from "../backup/format/age.ts";
 import type { FlagValues } from "../config/flags/flags.ts";
@@ -15,8 +14,6 @@ const FLAG = "initial-restore-identity-file";
 
 /** The source is checked before it is restored, but a pipe can be read only once. */
 const IDENTITIES = new WeakMap<FlagValues, string | undefined>();
-
-const isGzip = (head: Buffer): boolean => head.toString("hex", 0, 2) === "1f8b";
 
 export async function readRestoreIdentities(flags: FlagValues): Promise<string | undefined> {
   if (!IDENTITIES.has(flags))
@@ -38,11 +35,8 @@ async function decodeSnapshot(
   try {
     // The caller's reader of plain files reports an unreadable one.
     const raw = await peekStream(stream).catch(() => undefined);
-    if (raw === undefined || !(isAgeFile(raw.head) || isGzip(raw.head))) return false;
-    const { head, chunks } = await peekStream(
-      decryptFile(raw.chunks, { name: path, flag: FLAG, getDecryptor }),
-    );
-    await consume(isGzip(head) ? pipeline(chunks, createGunzip(), () => undefined) : chunks);
+    if (raw === undefined || !isEncoded(raw.head)) return false;
+    await consume(await toPlainSnapshot(raw.chunks, { name: path, flag: FLAG, getDecryptor }));
     return true;
   } finally {
     stream.destroy();

@@ -2,12 +2,10 @@
 import { createReadStream } from "node:fs";
 import { readdir, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { pipeline } from "node:stream";
 import { pathToFileURL } from "node:url";
-import { createGunzip } from "node:zlib";
 import type { FreeSpaceGuard } from "@kvorum/proto/disk";
-import { isAgeFile } from "../backup/format/age-armor.ts";
-import { decryptFile, type PeekedStream, peekStream } from "../backup/format/age-file.ts";
+import { isEncoded, toPlainSnapshot } from "../backup/format/encoded-snapshot.ts";
+import { type PeekedStream, peekStream } from "../backup/format/age-file.ts";
 import type { Decryptor } from "../backup/format/cipher.ts";
 import { TIMELINES } from "../backup/format/layout.ts";
 import { ObjectStoreError } from "../backup/store/object-store.ts";
@@ -39,8 +37,6 @@ export interface SourceOptions {
   readonly warn: (message: string) => void;
 }
 
-const isGzip = (head: Buffer): boolean => head.toString("hex", 0, 2) === "1f8b";
-
 export function openRestoreSource(
   location: string,
   options: SourceOptions,
@@ -61,8 +57,7 @@ async function openPath(path: string, options: SourceOptions): Promise<RestoreSo
     const input = await peekStream(stream).catch((error: unknown) => {
       throw unreadableError("restore", path, error);
     });
-    const isPlain = !isAgeFile(input.head) && !isGzip(input.head);
-    if (isPlain && stats.isFile()) return { kind: "snapshot", name: path, path };
+    if (!isEncoded(input.head) && stats.isFile()) return { kind: "snapshot", name: path, path };
     return await spool(path, input, options);
   } finally {
     stream.destroy();
@@ -139,11 +134,7 @@ async function spool(
   const { decryptor, spoolPath: path } = options;
   const getDecryptor = () => Promise.resolve(decryptor);
   try {
-    const decrypted = await peekStream(decryptFile(input.chunks, { name, getDecryptor }));
-    let { chunks } = decrypted;
-    if (isGzip(decrypted.head)) {
-      chunks = pipeline(chunks, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined);
-    }
+    const chunks = await toPlainSnapshot(input.chunks, { name, getDecryptor });
     await writeSpool(path, chunks, options.space);
   } catch (error) {
     throw explainDecoding(name, error);

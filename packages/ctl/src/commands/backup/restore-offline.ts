@@ -11,7 +11,7 @@ import { withProgressBar } from "../../io/progress.ts";
 import { withWorkDirectory } from "../../io/work-directory.ts";
 import type { Listing } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
-import type { DataDirTarget } from "../shared/restore/restore-options.ts";
+import { type DataDirTarget, memberNames } from "../shared/restore/restore-options.ts";
 import { resultListing } from "../shared/result-listing.ts";
 import { checkDataDir, checkOutputFile } from "./check-destination.ts";
 import {
@@ -52,13 +52,12 @@ function nextSteps({ name, dataDir, walDir, initialCluster }: DataDirTarget): st
   const wal = walDir === "" ? "" : ` --wal-dir ${shellQuote(walDir)}`;
   // The invocation's context and the current one belong to the cluster that wrote the archive.
   const restored = { endpoints: "RESTORED_MEMBER_URL" };
-  const names = new Set(initialCluster.split(",").map((member) => member.split("=")[0]));
   return [
     'For a cluster with TLS, run "kvorum init" on this directory before its first start.',
     'To keep the CA and the client certificates, use "kvorum init --restore" instead.',
     "Next, start the member with its usual flags, but a copy without --backup-to:",
     `  kvorum --name ${shellQuote(name)} --data-dir ${shellQuote(dataDir)}${wal}`,
-    ...(names.size > 1
+    ...(memberNames({ initialCluster }).length > 1
       ? [
           "Restore the other members of --initial-cluster with the same --timeline and --to revision.",
         ]
