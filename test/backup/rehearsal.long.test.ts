@@ -9,6 +9,7 @@ import { after, before, test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { lowDiskBytes, measureDisk } from "../../packages/proto/src/disk/disk-space.ts";
 import { createEncryptor } from "../../packages/server/src/backup/format/age.ts";
+import { parseLogName } from "../../packages/server/src/backup/format/layout.ts";
 import { goTools } from "../harness/go-tools.ts";
 import { InitHost } from "../harness/init-host.ts";
 import type { Member } from "../harness/member.ts";
@@ -117,7 +118,11 @@ test("an archive is only read, and a missing object fails unless the point prece
   fs.cpSync(at("archive"), at("damaged"), { recursive: true });
   fs.rmSync(at(`damaged/${logs.at(-2)}`));
   await host.refuses(["damaged", IDENTITY], /missing/);
-  assert.match(String((await host.report("damaged", IDENTITY, "--to=2"))["warnings"]), /missing/);
+  // The archiver may have merged objects, so only their names say which revisions precede the missing one.
+  const intact = parseLogName(logs.at(-3) ?? "", 0)?.revision ?? 1;
+  const { revision, warnings } = await host.report("damaged", IDENTITY, `--to=${intact}`);
+  assert.equal(revision, intact);
+  assert.match(String(warnings), /missing/);
 });
 
 test("bad input fails with one line", async () => {
