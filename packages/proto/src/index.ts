@@ -11,6 +11,7 @@ export * from "./error-class.ts";
 export * from "./error-codes.ts";
 export * from "./etcd-error.ts";
 export * from "./failover-metadata.ts";
+export * from "./write-id.ts";
 export * from "./gen/index.ts";
 export * from "./grpc-status.ts";
 export * from "./looks-like-flag.ts";
