@@ -8,9 +8,9 @@ import {
 } from "@kvorum/proto";
 import { NO_RESPONSE } from "../diagnostics/errors.ts";
 
-// grpc-js itself retries calls that a server rejected before processing them. The only other unsent calls are those
-// that had no connection, which fail with these messages.
-const NOT_SENT = /^(No connection established|Name resolution failed|Channel closed before call)/;
+// grpc-js uses these messages for a call that had no connection, or that a GOAWAY or REFUSED_STREAM rejected.
+const NOT_SENT =
+  /^(No connection established|Name resolution failed|Channel closed before call|Stream refused by server)/;
 
 /** The response was lost after the server had processed the request, although the status code does not say so. */
 const RESPONSE_LOST =

@@ -1,4 +1,7 @@
-/** A grpc-js channel to one endpoint: its route, credentials, state and sockets. */
+/**
+ * A grpc-js channel that is limited to one HTTP/2 connection. grpc-js would reconnect and move calls to the new
+ * connection, which may lead to another server than the one that the caller has checked.
+ */
 import { isIP, type Socket } from "node:net";
 import { type ConnectionOptions, createSecureContext } from "node:tls";
 import type { ChannelCredentials, Client } from "@grpc/grpc-js";
@@ -21,6 +24,7 @@ export class Channel {
   /** Sockets in their TLS or HTTP/2 handshake, which grpc-js leaves open when it closes a channel. */
   readonly #handshaking = new Set<Socket>();
   #socket: Socket | undefined;
+  #readyAt: number | undefined;
   #isClosed = false;
 
   constructor(grpc: GrpcJs, endpoint: Endpoint, options: TransportOptions, onChange: () => void) {
@@ -47,6 +51,11 @@ export class Channel {
     return this.#isClosed;
   }
 
+  /** The time since the channel became ready, or 0. */
+  get ageMs(): number {
+    return this.#readyAt === undefined ? 0 : performance.now() - this.#readyAt;
+  }
+
   get bytesRead(): number {
     return this.#socket?.bytesRead ?? 0;
   }
@@ -65,6 +74,7 @@ export class Channel {
   #addSocket(socket: Socket): void {
     // On an error, grpc-js destroys the socket.
     if (this.#isClosed) throw new Error("the channel is closed");
+    if (this.#readyAt !== undefined) throw new Error("the channel has a connection");
     this.#socket = socket;
     this.#handshaking.add(socket);
     socket.once("close", () => this.#handshaking.delete(socket));
@@ -78,7 +88,14 @@ export class Channel {
 
   #watchState(onChange: () => void): void {
     this.client.getChannel().watchConnectivityState(this.#state(), Infinity, () => {
-      if (this.isReady) this.#handshaking.clear();
+      if (this.isReady) {
+        this.#readyAt ??= performance.now();
+        this.#handshaking.clear();
+      } else if (this.#readyAt !== undefined && !this.#isClosed) {
+        this.#isClosed = true;
+        // grpc-js is in the middle of a state change, whose remaining steps would reopen a closed channel.
+        setImmediate(() => this.client.close());
+      }
       onChange();
       if (!this.#isClosed) this.#watchState(onChange);
     });

@@ -22,6 +22,9 @@ const API_VERSION = "3.7";
 const HEDGE_INITIAL_MS = 2000;
 /** The time that gRPC's connection backoff protocol gives an attempt. */
 const HEDGE_MS_MAX = 20_000;
+/** Connections that end sooner than this are reopened with a backoff, from the second in a row. */
+const STABLE_MS = 1000;
+const REOPEN_INITIAL_MS = 25;
 /** How long a diagnosis is cached. */
 const FAILURE_CACHE_MS = 1000;
 /** Pings and probes add up to less than this. */
@@ -49,6 +52,10 @@ export class Connection {
   readonly #options: TransportOptions;
   readonly #listeners = new Set<() => void>();
   readonly #hedgeBackoff = new Backoff(HEDGE_INITIAL_MS, HEDGE_MS_MAX);
+  readonly #reopenBackoff = new Backoff(REOPEN_INITIAL_MS, STABLE_MS);
+  #reopenAt = 0;
+  #wasStable = true;
+  #isClosed = false;
   #channel: Channel;
   /** Replaces `#channel` if it is ready first. */
   #hedge: Channel | undefined;
@@ -74,7 +81,7 @@ export class Connection {
   }
 
   get isClosed(): boolean {
-    return this.#channel.isClosed;
+    return this.#isClosed;
   }
 
   /** The bytes received on the current socket, which show progress within a large response. */
@@ -103,8 +110,16 @@ export class Connection {
       this.#hedge?.close();
       this.#hedge = this.#openChannel();
     }
+    if (now < this.#reopenAt) return;
     this.#channel.connect();
     this.#hedge?.connect();
+  }
+
+  /** Replaces a ready connection, since a new one may lead to another member. Calls that have started may finish. */
+  reconnect(): void {
+    if (!this.isReady) return;
+    this.#channel.close();
+    this.connect();
   }
 
   /** Calls `listener` whenever `isReady` or `hasFailed` may have changed. Returns a function that removes it. */
@@ -120,8 +135,9 @@ export class Connection {
     { scope, renewalMs = 0, onHeaders }: UnaryScope,
   ): Promise<Response> {
     const isRenewable = renewalMs > 0 && renewalMs <= TIMER_MS_MAX;
+    const channel = this.#channel;
     return new Promise((resolve, reject) => {
-      const call = this.#channel.client.makeUnaryRequest(
+      const call = channel.client.makeUnaryRequest(
         method.path,
         method.requestType.encode,
         method.responseType.decode,
@@ -140,9 +156,9 @@ export class Connection {
       );
       if (onHeaders !== undefined) call.on("metadata", onHeaders);
       const unsubscribe = scope.onAbort(() => call.cancel());
-      const expireAfter = (ms: number, bytesBefore = this.bytesRead): NodeJS.Timeout =>
+      const expireAfter = (ms: number, bytesBefore = channel.bytesRead): NodeJS.Timeout =>
         setTimeout(() => {
-          if (this.bytesRead - bytesBefore >= PROGRESS_BYTES_MIN) {
+          if (channel.bytesRead - bytesBefore >= PROGRESS_BYTES_MIN) {
             timer = expireAfter(renewalMs);
           } else {
             reject(EtcdError.from(EtcdErrors.contextDeadlineExceeded));
@@ -228,6 +244,7 @@ export class Connection {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#channel.close();
     this.#hedge?.close();
   }
@@ -258,7 +275,16 @@ export class Connection {
     return new Channel(this.#grpc, this.endpoint, this.#options, () => this.#onChannelChange());
   }
 
+  #replaceChannel(): void {
+    const isStable = this.#channel.ageMs >= STABLE_MS;
+    if (isStable) this.#reopenBackoff.reset();
+    else if (!this.#wasStable) this.#reopenAt = performance.now() + this.#reopenBackoff.nextMs();
+    this.#wasStable = isStable;
+    this.#channel = this.#openChannel();
+  }
+
   #onChannelChange(): void {
+    if (this.#channel.isClosed && !this.#isClosed) this.#replaceChannel();
     if (!this.isReady && this.#hedge?.isReady === true) {
       [this.#channel, this.#hedge] = [this.#hedge, this.#channel];
     }
