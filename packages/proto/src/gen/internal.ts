@@ -178,7 +178,7 @@ export interface InternalRaftRequest {
   /** Not in etcd, and unknown before release 0.3.0. */
   backup: BackupChange | undefined;
   liveRestore: RestoreRequest | undefined;
-  /** Stands for an entry of etcd that changes nothing, such as a read. */
+  /** Stands for an entry of etcd that changes nothing, such as a read, or for a write that the leader has declined. */
   noop: EmptyResponse | undefined;
   /** Accompanies `compaction` if it is an early one: "quota" or "memory". Ignored before release 0.7.0. */
   earlyCompactionCause: string;

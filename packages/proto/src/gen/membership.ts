@@ -140,6 +140,8 @@ export interface ClusterMemberAttrSetRequest {
    * that was added just before must be able to apply the entry.
    */
   finalizedMembers: bigint[];
+  /** Set by a member that has no epoch of write IDs. All members start one with this entry. Unknown before release 0.7.0. */
+  startsWriteEpoch: boolean;
 }
 
 export const ClusterMemberAttrSetRequest: MessageType<ClusterMemberAttrSetRequest> = {
@@ -156,6 +158,7 @@ export const ClusterMemberAttrSetRequest: MessageType<ClusterMemberAttrSetReques
     { name: "capabilities", localName: "capabilities", number: 4, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "restarts_log_hash", localName: "restartsLogHash", number: 5, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "finalized_members", localName: "finalizedMembers", number: 6, kind: "uint64", repeated: true, bigint: true, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "starts_write_epoch", localName: "startsWriteEpoch", number: 7, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -167,6 +170,7 @@ function emptyClusterMemberAttrSetRequest(): ClusterMemberAttrSetRequest {
     capabilities: [],
     restartsLogHash: false,
     finalizedMembers: [],
+    startsWriteEpoch: false,
   };
 }
 
@@ -181,6 +185,7 @@ function createClusterMemberAttrSetRequest(init?: Partial<ClusterMemberAttrSetRe
     capabilities: init.capabilities ?? [],
     restartsLogHash: init.restartsLogHash ?? false,
     finalizedMembers: init.finalizedMembers ?? [],
+    startsWriteEpoch: init.startsWriteEpoch ?? false,
   };
 }
 
@@ -216,6 +221,10 @@ function writeClusterMemberAttrSetRequest(m: ClusterMemberAttrSetRequest, w: Bin
     }
     w.join(mark);
   }
+  if (m.startsWriteEpoch) {
+    w.byte(56);
+    w.bool(m.startsWriteEpoch);
+  }
 }
 
 function readClusterMemberAttrSetRequest(r: BinaryReader, end: number, target?: ClusterMemberAttrSetRequest): ClusterMemberAttrSetRequest {
@@ -250,6 +259,9 @@ function readClusterMemberAttrSetRequest(r: BinaryReader, end: number, target?: 
         r.expectEnd(last);
         break;
       }
+      case 56:
+        m.startsWriteEpoch = r.bool();
+        break;
       default:
         r.skip(tag);
     }

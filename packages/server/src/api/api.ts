@@ -17,6 +17,7 @@ import { leaseMethods } from "./lease.ts";
 import { maintenanceMethods } from "./maintenance.ts";
 import { requestLog } from "./request-log.ts";
 import { watchMethods } from "./watch.ts";
+import { writeIdGuard } from "./write-ids.ts";
 
 export interface ApiOptions {
   readonly member: MemberInterface;
@@ -69,6 +70,7 @@ export function createApi(options: ApiOptions): Api {
       clientVersionGuard,
       leaderGuard(member),
       failoverGuard(member),
+      writeIdGuard(member, methods),
       callMemory(),
     ],
     errorToStatus: (error) => errorToStatus(error, options),

@@ -2,7 +2,7 @@
  * Method wrappers whose handlers receive a member scoped to the caller's credentials. A connection's simple
  * reads share one scoped member for as long as their credentials are the same. A write's scope also has its call.
  */
-import { findMethod } from "@kvorum/proto";
+import { findMethod, takesWriteId } from "@kvorum/proto";
 import { checkNotCanceled } from "../lib/call-state.ts";
 import type { AsyncResult } from "../lib/reply.ts";
 import type { Credentials, MemberInterface, CallMeter } from "../member/interfaces.ts";
@@ -16,6 +16,7 @@ import {
   type UnaryMethod,
 } from "../rpc/service.ts";
 import { ResponseHeaders, type WithHeader } from "./response-headers.ts";
+import { withWriteId } from "./write-ids.ts";
 
 const BEARER_PREFIX = "Bearer ";
 /** Metadata set by the gRPC gateway. The gateway's certificate does not identify the client behind it. */
@@ -49,9 +50,10 @@ export function scopedUnary<Request, Response>(
   complete?: (response: Response) => Response,
 ): MethodRegistration {
   const isRead = findMethod(method.path)?.options.idempotency === "no-side-effects";
+  const takesId = takesWriteId(method.path);
   const handle = (request: Request, call: Call): Response | AsyncResult<Response> => {
     const shared = getScope(member, call);
-    const scoped = isRead ? shared : shared.withCall(call);
+    const scoped = isRead ? shared : shared.withCall(takesId ? withWriteId(member, call) : call);
     const verified = scoped.verifyCredentials();
     if (verified === undefined) return handler(scoped, request, call);
     return Promise.resolve(verified).then(() => {

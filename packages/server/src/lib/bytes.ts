@@ -47,6 +47,14 @@ export function getUint32(bytes: Uint8Array, offset: number): number {
   );
 }
 
+/** Writes the low 32 bits, big-endian. */
+export function setUint32(bytes: Uint8Array, offset: number, value: number): void {
+  bytes[offset] = value >>> 24;
+  bytes[offset + 1] = value >>> 16;
+  bytes[offset + 2] = value >>> 8;
+  bytes[offset + 3] = value;
+}
+
 /** Writes eight big-endian bytes, so that byte order matches numeric order. */
 export function putUint64(bytes: Uint8Array, offset: number, value: number): void {
   if (!Number.isSafeInteger(value) || value < 0) fail(`not an unsigned safe integer: ${value}`);

@@ -1,10 +1,13 @@
 /** Tells work that waits whether its caller still does. */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import type { WriteAttempt } from "./write-id.ts";
 
 /** Work polls this before it takes effect, which costs a request less than a listener would. */
 export interface CallState {
   /** True once the client has canceled the call or disconnected, or its deadline has passed. */
   readonly isCanceled: boolean;
+  /** Present if the call has a write ID. It must then make only that write. */
+  readonly write?: WriteAttempt | undefined;
 }
 
 /** Shared, because a client can cancel thousands of calls at once, and none of them receives the error. */

@@ -22,6 +22,7 @@ export const CAPABILITY_SINCE = {
   "early-compaction": "0.6.0",
   "revision-bump": "0.7.0",
   "ssh-recipients": "0.7.0",
+  "write-ids": "0.7.0",
 } as const;
 
 export type Capability = keyof typeof CAPABILITY_SINCE;

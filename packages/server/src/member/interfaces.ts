@@ -60,6 +60,7 @@ import type { AuthChangeKind, AuthChanges } from "../state/raft-request.ts";
 import type { EmptyResponse } from "../state/apply.ts";
 import type { GetCaller } from "../auth/caller.ts";
 import type { CallState } from "../lib/call-state.ts";
+import type { WriteId } from "../lib/write-id.ts";
 import type { Interceptor, MethodRegistration } from "../rpc/service.ts";
 import type { Backend } from "../storage/backend.ts";
 
@@ -258,6 +259,8 @@ export interface MemberInterface
    */
   verifyCredentials(): AsyncResult<void> | undefined;
   headerFields(): HeaderFields;
+  /** Returns the position for new write IDs. Undefined if there is no epoch, or if the position of `used` is recent. */
+  getLogPosition(used?: WriteId): string | undefined;
   readonly id: bigint;
   /** 0n when no leader is known. */
   readonly leaderId: bigint;

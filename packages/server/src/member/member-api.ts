@@ -43,6 +43,7 @@ import { type CallState, checkNotCanceled } from "../lib/call-state.ts";
 import { getHost, identifyClient } from "../lib/client-share.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
 import type { AsyncResult } from "../lib/reply.ts";
+import type { WriteId } from "../lib/write-id.ts";
 import type { Member } from "./member.ts";
 import type {
   AddedMember,
@@ -57,7 +58,8 @@ import type {
   CallMeter,
   WatcherMeter,
 } from "./interfaces.ts";
-import type { AuthChangeKind, AuthChanges } from "../state/raft-request.ts";
+import type { AuthChangeKind, AuthChanges, RaftRequest } from "../state/raft-request.ts";
+import { encodeMarkedRequest } from "../state/write-results/marked-request.ts";
 import type { EmptyResponse } from "../state/apply.ts";
 
 const NO_CREDENTIALS: Credentials = { token: undefined, certificateName: undefined };
@@ -216,6 +218,20 @@ export class MemberApi implements MemberInterface {
     return this.#member.headerFields();
   }
 
+  getLogPosition(used?: WriteId): string | undefined {
+    const { writeResults, applied } = this.#member.core.state;
+    return writeResults.getPosition(applied.index, used);
+  }
+
+  /** True for a resend whose result is recorded. A quota that the first attempt has used up must not reject it. */
+  #isRecorded(kind: "put" | "txn" | "leaseGrant", message: object): boolean {
+    const write = this.#call?.write;
+    if (write?.isResend !== true) return false;
+    const request = { kind, message, caller: ANONYMOUS } as RaftRequest;
+    const { writeResults } = this.#member.core.state;
+    return writeResults.find(encodeMarkedRequest(0n, request, write.id)) !== undefined;
+  }
+
   onLeaderLost(listener: () => void): () => void {
     return this.#member.leaderLoss.onLost(listener);
   }
@@ -229,7 +245,9 @@ export class MemberApi implements MemberInterface {
   }
 
   put(request: PutRequest): AsyncResult<PutResponse> {
-    return this.#member.kv.put(request, this.getCaller);
+    const { kv, core } = this.#member;
+    if (!this.#isRecorded("put", request)) return kv.put(request, this.getCaller);
+    return core.proposals.submit("put", request, this.getCaller(), { isRepeat: true });
   }
 
   deleteRange(request: DeleteRangeRequest, memory?: ReadMemory): AsyncResult<DeleteRangeResponse> {
@@ -237,7 +255,9 @@ export class MemberApi implements MemberInterface {
   }
 
   txn(request: TxnRequest, memory?: ReadMemory): AsyncResult<TxnResponse> {
-    return this.#member.kv.txn(request, this.getCaller, memory);
+    const { kv } = this.#member;
+    if (!this.#isRecorded("txn", request)) return kv.txn(request, this.getCaller, memory);
+    return kv.repeatTxn(request, this.getCaller, memory);
   }
 
   compact(request: CompactionRequest): Promise<CompactionResponse> {
@@ -245,7 +265,9 @@ export class MemberApi implements MemberInterface {
   }
 
   leaseGrant(request: LeaseGrantRequest): AsyncResult<LeaseGrantResponse> {
-    return this.#member.leases.leaseGrant(request, this.getCaller);
+    const { leases, core } = this.#member;
+    if (!this.#isRecorded("leaseGrant", request)) return leases.leaseGrant(request, this.getCaller);
+    return core.proposals.submit("leaseGrant", request, this.getCaller(), { isRepeat: true });
   }
 
   leaseRevoke(request: LeaseRevokeRequest): AsyncResult<LeaseRevokeResponse> {

@@ -11,6 +11,7 @@ import { type Entry, type Message, NONE } from "../raft/messages.ts";
 import type { RawNode } from "../raft/raw-node.ts";
 import { AppendPacer } from "./log/append-pacer.ts";
 import { ApplyQueue, type LongApply } from "./log/apply-queue.ts";
+import { DuplicateFilter } from "./log/duplicate-filter.ts";
 import { EntryApplier } from "./log/entry-applier.ts";
 import { Failover } from "./log/failover.ts";
 import { LogLookahead } from "./log/log-lookahead.ts";
@@ -65,6 +66,7 @@ export class MemberCore {
   readonly node: RawNode;
   readonly transport: Transport;
   readonly proposals: Proposals;
+  readonly duplicates: DuplicateFilter;
   readonly reads: LinearizableReads;
   readonly lookahead: LogLookahead;
   readonly driver: RaftDriver;
@@ -115,6 +117,7 @@ export class MemberCore {
     this.catchUps = this.#createCatchUpTracker();
     this.lookahead = this.#createLookahead();
     this.transport = deps.connect(identity, context.host);
+    this.duplicates = new DuplicateFilter({ node: this.node, state, transport: this.transport });
     this.replication = new ReplicationMonitor({
       node: this.node,
       transport: this.transport,
@@ -298,6 +301,7 @@ export class MemberCore {
       peers: this.replication,
       clock: deps.env.clock,
       proposals: this.proposals,
+      duplicates: this.duplicates,
       reads: this.reads,
       tickMs: settings.tickMs,
       applyEntries: (entries, done) => this.applyQueue.push(entries, done),
@@ -308,6 +312,7 @@ export class MemberCore {
       onTick: (nowMs) => {
         this.#pacer.tick();
         this.replication.tick();
+        this.duplicates.prune();
         onTick(nowMs);
       },
       onFatal,

@@ -35,6 +35,7 @@ export function memberMetrics(member: MetricSources): MetricFamily[] {
     ...identityMetrics(member),
     ...raftMetrics(member),
     ...requestMetrics(member),
+    ...writeIdMetrics(member),
     ...storeMetrics(member),
     ...watchMetrics(member),
     ...leaseMetrics(member),
@@ -45,6 +46,30 @@ export function memberMetrics(member: MetricSources): MetricFamily[] {
       member.lastBackupMs === undefined
         ? []
         : [[labels({}), Math.floor(member.lastBackupMs / 1000)]],
+    ),
+  ];
+}
+
+function writeIdMetrics({ core }: MetricSources): MetricFamily[] {
+  const { epoch, bytes } = core.state.writeResults;
+  return [
+    gauge(
+      "kvorum_write_ids_enabled",
+      "1 if clients can resend writes, which needs 0.7.0 on all members.",
+      Number(epoch !== undefined),
+    ),
+    gauge(
+      "kvorum_write_results_bytes",
+      "Size of the results that are kept for resent writes.",
+      bytes,
+    ),
+    counter(
+      "kvorum_write_attempts_declined_total",
+      "Attempts that this member, as the leader, kept out of the log, by reason: duplicate or expired.",
+      Object.entries(core.duplicates.declined).map(([reason, count]) => [
+        labels({ reason }),
+        count,
+      ]),
     ),
   ];
 }

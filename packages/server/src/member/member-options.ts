@@ -59,6 +59,8 @@ export interface MemberSettings {
   readonly walSegmentBytes?: number;
   /** Deletions of at least this many keys span multiple event-loop iterations. Default 2048. */
   readonly longDeleteKeysMin?: number;
+  /** The size of the table of write results. Default 4 MiB, or 1/32 of the quota if that is less. */
+  readonly writeResultBytes?: number;
   /** Minimum number of changes between two saves of the persisted key index. Default one million. */
   readonly imageChangesMin?: number;
 }

@@ -51,6 +51,7 @@ import {
   createLeaseExpiry,
 } from "./routines/leader-routines.ts";
 import type { LeaseExpiry } from "./routines/lease-expiry.ts";
+import { WriteEpoch } from "./routines/write-epoch.ts";
 import type { Publisher } from "./routines/publisher.ts";
 import type { ReleaseTracker } from "./routines/release-tracker.ts";
 import type { AuthService } from "./services/auth-service.ts";
@@ -173,10 +174,8 @@ export class Member<F extends Features = Features> {
     this.membership = createMembership(parts, this.releases);
     this.lastBackup = createLastBackup(parts);
     this.maintenance = createMaintenance(parts);
-    this.leaderLoss = new LeaderLossMonitor({
-      electionTicks: settings.electionTicks,
-      hasLeader: () => this.leaderId !== NONE,
-    });
+    const hasLeader = (): boolean => this.leaderId !== NONE;
+    this.leaderLoss = new LeaderLossMonitor({ electionTicks: settings.electionTicks, hasLeader });
     this.leaderTransfer = createLeaderTransfer(parts, this.maintenance);
     this.#publisher = createPublisher(parts, this.releases);
     this.divergence = createDivergenceMonitor(parts, () => this.#halt(DIVERGED));
@@ -196,6 +195,7 @@ export class Member<F extends Features = Features> {
       this.leaderTransfer,
       this.#publisher,
       this.releases,
+      new WriteEpoch(parts),
       this.lastBackup,
       this.divergence,
       this.leaderLoss,

@@ -73,11 +73,12 @@ const MESSAGE_BYTES = 512;
 
 const writer = new BinaryWriter();
 
-/** The caller owns the returned bytes. */
-export function encodeRaftRequest(id: bigint, request: RaftRequest): Buffer {
+/** The caller owns the returned bytes, which start with a copy of `prefix`. */
+export function encodeRaftRequest(id: bigint, request: RaftRequest, prefix?: Uint8Array): Buffer {
   const { kind, message } = request;
   const field = fieldByKind.get(kind) ?? fail(`no field for requests of kind ${kind}`);
   writer.reset();
+  if (prefix !== undefined) writer.raw(prefix);
   // Write fields in field-number order, as Go does.
   if (field.tag > HEADER_TAG) writeHeader(id, request);
   writer.uint32(field.tag);

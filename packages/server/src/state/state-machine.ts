@@ -44,6 +44,7 @@ import { decodeApplied, encodeApplied } from "./applied.ts";
 import { BackupStore } from "./backup-store.ts";
 import { LogHash } from "./log-hash.ts";
 import { RestoreStore } from "./restore-store.ts";
+import { ResultTable } from "./write-results/result-table.ts";
 import { YieldingView } from "./yielding-view.ts";
 
 export interface StateMachineOptions {
@@ -90,6 +91,7 @@ interface LiveBackend {
 export class StateMachine {
   readonly scheduler: Scheduler;
   readonly logHash: LogHash = new LogHash();
+  readonly writeResults: ResultTable;
   readonly lessor: Lessor;
   readonly leaseClock: LeaseClock;
   /** Tokens of authenticated users. They are replicated through the log but not included in snapshots. */
@@ -122,6 +124,7 @@ export class StateMachine {
     this.leaseClock = leaseClock;
     const { clock, tokenTtlMs: ttlMs = TOKEN_TTL_MS } = options;
     this.tokens = new SimpleTokens({ clock, ttlMs });
+    this.writeResults = new ResultTable(clock.monotonicMs() * 1e6);
     this.#live = this.#attachBackend(backend);
     this.history = this.#createHistory(options);
   }
@@ -288,6 +291,7 @@ export class StateMachine {
     saveRecordCounts(backend, this);
     this.#revisionMeta.save();
     this.logHash.save(backend);
+    this.writeResults.save(backend, applied.index);
     if (this.#backup.timeline !== undefined) writeCheckpointPosition(backend, this.position);
     // A member can be rolled back for as long as another one runs an older release.
     backend.mayUseBlobFiles = this.#cluster.isMigrating || this.#cluster.allSupport("blob-files");
@@ -394,6 +398,7 @@ export class StateMachine {
     backend.onFatal(this.#options.onFatal);
     const applied = loadAppliedPosition(backend);
     this.logHash.load(backend, applied.index);
+    this.writeResults.load(backend, applied.index);
     return { backend, applied };
   }
 }

@@ -85,6 +85,7 @@ export function createScriptedMember(script: Partial<ScriptedMember> = {}): Scri
     currentRevision: 42,
     watchStreams,
     headerFields: () => ({ clusterId: CLUSTER_ID, memberId: MEMBER_ID, raftTerm: 7 }),
+    getLogPosition: () => undefined,
     onLeaderLost: (listener) => {
       leaderLostListeners.add(listener);
       return () => leaderLostListeners.delete(listener);

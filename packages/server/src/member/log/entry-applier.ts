@@ -21,6 +21,9 @@ import { type LongApply, afterFinish } from "./apply-queue.ts";
 import { CannotApplyError } from "../../state/cannot-apply-error.ts";
 import { AcceptedCommit } from "../../state/restore-store.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
+import { canDeduplicate, updateEpoch } from "../../state/write-results/epochs.ts";
+import { recordResult, repeatResult } from "../../state/write-results/record-result.ts";
+import { hasWriteMark } from "../../state/write-results/write-mark.ts";
 import type { ClusterRules } from "../cluster-rules.ts";
 
 export interface EntryApplierOptions {
@@ -67,26 +70,41 @@ export class EntryApplier {
     return afterFinish(longApply, () => state.setApplied(applied, entry));
   }
 
-  #applyNormal({ index, data, term }: Entry): LongApply | undefined {
+  #applyNormal(entry: Entry): LongApply | undefined {
+    const { index, data } = entry;
     const { proposals, rules } = this.#options;
     // Skip decoding if the entry was proposed locally and still has the same data buffer.
-    const pending = proposals.findByData(data);
-    if (pending?.request !== undefined) {
-      return this.#applyRequest(pending.id, pending.request, pending, term);
+    const local = proposals.findByData(data);
+    if (local?.request !== undefined) {
+      return this.#applyRequest(local.id, local.request, local, entry);
     }
     const { id, request } = decodeRaftRequest(data);
     if (request === undefined) throw CannotApplyError.unknownKind(index);
     const convert = rules.prepareApply(id, request, data.length);
-    if (convert !== undefined) return this.#applyConverted(id, convert, term);
-    return this.#applyRequest(id, request, proposals.findById(id, data, request.caller), term);
+    if (convert !== undefined) return this.#applyConverted(id, convert, entry);
+    const pending = proposals.findById(id, data, request.caller);
+    if (request.kind === "noop" && hasWriteMark(data)) return this.#repeat(pending, data);
+    return this.#applyRequest(id, request, pending, entry);
   }
 
-  #applyConverted(id: bigint, convert: () => Promise<RaftRequest>, term: number): LongApply {
+  #applyConverted(id: bigint, convert: () => Promise<RaftRequest>, entry: Entry): LongApply {
     let request: RaftRequest;
     return {
       run: async () => void (request = await convert()),
-      finish: () => void this.#applyRequest(id, request, undefined, term),
+      finish: () => void this.#applyRequest(id, request, undefined, entry),
     };
+  }
+
+  /** Responds to a write that the leader has declined. */
+  #repeat(pending: PendingProposal | undefined, declined: Uint8Array): undefined {
+    if (pending?.request === undefined) return;
+    const { state, proposals } = this.#options;
+    try {
+      proposals.settle(pending, repeatResult(state, declined, pending.request), undefined);
+    } catch (error) {
+      if (!(error instanceof EtcdError)) throw error;
+      proposals.settle(pending, undefined, error);
+    }
   }
 
   /** `pending` is the local proposal waiting for the response, if any. */
@@ -94,7 +112,7 @@ export class EntryApplier {
     id: bigint,
     request: RaftRequest,
     pending: PendingProposal | undefined,
-    term: number,
+    entry: Entry,
   ): LongApply | undefined {
     const { state, proposals, rules } = this.#options;
     const substitute = rules.findSubstitute(request);
@@ -103,24 +121,29 @@ export class EntryApplier {
       if (pending !== undefined) {
         proposals.settle(pending, undefined, EtcdError.from(EtcdErrors.timeout));
       }
-      return this.#applyRequest(id, substitute, undefined, term);
+      return this.#applyRequest(id, substitute, undefined, entry);
     }
     if (request.kind === "clusterVersionSet") state.cluster.initOriginId(id);
     const capability = getRequiredCapability(request);
     if (capability !== undefined) state.cluster.requireCapability(capability);
     const isLocal = pending !== undefined;
-    const response = this.#settle(request, pending, () =>
+    const setsBuild = request.kind === "clusterMemberAttrSet";
+    const startsEpoch =
+      setsBuild && (request.message.startsWriteEpoch || !canDeduplicate(state.cluster));
+    const response = this.#settle(entry, request, pending, () =>
       // A put's cost does not depend on the data, so it is not worth two clock readings.
       request.kind === "put"
         ? applyRequest(state, request, isLocal)
         : state.scheduler.measure(request.caller, () => applyRequest(state, request, isLocal)),
     );
-    if (response instanceof LongWrite) return this.#applyLong(response, request, pending);
-    return response && this.#commit(response, request, pending, term);
+    if (setsBuild) updateEpoch(state, id, startsEpoch);
+    if (response instanceof LongWrite) return this.#applyLong(response, entry, request, pending);
+    return response && this.#commit(response, request, pending, entry.term);
   }
 
   /** Responds with the outcome of `apply`, unless it returns work that remains to be done. */
   #settle(
+    { data }: Entry,
     request: RaftRequest,
     pending: PendingProposal | undefined,
     apply: () => ApplyResponse | LongWrite<ApplyResponse> | AcceptedCommit,
@@ -134,12 +157,16 @@ export class EntryApplier {
       if (error instanceof CorruptRecordError) this.#onCorruptRecord(error);
       // A rejection is part of the replicated result. Any other error is a bug and is fatal.
       if (!(error instanceof EtcdError)) throw error;
+      if (hasWriteMark(data) && recordResult(state, { data, request, revisionBefore }, error)) {
+        pending?.request?.caller.call?.write?.onRecordedError();
+      }
       if (pending !== undefined) proposals.settle(pending, undefined, error);
       return undefined;
     } finally {
       recordAuthor(state, request, revisionBefore);
     }
     if (response instanceof LongWrite || response instanceof AcceptedCommit) return response;
+    if (hasWriteMark(data)) recordResult(state, { data, request, revisionBefore }, response);
     if (pending !== undefined) proposals.settle(pending, response, undefined);
     return undefined;
   }
@@ -181,13 +208,14 @@ export class EntryApplier {
 
   #applyLong(
     write: LongWrite<ApplyResponse>,
+    entry: Entry,
     request: RaftRequest,
     pending: PendingProposal | undefined,
   ): LongApply {
     const { scheduler, store } = this.#options.state;
     return {
       run: () => write.run((ms) => scheduler.onUsage?.(request.caller, ms)),
-      finish: () => void this.#settle(request, pending, () => write.finish()),
+      finish: () => void this.#settle(entry, request, pending, () => write.finish()),
       progress: () => store.counts.applyWork,
     };
   }
@@ -206,7 +234,10 @@ export class EntryApplier {
     }
     state.cluster.apply(kind, change);
     // Only a rescue removes a member without a request.
-    if (kind === "remove" && change.requestId === 0n) state.backup.abandonTimelines();
+    if (kind === "remove" && change.requestId === 0n) {
+      state.backup.abandonTimelines();
+      state.writeResults.endEpoch();
+    }
     const confState = applyConfChange(confChange);
     this.#afterMemberChange(kind, change.member);
     proposals.complete(change.requestId, undefined);

@@ -9,7 +9,7 @@
  * A client's proposal is authorized first, and then waits its turn in `proposal-gate.ts`. Pending proposals are limited
  * by count and bytes. Beyond that, those of the client with the most waiting are rejected with `too many requests`.
  */
-import { EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, type EtcdStatus, WRITE_ID_EXPIRED } from "@kvorum/proto";
 import { ANONYMOUS, type Caller } from "../../auth/caller.ts";
 import type { Clock } from "../../env/env.ts";
 import { CALL_CANCELED } from "../../lib/call-state.ts";
@@ -24,6 +24,8 @@ import {
   type RaftRequestKind,
   type RaftRequestKinds,
 } from "../../state/raft-request.ts";
+import { encodeMarkedRequest } from "../../state/write-results/marked-request.ts";
+import { clearEpoch, isSameWrite, WRITE_MARK_BYTES } from "../../state/write-results/write-mark.ts";
 import type { LinearizableReads } from "./linearizable-reads.ts";
 import { isUrgent, ProposalGate, Ticket } from "./proposal-gate.ts";
 import type { RequestIds } from "./request-ids.ts";
@@ -70,6 +72,8 @@ export interface SubmitOptions {
   readonly asLeader?: boolean;
   /** The estimated number of keys that applying the entry visits. */
   readonly cost?: number;
+  /** Only fetches the result of an earlier attempt with the same write ID. The leader never appends the request. */
+  readonly isRepeat?: boolean;
 }
 
 const NO_DATA = new Uint8Array(0);
@@ -130,8 +134,17 @@ export class Proposals {
     const id = ids.next();
     const timeMs = Math.floor(clock.wallMs());
     const request = rules.prepareRequest({ kind, message, caller, timeMs } as RaftRequest);
-    const data = encodeRaftRequest(id, request);
-    const rejection = data.length > requestBytesMax ? EtcdErrors.requestTooLarge : this.#stopReason;
+    const write = caller.call?.write;
+    // etcd deduplicates nothing.
+    if (write !== undefined && request.etcdMinor !== undefined) {
+      return Reply.rejected(EtcdError.from(WRITE_ID_EXPIRED));
+    }
+    const data = write
+      ? encodeMarkedRequest(id, request, write.id)
+      : encodeRaftRequest(id, request);
+    if (write && options.isRepeat === true) clearEpoch(data);
+    const bytes = data.length - (write ? WRITE_MARK_BYTES : 0);
+    const rejection = bytes > requestBytesMax ? EtcdErrors.requestTooLarge : this.#stopReason;
     if (rejection !== undefined) return Reply.rejected(EtcdError.from(rejection));
     let reply: Reply<ApplyResponse | undefined>;
     try {
@@ -300,6 +313,8 @@ export class Proposals {
     }
     const pending = this.#outOfOrder.get(id) ?? this.#advanceTo(this.#findPosition(id));
     if (pending === undefined) return undefined;
+    // The leader may have replaced the proposal with a no-op.
+    if (isSameWrite(pending.data, data)) return pending;
     return this.#options.rules.isSameEntry(pending.data, data) ? pending : undefined;
   }
 

@@ -2,6 +2,7 @@ import type { Clock } from "../../env/env.ts";
 import type { Entry, Message, NodeId } from "../../raft/messages.ts";
 import type { RawNode } from "../../raft/raw-node.ts";
 import type { Wal } from "../../wal/wal.ts";
+import type { DuplicateFilter } from "./duplicate-filter.ts";
 import type { LinearizableReads } from "./linearizable-reads.ts";
 import type { Proposals } from "./proposals.ts";
 import type { ReplicationMonitor } from "./replication-monitor.ts";
@@ -15,6 +16,7 @@ export interface RaftDriverOptions {
   readonly peers: Pick<ReplicationMonitor, "send" | "admit">;
   readonly clock: Clock;
   readonly proposals: Proposals;
+  readonly duplicates: DuplicateFilter;
   readonly reads: LinearizableReads;
   readonly tickMs: number;
   /** Applies committed entries and calls `done` when finished. */

@@ -12,6 +12,8 @@ import type { Wal } from "../../wal/wal.ts";
 import type { MemberSettings } from "../member-options.ts";
 import { LinearizableReads } from "./linearizable-reads.ts";
 import { Proposals } from "./proposals.ts";
+import { ResultTable } from "../../state/write-results/result-table.ts";
+import { DuplicateFilter } from "./duplicate-filter.ts";
 import { RaftDriver } from "./raft-driver.ts";
 import { createRaftNode } from "./raft-node.ts";
 import { RequestIds } from "./request-ids.ts";
@@ -100,9 +102,12 @@ class TestLeader {
       this.sent.push(...messages);
       return [];
     };
+    const node = createRaftNode({ id: LOCAL, settings, stableLog, applied: 0, env });
+    const state = { applied: stableLog.snapshot().metadata, writeResults: new ResultTable(0) };
     return new RaftDriver({
       id: LOCAL,
-      node: createRaftNode({ id: LOCAL, settings, stableLog, applied: 0, env }),
+      node,
+      duplicates: new DuplicateFilter({ node, state, transport: { build: () => undefined } }),
       stableLog,
       wal,
       peers: { send, admit: () => true },

@@ -8,6 +8,7 @@
  *
  * Any write failure is fatal: `onFatal` is called and nothing more is acknowledged.
  */
+import { EtcdError, WRITE_ID_EXPIRED } from "@kvorum/proto";
 import { coalesceMessages } from "../../raft/coalesce-messages.ts";
 import { isRaftError } from "../../raft/errors.ts";
 import {
@@ -22,8 +23,10 @@ import type { RawNode } from "../../raft/raw-node.ts";
 import type { SoftState } from "../../raft/ready.ts";
 import type { BasicStatus } from "../../raft/status.ts";
 import { AckFilter } from "./ack-filter.ts";
+import { needsFilter } from "./duplicate-filter.ts";
 import { HeldProposals } from "./held-proposals.ts";
 import { LogWriter } from "./log-writer.ts";
+import type { PendingProposal } from "./proposals.ts";
 import type { RaftDriverOptions } from "./raft-driver-options.ts";
 import { MESSAGE_BYTES_MAX } from "./raft-node.ts";
 
@@ -47,6 +50,8 @@ export class RaftDriver {
   readonly #writer: LogWriter;
   readonly #acks = new AckFilter();
   readonly #heldProposals = new HeldProposals();
+  /** True if `#heldProposals` has writes that wait for this member to apply entries. */
+  #hasWaitingWrites = false;
   readonly #leaderListeners = new Set<() => void>();
   #lateHeartbeats = 0;
   /** Monotonic time at which the next tick is due. */
@@ -139,7 +144,8 @@ export class RaftDriver {
   /** Queued proposals count as work, because the core may now accept those that it has dropped. */
   #wakeIfReady(): void {
     const { node, proposals } = this.#options;
-    if (!this.#isScheduled && (node.hasReady() || proposals.hasQueued)) this.wake();
+    if (this.#isScheduled) return;
+    if (node.hasReady() || proposals.hasQueued || this.#hasWaitingWrites) this.wake();
   }
 
   /**
@@ -156,7 +162,8 @@ export class RaftDriver {
 
   step(message: Message): void {
     try {
-      this.#options.node.step(message);
+      if (message.type === "MsgProp") this.#stepProposal(message);
+      else this.#options.node.step(message);
     } catch (error) {
       // These errors leave the core unchanged.
       const isProposal = isRaftError(error, "ErrProposalDropped");
@@ -167,6 +174,20 @@ export class RaftDriver {
       if (!rejected) throw error;
       if (isProposal) this.#keepForNextLeader(message);
     }
+  }
+
+  #stepProposal(message: Message): void {
+    const { node, duplicates, clock } = this.#options;
+    const { term, entries } = message;
+    const isAppended = node.raft.state === "StateLeader" && (term === 0 || term === node.term);
+    // A membership change has a message of its own.
+    if (!isAppended || entries[0]?.type !== "EntryNormal" || !entries.some(needsFilter)) {
+      return node.step(message);
+    }
+    const waiting = duplicates.propose(entries);
+    if (waiting.length === 0) return;
+    this.#heldProposals.add(Object.assign(message, { entries: waiting }), clock.monotonicMs());
+    this.#hasWaitingWrites = true;
   }
 
   /**
@@ -181,6 +202,7 @@ export class RaftDriver {
 
   /** Resubmits buffered proposals with this member as the sender, which the next leader requires. */
   #proposeHeld(): void {
+    this.#hasWaitingWrites = false;
     if (this.#leader === NONE) return;
     const { clock, node, id } = this.#options;
     for (const message of this.#heldProposals.take(clock.monotonicMs(), node.term)) {
@@ -243,6 +265,7 @@ export class RaftDriver {
 
   #processReady(): void {
     if (this.#isStopped) return;
+    if (this.#hasWaitingWrites && !this.#options.duplicates.isWaiting) this.#proposeHeld();
     this.#propose();
     this.#startReads();
     const { node } = this.#options;
@@ -278,6 +301,7 @@ export class RaftDriver {
     const taken = proposals.takeQueued(node.term);
     if (taken.length === 0) return;
     try {
+      if (taken.some(needsFilter)) return this.#proposeFiltered(taken);
       node.propose(
         taken.map(({ data }) => data),
         true,
@@ -286,6 +310,15 @@ export class RaftDriver {
       if (!isRaftError(error, "ErrProposalDropped")) throw error;
       proposals.requeue(taken);
     }
+  }
+
+  #proposeFiltered(taken: PendingProposal[]): void {
+    const { duplicates, proposals } = this.#options;
+    const waiting = duplicates.propose(taken);
+    if (waiting.length === 0) return;
+    if (duplicates.canLeaderFilter !== false) return proposals.requeue(waiting);
+    const expired = EtcdError.from(WRITE_ID_EXPIRED);
+    for (const pending of waiting) proposals.settle(pending, undefined, expired);
   }
 
   #startReads(): void {

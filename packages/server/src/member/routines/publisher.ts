@@ -2,6 +2,7 @@
  * Publishes a member's name, client URLs and build through the log on every start. On the leader, also sets
  * the cluster version if it is unset or older. Retries until it succeeds.
  */
+import { ClusterMemberAttrSetRequest } from "@kvorum/proto";
 import { MEMBER } from "../../auth/caller.ts";
 import type { Clock, Log } from "../../env/env.ts";
 import { LOCAL_BUILD } from "../../lib/capabilities.ts";
@@ -59,7 +60,12 @@ export class Publisher {
     const { release, capabilities } = LOCAL_BUILD;
     const restartsLogHash = !state.logHash.covers(state.applied.index);
     const build = { release, capabilities: [...capabilities] };
-    const request = { memberID, memberAttributes, ...build, restartsLogHash, finalizedMembers: [] };
+    const request = ClusterMemberAttrSetRequest.create({
+      memberID,
+      memberAttributes,
+      ...build,
+      restartsLogHash,
+    });
     const publish = (): PromiseLike<undefined> =>
       proposals.submit("clusterMemberAttrSet", request, MEMBER);
     (this.#options.prepare?.()?.then(publish) ?? publish()).then(

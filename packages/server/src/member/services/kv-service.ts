@@ -10,8 +10,7 @@ import {
   type PutResponse,
   type RangeRequest,
   type RangeResponse,
-  RequestOp,
-  TxnRequest,
+  type TxnRequest,
   type TxnResponse,
 } from "@kvorum/proto";
 import type { GetCaller } from "../../auth/caller.ts";
@@ -21,7 +20,7 @@ import { type Meter, runSliced, runToEnd, type Slicer, type Steps } from "../../
 import { rangeStream } from "../../mvcc/range/range-stream.ts";
 import { CorruptRecordError } from "../../mvcc/records/corrupt-records.ts";
 import { type Requester, UNKNOWN_REQUESTER } from "../../lib/client-share.ts";
-import { toDeleteTxn, type TxnResult } from "../../mvcc/txn/apply-txn.ts";
+import { toDeleteTxn, toPutTxn, type TxnResult } from "../../mvcc/txn/apply-txn.ts";
 import type { ReadView } from "../../mvcc/txn/compare.ts";
 import { sizeDeletion } from "../../mvcc/txn/deletion-size.ts";
 import { PendingResponse, readTxn, withReadView } from "../../mvcc/txn/response-reads.ts";
@@ -117,8 +116,7 @@ export class KvService {
   #put(request: PutRequest, getCaller: GetCaller): AsyncResult<PutResponse> {
     const { proposals } = this.#options;
     if (!request.ignoreValue) return proposals.submit("put", request, getCaller());
-    const asTxn = TxnRequest.create({ success: [RequestOp.create({ requestPut: request })] });
-    return this.#afterReadCheck(asTxn, getCaller, () =>
+    return this.#afterReadCheck(toPutTxn(request), getCaller, () =>
       proposals.submit("put", request, getCaller()),
     );
   }
@@ -156,6 +154,20 @@ export class KvService {
       return held.then(() => this.#afterReadCheck(request, getCaller, submit));
     }
     return dependsOnValues(request) ? this.#afterReadCheck(request, getCaller, submit) : submit();
+  }
+
+  /** Responds with the recorded result of an earlier attempt. */
+  async repeatTxn(
+    request: TxnRequest,
+    getCaller: GetCaller,
+    memory?: ReadMemory,
+  ): Promise<TxnResponse> {
+    const { state, txnOpsMax, proposals } = this.#options;
+    const slicer = this.#slicerFor(getCaller);
+    const opsMax = state.settings.values.txnOpsMax ?? txnOpsMax;
+    await runSliced(checkTxnInSteps(request, opsMax, slicer), slicer);
+    const repeated = proposals.submit("txn", request, getCaller(), { isRepeat: true });
+    return this.#respond(repeated, getCaller, memory);
   }
 
   async #largeTxn(

@@ -83,6 +83,10 @@ export function toDeleteTxn(request: DeleteRangeRequest): TxnRequest {
   return TxnRequest.create({ success: [RequestOp.create({ requestDeleteRange: request })] });
 }
 
+export function toPutTxn(request: PutRequest): TxnRequest {
+  return TxnRequest.create({ success: [RequestOp.create({ requestPut: request })] });
+}
+
 /** Deletes existing keys in one revision. `onCommit` runs just before that revision becomes visible. */
 export function* prepareDeleteKeys(
   store: Store,

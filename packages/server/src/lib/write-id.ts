@@ -1,0 +1,64 @@
+/** Parses the ID with which a client can resend a write: see `docs/reference/write-ids.md`. */
+import { EtcdError, GrpcCode, WRITE_ID_METADATA } from "@kvorum/proto";
+
+/** All fields but `index` are signed 32-bit integers, which are cheaper than bigints. */
+export interface WriteId {
+  readonly epochHigh: number;
+  readonly epochLow: number;
+  /** An index that a member had applied before the first attempt. */
+  readonly index: number;
+  /** A 96-bit hash of the whole ID. Members of all releases must compute the same one. */
+  readonly hash0: number;
+  readonly hash1: number;
+  readonly hash2: number;
+}
+
+/** One attempt of a write that has an ID. */
+export interface WriteAttempt {
+  readonly id: WriteId;
+  readonly isResend: boolean;
+  /** Called before the attempt fails with an error that is the result of all attempts. */
+  onRecordedError(): void;
+}
+
+const FORMAT = /^[0-9a-f]{16}\.[0-9a-f]{1,12}\.[\w-]{16,64}$/;
+const EPOCH_DIGITS = 16;
+
+export function formatPosition(epoch: bigint, index: number): string {
+  return `${epoch.toString(16).padStart(EPOCH_DIGITS, "0")}.${index.toString(16)}`;
+}
+
+/** Throws an `EtcdError` if the ID is malformed. */
+export function parseWriteId(text: string): WriteId {
+  if (!FORMAT.test(text)) {
+    throw new EtcdError(
+      GrpcCode.InvalidArgument,
+      `kvorum: malformed ${WRITE_ID_METADATA}: send the log position, a dot, and 16 to 64 letters, digits, "-" or "_"`,
+    );
+  }
+  let [hash0, hash1, hash2] = [0, 0, 0];
+  for (let offset = 0; offset < text.length; offset++) {
+    hash0 = mix32(hash0 + hash2, text.charCodeAt(offset));
+    hash1 = mix32(hash1, hash0);
+    hash2 = mix32(hash2, hash1);
+  }
+  const epochHigh = parseHex(text, 0, EPOCH_DIGITS / 2) | 0;
+  const epochLow = parseHex(text, EPOCH_DIGITS / 2, EPOCH_DIGITS) | 0;
+  const index = parseHex(text, EPOCH_DIGITS + 1, text.indexOf(".", EPOCH_DIGITS + 1));
+  return { epochHigh, epochLow, index, hash0, hash1, hash2 };
+}
+
+/** One step of a multiplicative hash. It is a bijection in each argument, so it loses no state. */
+export function mix32(hash: number, value: number): number {
+  const product = Math.imul(hash ^ value, 0x9e3779b1);
+  return product ^ (product >>> 15);
+}
+
+function parseHex(text: string, start: number, end: number): number {
+  let value = 0;
+  for (let offset = start; offset < end; offset++) {
+    const code = text.charCodeAt(offset);
+    value = value * 16 + (code & 15) + 9 * (code >> 6);
+  }
+  return value;
+}

@@ -1,0 +1,56 @@
+/**
+ * Marks the log entry of a write that has an ID. The mark is a protobuf field in front of the request, so that the leader
+ * can read it without decoding the entry. Releases before 0.7.0 skip it.
+ *
+ *   mark := tag (field 2009)  length:u8  key:u96  epoch:u64  index:u64     (big-endian)
+ */
+import { getUint32, setUint32 } from "../../lib/bytes.ts";
+import type { WriteId } from "../../lib/write-id.ts";
+
+export const WRITE_MARK_BYTES = 31;
+const KEY_OFFSET = 3;
+const EPOCH_OFFSET = 15;
+const INDEX_OFFSET = 23;
+export const EMPTY_MARK: Uint8Array = new Uint8Array(WRITE_MARK_BYTES);
+EMPTY_MARK.set([0xca, 0x7d, WRITE_MARK_BYTES - KEY_OFFSET]);
+
+export type MarkPosition = Pick<WriteId, "epochHigh" | "epochLow" | "index">;
+
+export function hasWriteMark(data: Uint8Array): boolean {
+  return data[0] === EMPTY_MARK[0] && data[1] === EMPTY_MARK[1] && data.length > WRITE_MARK_BYTES;
+}
+
+/** `data` starts with `EMPTY_MARK`. */
+export function fillMark(data: Uint8Array, id: WriteId, requestHash: number): void {
+  setUint32(data, KEY_OFFSET, id.hash0);
+  setUint32(data, KEY_OFFSET + 4, id.hash1);
+  setUint32(data, KEY_OFFSET + 8, requestHash);
+  setUint32(data, EPOCH_OFFSET, id.epochHigh);
+  setUint32(data, EPOCH_OFFSET + 4, id.epochLow);
+  setUint32(data, INDEX_OFFSET, Math.floor(id.index / 2 ** 32));
+  setUint32(data, INDEX_OFFSET + 4, id.index);
+}
+
+export function clearEpoch(data: Uint8Array): void {
+  data.fill(0, EPOCH_OFFSET, INDEX_OFFSET);
+}
+
+/** Returns one of the key's three words, as a signed integer. */
+export function readKeyWord(data: Uint8Array, word: 0 | 1 | 2): number {
+  return getUint32(data, KEY_OFFSET + 4 * word) | 0;
+}
+
+/** Reports whether both entries are attempts of one write. */
+export function isSameWrite(a: Uint8Array, b: Uint8Array): boolean {
+  if (!hasWriteMark(a)) return false;
+  for (let offset = 0; offset < EPOCH_OFFSET; offset++) if (a[offset] !== b[offset]) return false;
+  return true;
+}
+
+export function readMarkPosition(data: Uint8Array): MarkPosition {
+  return {
+    epochHigh: getUint32(data, EPOCH_OFFSET) | 0,
+    epochLow: getUint32(data, EPOCH_OFFSET + 4) | 0,
+    index: getUint32(data, INDEX_OFFSET) * 2 ** 32 + getUint32(data, INDEX_OFFSET + 4),
+  };
+}
