@@ -13,6 +13,7 @@ import {
   type MemberListResponse,
   type MethodDefinition,
   type ResponseHeader,
+  takesWriteId,
 } from "@kvorum/proto";
 import { CallScope } from "../transport/call-scope.ts";
 import type {
@@ -28,6 +29,7 @@ import { ResumingStream, type StreamHandler } from "./resuming-stream.ts";
 import { RetryingCall, type Send } from "./retrying-call.ts";
 import { Router } from "./router.ts";
 import type { TokenSource } from "./token-cache.ts";
+import { WriteMonitor } from "./write-monitor.ts";
 
 /** Every response of this service lists the members. */
 const CLUSTER_SERVICE = "/etcdserverpb.Cluster/";
@@ -37,10 +39,13 @@ export class Invoker {
   readonly #router: Router;
   readonly #closed = new AbortController();
   readonly #leaderCheck: LeaderCheck | undefined;
+  /** The first write that takes an ID creates it. */
+  #writes: WriteMonitor | undefined;
 
   constructor(options: TransportOptions) {
     this.#options = options;
-    this.#router = new Router(options, this.#closed.signal);
+    const expectsWrites = (): boolean => this.#writes !== undefined;
+    this.#router = new Router({ ...options, expectsWrites }, this.#closed.signal);
     if (options.failFast === true) {
       const invoke: Invoke = (method, request, callOptions) =>
         this.#unary(method, request, "nonRepeatable", callOptions);
@@ -125,6 +130,10 @@ export class Invoker {
     const call = new RetryingCall<Response>(this.#router, {
       path,
       isWrite,
+      writes:
+        isWrite && takesWriteId(path)
+          ? (this.#writes ??= new WriteMonitor(this.#router, this.#closed.signal))
+          : undefined,
       onResult: listsMembers
         ? (list, endpoint) => onMembers(list as MemberListResponse, endpoint)
         : undefined,

@@ -1,13 +1,25 @@
 /**
- * Runs the attempts of one call. A write is sent again only if it certainly was not applied, or if the caller has
- * declared it repeatable. A repeatable call is also hedged: its first attempt stays in flight, and the first response wins.
+ * Runs the attempts of one call. A write is sent again only if it certainly was not applied, if the cluster deduplicates
+ * it, or if the caller has declared it repeatable. Such a call is also hedged: its first attempt stays in flight, and the
+ * first response wins.
  */
-import { EtcdError, EtcdErrors, GrpcCode, quorumSize, type ResponseHeader } from "@kvorum/proto";
+import {
+  Backoff,
+  classifyError,
+  EtcdError,
+  EtcdErrors,
+  GrpcCode,
+  KV,
+  quorumSize,
+  type ResponseHeader,
+  WRITE_HAD_NO_EFFECT,
+  WRITE_ID_EXPIRED,
+} from "@kvorum/proto";
 import { CallError, type EndpointFault } from "../diagnostics/errors.ts";
 import type { CallScope } from "../transport/call-scope.ts";
 import type { Connection, RequestMetadata } from "../transport/connection.ts";
 import type { EndpointCheck, WriteOptions } from "../transport/options.ts";
-import { toEtcdError } from "../transport/to-etcd-error.ts";
+import { isRecorded, toEtcdError } from "../transport/to-etcd-error.ts";
 import {
   describeFailure,
   isEndpointFailure,
@@ -19,6 +31,9 @@ import {
 } from "./classify-failure.ts";
 import { toFault } from "./endpoint-set.ts";
 import { type Demand, ELECTION_WAIT_MS, type Route, type Router } from "./router.ts";
+import { type WriteAttempt, WriteAttempts } from "./write-attempts.ts";
+import { AttemptTimer, HEDGED_BYTES_MAX, type WriteMonitor } from "./write-monitor.ts";
+import { WriteRouter } from "./write-router.ts";
 
 export type Send<Result> = (
   connection: Connection,
@@ -29,6 +44,8 @@ export type Send<Result> = (
 export interface CallSpec<Result> {
   readonly path: string;
   readonly isWrite: boolean;
+  /** Set for a write that takes an ID. */
+  readonly writes?: WriteMonitor | undefined;
   readonly isRepeatable: boolean;
   /** It may run for long. A member would abort it halfway for lack of a leader, so it does not require one. */
   readonly isOpenEnded: boolean;
@@ -42,8 +59,11 @@ export interface CallSpec<Result> {
 const ATTEMPTS_MAX = 100;
 const BACKOFF_MS = 25;
 const BACKOFF_JITTER = 0.1;
-/** A larger request may itself be what delays the probes, and a second copy would halve its bandwidth. */
-const HEDGED_BYTES_MAX = 32 * 1024;
+const RESEND_BACKOFF = new Backoff(BACKOFF_MS, 500);
+/** A compaction, or the hashing of a password, takes longer than these. */
+const TIMED_WRITE = /\/(Put|DeleteRange|Txn|LeaseGrant|LeaseRevoke)$/;
+/** The application must not take this error to mean that the write had no effect. */
+const APPLIED = "kvorum: the write was applied";
 /** The writes that a member can serve without a quorum. */
 const LOCAL_WRITE = /^\/kvorumpb\.Certificates\/|\/(ClientKill|Defragment|Greet|Cleanup)$/;
 
@@ -51,28 +71,49 @@ export class RetryingCall<Result> {
   readonly #router: Router;
   readonly #spec: CallSpec<Result>;
   readonly #isRepeatable: boolean;
+  readonly #write: WriteAttempts | undefined;
+  readonly #writeRouter: WriteRouter | undefined;
+  readonly #timers = new Set<AttemptTimer>();
   readonly #tried = new Set<Connection>();
   readonly #busy = new Set<Connection>();
   readonly #faults = new Map<string, EndpointFault>();
   /** One for the first series of attempts and one for each hedge. Only the last series retries. */
-  readonly #series: AbortController[] = [];
+  #series: AbortController[] = [];
   #failedAt: number | undefined;
   #attempts = 0;
-  #isOutcomeUnknown = false;
 
   constructor(router: Router, spec: CallSpec<Result>) {
     this.#router = router;
     this.#spec = spec;
     this.#isRepeatable = spec.isRepeatable || (!spec.isWrite && router.hasChoice(spec.options));
+    const { isWrite, writes, options, isRepeatable } = spec;
+    if (!isWrite) return;
+    this.#write = new WriteAttempts(options.onOutcomeUnknown);
+    this.#writeRouter =
+      writes &&
+      new WriteRouter(router, {
+        attempts: this.#write,
+        options,
+        isRepeatable,
+        closed: writes.closed,
+        demand: (scope) => this.#demand(scope),
+        expectsResponse: () => [...this.#timers].some((timer) => timer.expectsResponse),
+        avoid: (route, error) => this.#avoid(route, error),
+      });
   }
 
   async run(scope: CallScope): Promise<Result> {
     try {
       const canHedge = this.#isRepeatable && this.#router.hasChoice(this.#spec.options);
-      return await (canHedge ? this.#hedged(scope) : this.#retry(scope));
+      return await (canHedge || this.#writeRouter ? this.#hedged(scope) : this.#retry(scope));
     } catch (error) {
+      if (this.#isOutcomeUnknown) this.#write?.reportUnknown();
       throw error instanceof EtcdError ? this.#explain(error) : error;
     }
+  }
+
+  get #isOutcomeUnknown(): boolean {
+    return this.#write?.isOutcomeUnknown === true;
   }
 
   #hedged(scope: CallScope): Promise<Result> {
@@ -83,16 +124,27 @@ export class RetryingCall<Result> {
         const child = scope.fork(own.signal, parent);
         const cancelOthers = (): void => {
           for (const other of this.#series) if (other !== own) other.abort();
+          this.#series = [own];
         };
         const isLast = (): boolean => own === this.#series.at(-1);
-        this.#retry(child, { start: () => start(child), isLast }).then(
+        const abandon = (error: EtcdError): void => {
+          reject(error);
+          for (const series of this.#series) series.abort();
+        };
+        this.#retry(child, {
+          start: () => start(child),
+          isLast,
+          isCanceled: () => own.signal.aborted,
+          cancelOthers,
+          abandon,
+        }).then(
           (result) => {
             if (own.signal.aborted) return;
             resolve(result);
             cancelOthers();
           },
           (error: unknown) => {
-            if (own.signal.aborted || (!isLast() && canSucceedElsewhere(error))) return;
+            if (own.signal.aborted || (!isLast() && this.#canSucceedElsewhere(error))) return;
             reject(error);
             cancelOthers();
           },
@@ -102,17 +154,28 @@ export class RetryingCall<Result> {
     });
   }
 
+  #canSucceedElsewhere(error: unknown): boolean {
+    if (!(error instanceof EtcdError) || isRecorded(error)) return false;
+    if (isEndpointFailure(error) || isStaleToken(error)) return true;
+    return this.#writeRouter !== undefined && this.#write?.isDeduplicated === true;
+  }
+
   async #retry(scope: CallScope, hedging?: Hedging): Promise<Result> {
     const { options, check } = this.#spec;
     for (let count = 1; ; count++) {
-      const route = await this.#router.route(scope, options, this.#demand(scope));
+      const route = await (this.#writeRouter?.route(scope) ??
+        this.#router.route(scope, options, this.#demand(scope)));
+      const position = this.#writeRouter && route.connection.position;
       const passed = check && (await this.#passes(check, route, scope, count));
       if (passed === false) continue;
       scope.throwIfDone();
-      const sentAt = performance.now();
+      // No `await` may separate these checks from the send, because the connection can be replaced.
+      if (position && position !== route.connection.position) continue;
+      if (position && !this.#isRepeatable && this.#write?.isSafe(position) === false) continue;
+      const sent = { route, sentAt: performance.now(), write: this.#write?.start(position) };
       let isChecking = false;
       try {
-        const attempt = this.#attempt(route, scope, sentAt, hedging);
+        const attempt = this.#attempt(sent, scope, hedging);
         if (passed) {
           // The check's error explains a failed attempt, so it takes precedence.
           await Promise.allSettled([attempt]);
@@ -125,17 +188,18 @@ export class RetryingCall<Result> {
         return result;
       } catch (thrown) {
         const isRefusal = isChecking && !(thrown instanceof EtcdError);
-        if (isRefusal || thrown instanceof CallError) throw thrown;
+        if (isRefusal || thrown instanceof CallError || hedging?.isCanceled() === true)
+          throw thrown;
         const error = toEtcdError(thrown);
-        const elapsedMs = performance.now() - sentAt;
-        const canRetry = this.#canRetry(route, error, elapsedMs);
-        this.#recordFailure(route, error, elapsedMs);
+        const canRetry = this.#onFailure(sent, error, scope, hedging);
         const isExhausted = count >= ATTEMPTS_MAX && this.#busy.size === 0;
         if (!canRetry || isExhausted || hedging?.isLast() === false) throw error;
       }
       // As in clientv3, there is a backoff only after a quorum of the endpoints has been tried.
-      if (count % quorumSize(this.#router.endpoints.names.length) === 0) {
-        await scope.sleep(BACKOFF_MS * (1 + BACKOFF_JITTER * (Math.random() * 2 - 1)));
+      const rounds = count / quorumSize(this.#router.endpoints.names.length);
+      if (Number.isInteger(rounds)) {
+        const delayMs = sent.write?.id ? RESEND_BACKOFF.delayMs(rounds - 1) : BACKOFF_MS;
+        await scope.sleep(delayMs * (1 + BACKOFF_JITTER * (Math.random() * 2 - 1)));
       }
     }
   }
@@ -176,19 +240,16 @@ export class RetryingCall<Result> {
     };
   }
 
-  async #attempt(
-    route: Route,
-    scope: CallScope,
-    sentAt: number,
-    hedging?: Hedging,
-  ): Promise<Result> {
+  async #attempt(attempt: Attempt, scope: CallScope, hedging?: Hedging): Promise<Result> {
+    const { route, sentAt, write } = attempt;
     const { connection, health, metadata } = route;
     const { send, isWrite, isOpenEnded, options } = this.#spec;
     const { endpoints, monitor } = this.#router;
-    const hedge = (): void => {
-      if ((this.#spec.requestBytes?.() ?? 0) > HEDGED_BYTES_MAX) return;
+    const timer = hedging && health && this.#startTimer(route, hedging);
+    const move = (): void => {
+      if (timer !== undefined) return timer.onFault();
+      if (!this.#isRepeatable || (this.#spec.requestBytes?.() ?? 0) > HEDGED_BYTES_MAX) return;
       this.#faults.set(connection.endpoint.text, toFault(connection, "no response"));
-      this.#markOutcomeUnknown();
       hedging?.start();
     };
     // A member can pass its probes and still stall on one read.
@@ -199,17 +260,23 @@ export class RetryingCall<Result> {
         isStream: false,
         waitingSince: () => (isOpenEnded && isWrite ? Infinity : sentAt),
         hedgeAt: hedgesOnTime ? sentAt + scope.remainingMs / 2 : undefined,
-        move: hedging && hedge,
+        move: hedging && move,
       });
     this.#busy.add(connection);
+    this.#writeRouter?.onSend(connection);
+    if (timer) this.#timers.add(timer);
     let result: Result;
     try {
-      const sent = isOpenEnded ? { ...metadata, hasLeader: options.hasLeader } : metadata;
-      result = await send(connection, sent, scope);
+      const { hasLeader } = isOpenEnded ? options : metadata;
+      result = await send(connection, { ...metadata, hasLeader, write }, scope);
     } finally {
       this.#busy.delete(connection);
       untrack?.();
+      timer?.stop();
+      if (timer) this.#timers.delete(timer);
     }
+    if (write) this.#write?.settle(write);
+    timer?.onSuccess(this.#timers);
     if (health === undefined) return result;
     endpoints.observe(health, (result as { header?: ResponseHeader }).header?.clusterId);
     if (connection.isClosed || !endpoints.isForeign(health)) return result;
@@ -218,6 +285,20 @@ export class RetryingCall<Result> {
     if (!isWrite) throw mismatch;
     const text = `applied the write, but belongs to another cluster, ${health.clusterId?.toString(16)}`;
     throw this.#toCallError(mismatch, [toFault(connection, text)]);
+  }
+
+  #startTimer(route: Route, hedging: Hedging): AttemptTimer | undefined {
+    const { writes, path, requestBytes } = this.#spec;
+    const hasId = this.#write?.isDeduplicated === true;
+    if (writes === undefined || requestBytes === undefined) return undefined;
+    if (!hasId && (this.#isRepeatable || path === KV.compact.path)) return undefined;
+    const onStall = (): void => {
+      this.#faults.set(route.connection.endpoint.text, toFault(route.connection, "no response"));
+      if (!hasId) hedging.abandon(EtcdError.from(EtcdErrors.contextDeadlineExceeded));
+      else if (hedging.isLast()) hedging.start();
+    };
+    const [isTimed, hedges] = [TIMED_WRITE.test(path), this.#series.length - 1];
+    return new AttemptTimer(writes, { route, hasId, isTimed, hedges, requestBytes, onStall });
   }
 
   #canRetry(route: Route, error: EtcdError, elapsedMs: number): boolean {
@@ -234,7 +315,19 @@ export class RetryingCall<Result> {
     return isRefusal(error, isOpenEnded ? Infinity : elapsedMs);
   }
 
-  #recordFailure(route: Route, error: EtcdError, elapsedMs: number): void {
+  /** Reports whether a write with an ID may succeed later. */
+  #canResend(error: EtcdError, isUncertain: boolean): boolean {
+    if (error.message === WRITE_ID_EXPIRED.message) return true;
+    if (error.is(EtcdErrors.noLeader)) return this.#spec.options.hasLeader !== true;
+    // The same response would exceed the size limit again.
+    if (isUncertain) return error.code !== GrpcCode.ResourceExhausted;
+    const isTransient = isEndpointFailure(error) || classifyError(error) === "overloaded";
+    return isTransient && this.#write?.isUnsent === false;
+  }
+
+  /** Records a failed attempt, and reports whether another should follow. */
+  #onFailure(attempt: Attempt, error: EtcdError, scope: CallScope, hedging?: Hedging): boolean {
+    const { route, sentAt, write } = attempt;
     const { connection } = route;
     this.#router.options.log?.("warn", "retrying of unary invoker failed", {
       target: connection.endpoint.text,
@@ -242,11 +335,29 @@ export class RetryingCall<Result> {
       attempt: this.#attempts++,
       error: error.toRpcString(),
     });
-    if (mayBeApplied(error, this.#spec.isOpenEnded ? Infinity : elapsedMs)) {
-      this.#markOutcomeUnknown();
-    }
+    if (write && error.message.startsWith(APPLIED)) return false;
+    const elapsedMs = performance.now() - sentAt;
+    const canRetry = this.#canRetry(route, error, elapsedMs);
+    if (write?.id && isRecorded(error)) return this.#onRecorded(write, error, hedging);
     if (error.code === GrpcCode.DataLoss) this.#tried.add(connection);
     if (isEndpointFailure(error)) this.#avoid(route, error);
+    if (write === undefined) return canRetry;
+    const isUncertain = mayBeApplied(error, this.#spec.isOpenEnded ? Infinity : elapsedMs);
+    this.#writeRouter?.onFailure(connection, error, isUncertain);
+    if (error.message === WRITE_ID_EXPIRED.message) {
+      this.#write?.expire(write);
+      connection.position.invalidate(sentAt);
+    } else if (!isUncertain) this.#write?.reject(write);
+    if (canRetry || write.id === undefined) return canRetry;
+    return this.#canResend(error, isUncertain) && this.#writeRouter?.isOverdue(scope) === false;
+  }
+
+  /** Reports whether the write should be repeated with a new ID. */
+  #onRecorded(write: WriteAttempt, error: EtcdError, hedging?: Hedging): boolean {
+    // The response to another attempt would describe the old ID.
+    hedging?.cancelOthers();
+    this.#write?.discard(write);
+    return error.is(EtcdErrors.authOldRevision) || error.message === WRITE_HAD_NO_EFFECT.message;
   }
 
   #avoid(route: Route, error: EtcdError): void {
@@ -255,12 +366,6 @@ export class RetryingCall<Result> {
     this.#failedAt = performance.now();
     this.#faults.set(connection.endpoint.text, toFault(connection, describeFailure(error)));
     this.#router.fail(route, error);
-  }
-
-  #markOutcomeUnknown(): void {
-    if (!this.#spec.isWrite || this.#isOutcomeUnknown) return;
-    this.#isOutcomeUnknown = true;
-    this.#spec.options.onOutcomeUnknown?.();
   }
 
   /** Adds the endpoints and the outcome to an error that is not simply the cluster's response. */
@@ -275,7 +380,12 @@ export class RetryingCall<Result> {
         faults.set(fault.endpoint, fault);
       }
     }
-    return this.#toCallError(error, [...faults.values()]);
+    // A resend that runs out of time must not hide why it was needed.
+    const isResent = !this.#isRepeatable && error.code === GrpcCode.DeadlineExceeded;
+    const { code, message } = (isResent ? this.#writeRouter?.cause : undefined) ?? error;
+    return this.#toCallError(new EtcdError(code, message, { cause: error.cause }), [
+      ...faults.values(),
+    ]);
   }
 
   #toCallError(error: EtcdError, faults: readonly EndpointFault[]): CallError {
@@ -288,8 +398,16 @@ interface Hedging {
   /** Starts another series of attempts. */
   readonly start: () => void;
   readonly isLast: () => boolean;
+  /** Reports whether another series has ended this one. */
+  readonly isCanceled: () => boolean;
+  /** Makes this series the only one. */
+  readonly cancelOthers: () => void;
+  /** Fails the call, and cancels its attempts. */
+  readonly abandon: (error: EtcdError) => void;
 }
 
-function canSucceedElsewhere(error: unknown): boolean {
-  return error instanceof EtcdError && (isEndpointFailure(error) || isStaleToken(error));
+interface Attempt {
+  readonly route: Route;
+  readonly sentAt: number;
+  readonly write: WriteAttempt | undefined;
 }

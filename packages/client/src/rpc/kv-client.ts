@@ -24,7 +24,7 @@ const NO_PREFIX: KeyPrefix = new KeyPrefix(new Uint8Array());
 
 /**
  * The KV service. Requests have the protocol's fields and accept strings for bytes. Reads are retried if a server is
- * unavailable. Writes are retried only if the caller declares them repeatable.
+ * unavailable. So are writes, if the cluster deduplicates them or the caller declares them repeatable.
  *
  * Example: `range({ ...prefixRange("a/"), limit: 10 })`.
  */

@@ -68,6 +68,13 @@ export class CallScope {
     return child;
   }
 
+  /** Returns a scope that expires after `timeoutMs` at the latest. */
+  limit(timeoutMs: number): CallScope {
+    const child = new CallScope(timeoutMs, ...this.#signals);
+    child.#expiresAt = Math.min(child.#expiresAt, this.#expiresAt);
+    return child;
+  }
+
   /** Settles like `promise`, unless the scope is done first. */
   race<T>(promise: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {

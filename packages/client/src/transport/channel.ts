@@ -8,8 +8,12 @@ import type { ChannelCredentials, Client } from "@grpc/grpc-js";
 import { parseAddress, type Endpoint } from "../net/endpoint.ts";
 import { proxyFor } from "../net/proxy.ts";
 import { type TlsOptions, verifyHost } from "../net/verify-host.ts";
+import { EarlyQuery, findSession } from "./early-query.ts";
 import type { GrpcJs } from "./grpc-js.ts";
+import { LogPosition } from "./log-position.ts";
 import type { TransportOptions } from "./options.ts";
+
+export const API_VERSION = "3.7";
 
 const KEEPALIVE_MS_MIN = 10_000;
 const KEEPALIVE_MS = 30_000;
@@ -18,23 +22,41 @@ const SEND_BYTES_MAX = 2 * 1024 * 1024;
 const RECONNECT_INITIAL_MS = 50;
 const RECONNECT_MS_MAX = 1000;
 
+interface Handshake {
+  readonly startedAt: number;
+  /** The socket that carries HTTP/2, which differs from the TCP socket with TLS. */
+  secured?: Socket;
+  query?: EarlyQuery;
+}
+
 export class Channel {
   readonly client: Client;
+  readonly position: LogPosition = new LogPosition();
+  /** The duration of the TLS and HTTP/2 handshakes, which take at least one round trip. */
+  handshakeMs = 0;
+  /** The ping interval for later channels, if the server has ended this one because of too many pings. */
+  nextKeepaliveMs: number | undefined;
+  readonly #options: TransportOptions;
+  readonly #authority: string;
+  #query: EarlyQuery | undefined;
   readonly #grpc: GrpcJs;
   /** Sockets in their TLS or HTTP/2 handshake, which grpc-js leaves open when it closes a channel. */
-  readonly #handshaking = new Set<Socket>();
+  readonly #handshaking = new Map<Socket, Handshake>();
   #socket: Socket | undefined;
   #readyAt: number | undefined;
   #isClosed = false;
 
   constructor(grpc: GrpcJs, endpoint: Endpoint, options: TransportOptions, onChange: () => void) {
     this.#grpc = grpc;
+    this.#options = options;
     const credentials = endpoint.isSecure
       ? tlsCredentials(grpc, options.tls ?? {})
       : grpc.credentials.createInsecure();
     onSocket(credentials, (socket) => this.#addSocket(socket));
     const route = resolveRoute(endpoint);
     const settings = { ...route.channelOptions, ...channelOptions(endpoint, options) };
+    const host = /^dns:(.*)/.exec(endpoint.target)?.[1] ?? "localhost";
+    this.#authority = String(settings["grpc.default_authority"] ?? host);
     this.client = new grpc.Client(route.target, credentials, settings);
     this.#watchState(onChange);
   }
@@ -66,18 +88,54 @@ export class Channel {
 
   /** Calls that have started may finish. */
   close(): void {
-    if (!this.isReady) for (const socket of this.#handshaking) socket.destroy();
+    if (!this.isReady) for (const socket of this.#handshaking.keys()) socket.destroy();
+    this.#query?.cancel();
     this.#isClosed = true;
     this.client.close();
   }
 
-  #addSocket(socket: Socket): void {
+  #addSocket(socket: Socket): (secured: Socket) => void {
     // On an error, grpc-js destroys the socket.
     if (this.#isClosed) throw new Error("the channel is closed");
     if (this.#readyAt !== undefined) throw new Error("the channel has a connection");
     this.#socket = socket;
-    this.#handshaking.add(socket);
+    const handshake: Handshake = { startedAt: performance.now() };
+    this.#handshaking.set(socket, handshake);
     socket.once("close", () => this.#handshaking.delete(socket));
+    return (secured) => {
+      handshake.secured = secured;
+      if (this.#options.expectsWrites?.() !== true) return;
+      // grpc-js creates the session in a later microtask.
+      setImmediate(() => {
+        const session = this.#handshaking.has(socket) ? findSession(secured) : undefined;
+        if (session === undefined || session.destroyed || session.closed) return;
+        handshake.query = new EarlyQuery(session, this.#authority, API_VERSION);
+      });
+    };
+  }
+
+  #onReady(): void {
+    this.#readyAt = performance.now();
+    const handshakes = [...this.#handshaking.values()].filter(({ secured }) => secured);
+    this.#handshaking.clear();
+    const [first, second] = handshakes;
+    this.handshakeMs = this.#readyAt - (first?.startedAt ?? this.#readyAt);
+    if (first?.secured === undefined || second !== undefined) {
+      // grpc-js has raced several addresses, and does not tell which one it uses.
+      for (const { query } of handshakes) query?.cancel();
+      return;
+    }
+    this.#query = first.query;
+    const query = first.query?.response.then((header) => {
+      if (header !== undefined) this.position.update(header);
+      return undefined;
+    });
+    if (query !== undefined) void this.position.share(query);
+    findSession(first.secured)?.prependListener("goaway", (_code, _stream, reason?: Buffer) => {
+      if (reason?.toString() !== "too_many_pings") return;
+      const { keepaliveTimeMs = KEEPALIVE_MS } = this.#options;
+      this.nextKeepaliveMs = 2 * Math.max(keepaliveTimeMs, KEEPALIVE_MS_MIN);
+    });
   }
 
   #state(): number {
@@ -89,12 +147,11 @@ export class Channel {
   #watchState(onChange: () => void): void {
     this.client.getChannel().watchConnectivityState(this.#state(), Infinity, () => {
       if (this.isReady) {
-        this.#readyAt ??= performance.now();
-        this.#handshaking.clear();
+        if (this.#readyAt === undefined) this.#onReady();
       } else if (this.#readyAt !== undefined && !this.#isClosed) {
         this.#isClosed = true;
         // grpc-js is in the middle of a state change, whose remaining steps would reopen a closed channel.
-        setImmediate(() => this.client.close());
+        setImmediate(() => this.close());
       }
       onChange();
       if (!this.#isClosed) this.#watchState(onChange);
@@ -189,14 +246,19 @@ function omitAddressFromSni(credentials: ChannelCredentials): void {
 }
 
 /** grpc-js does not expose its sockets, but passes each one through the credentials. */
-function onSocket(credentials: ChannelCredentials, listener: (socket: Socket) => void): void {
+function onSocket(
+  credentials: ChannelCredentials,
+  listener: (socket: Socket) => (secured: Socket) => void,
+): void {
   const createConnector = credentials._createSecureConnector.bind(credentials);
   credentials._createSecureConnector = (...args) => {
     const connector = createConnector(...args);
     const connect = connector.connect.bind(connector);
-    connector.connect = (socket) => {
-      listener(socket);
-      return connect(socket);
+    connector.connect = async (socket) => {
+      const onSecured = listener(socket);
+      const result = await connect(socket);
+      onSecured(result.socket);
+      return result;
     };
     return connector;
   };

@@ -2,23 +2,29 @@
 import type { ClientDuplexStream, ClientReadableStream, Metadata } from "@grpc/grpc-js";
 import {
   Backoff,
+  Cluster,
   CLUSTER_ID_METADATA,
   EtcdError,
   EtcdErrors,
   FAILOVER_METADATA,
   GrpcCode,
+  Health,
+  LOG_POSITION_METADATA,
   type MethodDefinition,
+  POSITION_QUERY,
+  RESEND_CLUSTER_ID,
+  WRITE_ID_METADATA,
 } from "@kvorum/proto";
 import { type EndpointFailure, NO_RESPONSE, toFailure } from "../diagnostics/errors.ts";
 import type { Endpoint } from "../net/endpoint.ts";
 import { type CallScope, TIMER_MS_MAX } from "./call-scope.ts";
-import { Channel } from "./channel.ts";
+import { API_VERSION, Channel } from "./channel.ts";
 import type { GrpcJs } from "./grpc-js.ts";
+import { hasReachedHandler, type LogPosition } from "./log-position.ts";
 import type { TransportOptions } from "./options.ts";
 import { readStream } from "./read-stream.ts";
 import { toEtcdError } from "./to-etcd-error.ts";
 
-const API_VERSION = "3.7";
 const HEDGE_INITIAL_MS = 2000;
 /** The time that gRPC's connection backoff protocol gives an attempt. */
 const HEDGE_MS_MAX = 20_000;
@@ -35,6 +41,7 @@ export interface RequestMetadata {
   readonly hasLeader?: boolean | undefined;
   readonly canFailOver?: boolean | undefined;
   readonly clusterId?: bigint | undefined;
+  readonly write?: { readonly id: string | undefined; readonly isResend: boolean } | undefined;
   readonly extra?: Readonly<Record<string, string>> | undefined;
 }
 
@@ -49,7 +56,7 @@ export interface UnaryScope {
 export class Connection {
   readonly endpoint: Endpoint;
   readonly #grpc: GrpcJs;
-  readonly #options: TransportOptions;
+  #options: TransportOptions;
   readonly #listeners = new Set<() => void>();
   readonly #hedgeBackoff = new Backoff(HEDGE_INITIAL_MS, HEDGE_MS_MAX);
   readonly #reopenBackoff = new Backoff(REOPEN_INITIAL_MS, STABLE_MS);
@@ -82,6 +89,15 @@ export class Connection {
 
   get isClosed(): boolean {
     return this.#isClosed;
+  }
+
+  /** Each HTTP/2 connection has its own object, which is valid only for calls that start before the next `await`. */
+  get position(): LogPosition {
+    return this.#channel.position;
+  }
+
+  get handshakeMs(): number {
+    return this.#channel.handshakeMs;
   }
 
   /** The bytes received on the current socket, which show progress within a large response. */
@@ -136,25 +152,37 @@ export class Connection {
   ): Promise<Response> {
     const isRenewable = renewalMs > 0 && renewalMs <= TIMER_MS_MAX;
     const channel = this.#channel;
+    const { position } = channel;
+    const { id, isResend } = metadata.write ?? {};
+    const isProbe = method.path === Health.check.path || method.path === Cluster.memberList.path;
+    const isQuery = id === undefined && (isProbe || position.value === undefined);
+    const encoded = this.#encode(metadata);
+    if (isQuery || id !== undefined) encoded.set(WRITE_ID_METADATA, id ?? POSITION_QUERY);
+    if (isResend === true) encoded.set(CLUSTER_ID_METADATA, RESEND_CLUSTER_ID);
+    let header: unknown;
     return new Promise((resolve, reject) => {
       const call = channel.client.makeUnaryRequest(
         method.path,
         method.requestType.encode,
         method.responseType.decode,
         request,
-        this.#encode(metadata),
+        encoded,
         { deadline: isRenewable ? Infinity : scope.deadline },
         (error, response) => {
           clearTimeout(timer);
           unsubscribe();
-          if (error === null) {
-            resolve(response as Response);
-          } else {
-            reject(toEtcdError(error));
-          }
+          const failure = error && toEtcdError(error);
+          header ??= (error?.metadata as Metadata | undefined)?.get(LOG_POSITION_METADATA)[0];
+          const isAnswered = isQuery && (failure === null || hasReachedHandler(failure));
+          if (isAnswered || header !== undefined) position.update(header);
+          if (failure === null) resolve(response as Response);
+          else reject(failure);
         },
       );
-      if (onHeaders !== undefined) call.on("metadata", onHeaders);
+      call.on("metadata", (headers: Metadata) => {
+        [header] = headers.get(LOG_POSITION_METADATA);
+        onHeaders?.(headers);
+      });
       const unsubscribe = scope.onAbort(() => call.cancel());
       const expireAfter = (ms: number, bytesBefore = channel.bytesRead): NodeJS.Timeout =>
         setTimeout(() => {
@@ -280,6 +308,8 @@ export class Connection {
     if (isStable) this.#reopenBackoff.reset();
     else if (!this.#wasStable) this.#reopenAt = performance.now() + this.#reopenBackoff.nextMs();
     this.#wasStable = isStable;
+    const keepaliveTimeMs = this.#channel.nextKeepaliveMs;
+    if (keepaliveTimeMs !== undefined) this.#options = { ...this.#options, keepaliveTimeMs };
     this.#channel = this.#openChannel();
   }
 

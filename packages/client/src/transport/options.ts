@@ -71,6 +71,8 @@ export interface TransportOptions {
   /** The HTTP/2 flow control window, which limits a stream's bytes per round trip and its unread bytes. Default: 4 MiB. */
   readonly receiveWindowBytes?: number | undefined;
   readonly log?: ClientLog | undefined;
+  /** Reports whether a new connection should query the log position at once. @internal */
+  readonly expectsWrites?: (() => boolean) | undefined;
   /**
    * Called before each request is sent, with the method path, such as "/etcdserverpb.KV/Put". If it throws, the call
    * fails with that error. It is not called for watches and keep-alives, which modify nothing.
@@ -116,9 +118,9 @@ export interface CallOptions {
 export interface WriteOptions extends CallOptions {
   /**
    * "repeatable" declares the call idempotent, so that it is retried even if a server may already have
-   * processed it. Default: "nonRepeatable".
+   * processed it and the cluster cannot deduplicate it. Default: "nonRepeatable".
    */
   readonly retry?: RetryPolicy | undefined;
-  /** Called once if an attempt gets no definite response, and so may be applied even after a later attempt. */
+  /** Called once if an attempt may be applied after the call has ended, or in addition to another attempt. */
   readonly onOutcomeUnknown?: (() => void) | undefined;
 }

@@ -1,5 +1,5 @@
 import type { ServiceError } from "@grpc/grpc-js";
-import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, GrpcCode, WRITE_RECORDED_METADATA } from "@kvorum/proto";
 
 /**
  * Converts a grpc-js error. Errors that originate in grpc-js get the messages of grpc-go, which scripts match.
@@ -27,6 +27,12 @@ export function toEtcdError(error: unknown): EtcdError {
   const sent = /^Attempted to send message with a size larger than (\d+)/.exec(text);
   const tooLarge = sent === null ? text : `trying to send message larger than max (${sent[1]})`;
   return new EtcdError(code, tooLarge, { cause: error });
+}
+
+/** Reports whether the error is the result of all attempts that have the same write ID. */
+export function isRecorded({ cause }: EtcdError): boolean {
+  const trailers = (cause as Partial<ServiceError> | undefined)?.metadata;
+  return trailers?.get(WRITE_RECORDED_METADATA)[0] === "true";
 }
 
 /** Parses the cancel reason of a watch back into the original error. */

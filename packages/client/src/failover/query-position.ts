@@ -1,0 +1,72 @@
+/** Finds out whether a connection takes write IDs, before a write is sent over it. */
+import { type EtcdError, Health, PROBE_SERVICE } from "@kvorum/proto";
+import { CallScope } from "../transport/call-scope.ts";
+import type { Connection } from "../transport/connection.ts";
+import { toEtcdError } from "../transport/to-etcd-error.ts";
+import { isEndpointFailure } from "./classify-failure.ts";
+import type { EndpointSet } from "./endpoint-set.ts";
+
+/** A proxy may route each query to another member. */
+const QUERIES_MAX = 3;
+const SLOW_RESPONSE_MS = 500;
+const POLL_MS = 20;
+
+export interface PositionDemand {
+  /** The position must have been returned after this time. */
+  readonly after: number;
+  /** The endpoints that could take the write instead. */
+  readonly others: EndpointSet | undefined;
+  readonly closed: AbortSignal;
+}
+
+/**
+ * Resolves to an error if the connection has failed the query while another endpoint responds. Otherwise the position
+ * may still be unknown, because a proxy that blocks health checks must get the write anyway.
+ */
+export async function queryPosition(
+  connection: Connection,
+  scope: CallScope,
+  { after, others, closed }: PositionDemand,
+): Promise<EtcdError | undefined> {
+  const { position } = connection;
+  const slowMs = Math.max(SLOW_RESPONSE_MS, 2 * connection.handshakeMs);
+  // Half of the call's time is left for the write.
+  const waitMs = Math.max(1, Math.min(slowMs, scope.remainingMs / 2 / QUERIES_MAX));
+  const isOver = (): boolean => position.updatedAt > after || connection.position !== position;
+  for (let count = 0; count < QUERIES_MAX && !isOver(); count++) {
+    const round = scope.limit(waitMs);
+    const query =
+      position.query ??
+      position.share(check(connection, new CallScope(QUERIES_MAX * slowMs, closed)));
+    const error = await round.race(query).catch(toEtcdError);
+    scope.throwIfDone();
+    if (position.query === query) position.query = undefined;
+    if (error === undefined || others === undefined) continue;
+    while (!isOver()) {
+      if (probeOthers(others, connection)) return error;
+      if (round.isExpired || round.isAborted) break;
+      await round.sleep(POLL_MS);
+    }
+  }
+  return undefined;
+}
+
+async function check(connection: Connection, scope: CallScope): Promise<EtcdError | undefined> {
+  const { position } = connection;
+  try {
+    await connection.unary(Health.check, { service: PROBE_SERVICE }, {}, { scope });
+  } catch (thrown) {
+    const error = toEtcdError(thrown);
+    if (isEndpointFailure(error)) return error;
+    // A proxy that denies health checks may have passed the query of another call.
+    position.update(position.value);
+  }
+  return undefined;
+}
+
+/** Returns true once another endpoint has responded to a query, even if it is waiting for an election. */
+function probeOthers(endpoints: EndpointSet, own: Connection): boolean {
+  const others = [...endpoints.inOrder()].filter(({ connection }) => connection !== own);
+  for (const other of others) other.probe(SLOW_RESPONSE_MS);
+  return others.some(({ connection }) => connection.position.updatedAt > -Infinity);
+}
