@@ -14,7 +14,11 @@ export const LOG_POSITION_METADATA = "kvorum-log-position";
 /** Trailer of an error, set to `true` if the error is the recorded result of the write, which no other attempt can change. */
 export const WRITE_RECORDED_METADATA = "kvorum-write-recorded";
 
-/** The value of `CLUSTER_ID_METADATA` in a resend. A member refuses it unless it also receives and supports the write ID. */
+/**
+ * The values of `CLUSTER_ID_METADATA` beside a write ID, whose epoch identifies the cluster. A member that does not
+ * receive or support the ID refuses them with `clusterIdMismatch`, instead of applying the write without a record.
+ */
+export const FIRST_ATTEMPT_CLUSTER_ID = "first";
 export const RESEND_CLUSTER_ID = "resend";
 
 /** This attempt was not applied, and the cluster cannot tell whether another attempt with the same ID was. */

@@ -11,7 +11,7 @@ import {
 import type { MemberInterface } from "../member/interfaces.ts";
 import type { Call, Interceptor } from "../rpc/service.ts";
 import { DelayedRejection, RpcError } from "../rpc/status.ts";
-import { isResend } from "./write-ids.ts";
+import { isClusterInWriteId } from "./write-ids.ts";
 
 /** The metadata key that a client sets to `true` to require a leader. */
 const REQUIRE_LEADER = "hasleader";
@@ -43,8 +43,10 @@ export function failoverGuard(member: MemberInterface): Interceptor {
     begin(call) {
       const clusterId = call.get(CLUSTER_ID_METADATA);
       const isOther =
-        clusterId !== undefined && clusterId !== member.headerFields().clusterId.toString(16);
-      if (isOther && !isResend(call)) throw EtcdError.from(EtcdErrors.clusterIdMismatch);
+        clusterId !== undefined &&
+        !isClusterInWriteId(call) &&
+        clusterId !== member.headerFields().clusterId.toString(16);
+      if (isOther) throw EtcdError.from(EtcdErrors.clusterIdMismatch);
       const reason = canFailOver(call) ? member.failoverReason : undefined;
       if (reason !== undefined) {
         throw new EtcdError(GrpcCode.Unavailable, FAILOVER_REFUSAL + reason);

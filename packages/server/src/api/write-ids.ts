@@ -2,6 +2,7 @@
 import {
   CLUSTER_ID_METADATA,
   EtcdError,
+  FIRST_ATTEMPT_CLUSTER_ID,
   GrpcCode,
   LOG_POSITION_METADATA,
   POSITION_QUERY,
@@ -20,9 +21,11 @@ function getWriteId(call: Call): string | undefined {
   return text === POSITION_QUERY ? undefined : text;
 }
 
-/** The epoch in the ID of a resend identifies its cluster. */
-export function isResend(call: Call): boolean {
-  return call.get(CLUSTER_ID_METADATA) === RESEND_CLUSTER_ID && getWriteId(call) !== undefined;
+/** True if the call names no cluster, because the epoch in its write ID does. */
+export function isClusterInWriteId(call: Call): boolean {
+  const value = call.get(CLUSTER_ID_METADATA);
+  const isAttempt = value === FIRST_ATTEMPT_CLUSTER_ID || value === RESEND_CLUSTER_ID;
+  return isAttempt && getWriteId(call) !== undefined;
 }
 
 function sendPosition(member: MemberInterface, call: Call, id?: WriteId): void {
@@ -74,7 +77,7 @@ class WriteCall implements CallState, WriteAttempt {
   }
 
   get isResend(): boolean {
-    return isResend(this.#call);
+    return this.#call.get(CLUSTER_ID_METADATA) === RESEND_CLUSTER_ID;
   }
 
   onRecordedError(): void {

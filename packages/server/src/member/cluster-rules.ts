@@ -21,7 +21,7 @@ export interface ProposedChange {
 }
 
 export interface ClusterRules {
-  /** Returns the form in which a new request enters the log. */
+  /** Returns the form in which a new request enters the log. Throws an `EtcdError` if it has none. */
   prepareRequest(request: RaftRequest): RaftRequest;
   /** Throws an `EtcdError` if the prepared request must not be proposed. */
   checkRequest(request: RaftRequest): void;

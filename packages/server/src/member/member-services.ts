@@ -231,6 +231,7 @@ export function createPublisher(parts: MemberParts, releases: ReleaseTracker): P
     name: settings.name,
     clientURLs: settings.clientURLs,
     isLeader: () => core.driver.isLeader,
+    isForced: settings.flags["force-new-cluster"],
     prepare: () => bumpRestoredRevision({ ...parts, ...deps.env, releases }),
   });
 }

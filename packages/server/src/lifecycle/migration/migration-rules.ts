@@ -2,7 +2,7 @@
  * The rules of a member beside etcd. Every member has them, because its log can hold marked entries after the migration
  * has been finalized. They equal `NATIVE_RULES` for unmarked entries in a cluster that is not migrating.
  */
-import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, WRITE_ID_EXPIRED } from "@kvorum/proto";
 import type { Caller } from "../../auth/caller.ts";
 import { hashToken } from "../../auth/simple-tokens.ts";
 import type { ClusterRules, ProposedChange } from "../../member/cluster-rules.ts";
@@ -34,7 +34,10 @@ export function createMigrationRules(host: RulesHost, role?: MixedRole): Cluster
   return {
     prepareRequest(request) {
       const { etcdMinor } = state.cluster;
-      return etcdMinor === undefined ? request : { ...request, etcdMinor };
+      if (etcdMinor === undefined) return request;
+      // An etcd leader would append a duplicate.
+      if (request.caller.call?.write !== undefined) throw EtcdError.from(WRITE_ID_EXPIRED);
+      return { ...request, etcdMinor };
     },
     checkRequest(request) {
       if (request.etcdMinor !== undefined) role?.checkProposal(request);

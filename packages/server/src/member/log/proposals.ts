@@ -9,7 +9,7 @@
  * A client's proposal is authorized first, and then waits its turn in `proposal-gate.ts`. Pending proposals are limited
  * by count and bytes. Beyond that, those of the client with the most waiting are rejected with `too many requests`.
  */
-import { EtcdError, EtcdErrors, type EtcdStatus, WRITE_ID_EXPIRED } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
 import { ANONYMOUS, type Caller } from "../../auth/caller.ts";
 import type { Clock } from "../../env/env.ts";
 import { CALL_CANCELED } from "../../lib/call-state.ts";
@@ -135,10 +135,6 @@ export class Proposals {
     const timeMs = Math.floor(clock.wallMs());
     const request = rules.prepareRequest({ kind, message, caller, timeMs } as RaftRequest);
     const write = caller.call?.write;
-    // etcd deduplicates nothing.
-    if (write !== undefined && request.etcdMinor !== undefined) {
-      return Reply.rejected(EtcdError.from(WRITE_ID_EXPIRED));
-    }
     const data = write
       ? encodeMarkedRequest(id, request, write.id)
       : encodeRaftRequest(id, request);

@@ -24,6 +24,8 @@ export interface PublisherOptions {
   readonly clock: Clock;
   readonly log: Log;
   readonly rules: ClusterRules;
+  /** True if `--force-new-cluster` is set. */
+  readonly isForced?: boolean;
   /** Starts any work that must finish before the member serves clients. A failure is retried. */
   readonly prepare?: () => Promise<void> | undefined;
 }
@@ -65,6 +67,8 @@ export class Publisher {
       memberAttributes,
       ...build,
       restartsLogHash,
+      // The rescue of a sole member adds no entry, although its directory may be an old copy.
+      startsWriteEpoch: this.#options.isForced === true && state.cluster.size <= 1,
     });
     const publish = (): PromiseLike<undefined> =>
       proposals.submit("clusterMemberAttrSet", request, MEMBER);

@@ -1,0 +1,161 @@
+/** Sends the metadata of `docs/reference/write-ids.md` by hand, across everything that replaces a member's state. */
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { connect as connectHttp2, type IncomingHttpHeaders } from "node:http2";
+import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
+import { test } from "node:test";
+import { KV, Maintenance, PutRequest, PutResponse, toPutRequest } from "@kvorum/proto";
+import { ArchiveCommands, waitUntilArchived } from "../backup/archive-commands.ts";
+import { directoryLocation } from "../backup/archive-location.ts";
+import { readPairs } from "../backup/contents.ts";
+import { connect, startCluster } from "../client/connect.ts";
+import { kvorumctl } from "../harness/ctl.ts";
+import type { Member } from "../harness/member.ts";
+import { waitFor } from "../harness/wait-for.ts";
+import { releasedBuild } from "../upgrade/released-build.ts";
+import { RELEASES } from "../upgrade/releases.ts";
+import { restore } from "../upgrade/restored-cluster.ts";
+
+const EXPIRED = /the write ID has expired/;
+const PREFIX_BYTES = 5;
+
+async function call(member: Member, path: string, metadata: object, message: Uint8Array) {
+  const session = connectHttp2(member.clientUrl).on("error", () => undefined);
+  try {
+    const head = { ":method": "POST", ":path": path, "content-type": "application/grpc" };
+    const stream = session.request({ ...head, ...metadata });
+    const headers: IncomingHttpHeaders = {};
+    for (const event of ["response", "trailers"]) {
+      stream.on(event, (received: object) => Object.assign(headers, received));
+    }
+    stream.end(Buffer.concat([Buffer.of(0, 0, 0, 0, message.length), message]));
+    const body = (await buffer(stream)).subarray(PREFIX_BYTES);
+    if (headers["grpc-status"] === "0") return { headers, body };
+    const recorded = headers["kvorum-write-recorded"];
+    throw Object.assign(new Error(String(headers["grpc-message"])), { recorded });
+  } finally {
+    session.destroy();
+  }
+}
+
+async function readPosition(member: Member, id = "?"): Promise<string | undefined> {
+  const metadata = { "kvorum-write-id": id };
+  const { headers } = await call(member, "/grpc.health.v1.Health/Check", metadata, Buffer.of());
+  return headers["kvorum-log-position"] as string | undefined;
+}
+
+async function put(member: Member, id: string | undefined, lease = 0n): Promise<number> {
+  const metadata = { "kvorum-write-id": id, "kvorum-cluster-id": "resend" };
+  const request = PutRequest.encode(toPutRequest({ key: "k", lease }));
+  const { body } = await call(member, KV.put.path, metadata, request);
+  return PutResponse.decode(body).header!.revision;
+}
+
+async function newId(member: Member): Promise<string> {
+  return `${await waitFor(() => readPosition(member), "a position")}.${randomUUID()}`;
+}
+
+/** Returns the ID of a put that it has sent twice. */
+async function putTwice(first: Member, second = first): Promise<string> {
+  const id = await newId(first);
+  assert.equal(await put(first, id), await put(second, id));
+  return id;
+}
+
+test("bad metadata writes nothing, and only a recorded error has the trailer", async (t) => {
+  const cluster = await startCluster(t, { size: 1 });
+  const member = cluster.member(0);
+  const id = await newId(member);
+  await assert.rejects(put(member, "1"), /malformed kvorum-write-id/);
+  await assert.rejects(put(member, undefined), /cluster ID mismatch/);
+  await assert.rejects(readPosition(member, id), /is not deduplicated/);
+  const future = id.replace(/\.\w+\./, ".ffffff.");
+  await assert.rejects(put(member, future), { message: EXPIRED, recorded: undefined });
+  await assert.rejects(put(member, id, 1n), { message: /lease not found/, recorded: "true" });
+  assert.equal(await connect(t, cluster).kv.get("k"), undefined);
+});
+
+test("a result survives a Raft snapshot, and neither the hashes nor an archive see a resend", async (t) => {
+  const location = directoryLocation();
+  const flags = {
+    "backup-to": location.url,
+    "snapshot-count": "5",
+    "snapshot-catchup-entries": "1",
+  };
+  const cluster = await startCluster(t, { size: 3, flags });
+  const client = connect(t, cluster);
+  const leader = await cluster.leader();
+  const lagging = cluster.members.find((member) => member !== leader)!;
+  await waitUntilArchived(client, 1);
+  await lagging.stop();
+  const id = await putTwice(leader);
+  for (let count = 0; count < 100; count++) await putTwice(leader);
+  await waitUntilArchived(client, 102);
+  for (const member of cluster.members) if (member.running) await member.stop();
+  await cluster.startAll();
+  await lagging.waitForLog("applied snapshot");
+  assert.equal(await put(lagging, id), 2);
+  assert.deepEqual((await new ArchiveCommands(location).restore()).pairs, await readPairs(client));
+
+  const hash = async () =>
+    (await client.call(Maintenance.hash, {}, { endpoint: leader.endpoint })).hash;
+  const before = await hash();
+  await assert.rejects(put(leader, await newId(leader), 1n), { recorded: "true" });
+  assert.equal(await hash(), before);
+});
+
+test("a resend crosses no restore and no rescue", async (t) => {
+  const cluster = await startCluster(t, { size: 2 });
+  const [first, second] = [cluster.member(0), cluster.member(1)];
+  const ctl = kvorumctl(cluster.endpoints);
+  const file = join(cluster.dir, "snapshot.db");
+  await ctl.out("snapshot", "save", file);
+  const force = async (): Promise<void> => {
+    await first.stop();
+    first.flags["force-new-cluster"] = "true";
+    await first.start();
+  };
+  const restoreOffline = async (): Promise<void> => {
+    for (const member of cluster.members) {
+      await member.kill();
+      member.wipe();
+      await restore(file, member);
+    }
+    await cluster.startAll();
+  };
+  for (const replace of [
+    () => ctl.out("snapshot", "restore", "--live", "--yes", file),
+    restoreOffline,
+    () => second.kill().then(force),
+    force,
+  ]) {
+    const ids = [await putTwice(first), await newId(first)];
+    await replace();
+    for (const id of ids) await assert.rejects(put(first, id), EXPIRED);
+  }
+  await putTwice(first);
+});
+
+test("a member is rolled back to 0.6.0 after a crash, and upgraded again", async (t) => {
+  const build = await releasedBuild(RELEASES.find(({ version }) => version === "0.6.0")!);
+  if (build.skip !== false) return t.skip(build.skip);
+  const cluster = await startCluster(t, { size: 3 });
+  const [first, second] = [cluster.member(0), cluster.member(1)];
+  const restartSecond = async (command: readonly string[]): Promise<void> => {
+    second.command = command;
+    await second.start();
+  };
+  const id = await putTwice(first, second);
+  await second.kill();
+  await putTwice(first);
+  await restartSecond(build.command);
+  await assert.rejects(put(second, id), /cluster ID mismatch/);
+  await assert.rejects(put(first, id), EXPIRED);
+  assert.equal(await readPosition(first), undefined);
+  assert.equal(new Set((await cluster.hashes()).values()).size, 1);
+  await second.stop();
+  await restartSecond(first.command);
+  await putTwice(second, first);
+  await assert.rejects(put(first, id), EXPIRED);
+});
