@@ -76,26 +76,27 @@ test("bad metadata writes nothing, and only a recorded error has the trailer", a
   assert.equal(await connect(t, cluster).kv.get("k"), undefined);
 });
 
-test("a result survives a Raft snapshot, and neither the hashes nor an archive see a resend", async (t) => {
-  const location = directoryLocation();
-  const flags = {
-    "backup-to": location.url,
-    "snapshot-count": "5",
-    "snapshot-catchup-entries": "1",
-  };
+test("a result survives a Raft snapshot", async (t) => {
+  const flags = { "snapshot-count": "5", "snapshot-catchup-entries": "1" };
   const cluster = await startCluster(t, { size: 3, flags });
-  const client = connect(t, cluster);
   const leader = await cluster.leader();
   const lagging = cluster.members.find((member) => member !== leader)!;
-  await waitUntilArchived(client, 1);
   await lagging.stop();
   const id = await putTwice(leader);
-  for (let count = 0; count < 100; count++) await putTwice(leader);
-  await waitUntilArchived(client, 102);
-  for (const member of cluster.members) if (member.running) await member.stop();
-  await cluster.startAll();
+  for (let count = 0; count < 200; count++) await putTwice(leader);
+  await lagging.start();
   await lagging.waitForLog("applied snapshot");
   assert.equal(await put(lagging, id), 2);
+});
+
+test("an archive replays a write once, and a record does not change the store's hash", async (t) => {
+  const location = directoryLocation();
+  const cluster = await startCluster(t, { size: 1, flags: { "backup-to": location.url } });
+  const [client, leader] = [connect(t, cluster), cluster.member(0)];
+  await waitUntilArchived(client, 1);
+  await putTwice(leader);
+  await putTwice(leader);
+  await waitUntilArchived(client, 3);
   assert.deepEqual((await new ArchiveCommands(location).restore()).pairs, await readPairs(client));
 
   const hash = async () =>
