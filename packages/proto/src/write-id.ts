@@ -33,6 +33,9 @@ export const WRITE_HAD_NO_EFFECT: EtcdStatus = {
   message: "kvorum: the write changed nothing and its response is lost; repeat it with a new ID",
 };
 
+/** The start of the error of a write that was applied, but whose response cannot be read. */
+export const WRITE_APPLIED = "kvorum: the write was applied";
+
 const DEDUPLICATED_PATH =
   /^\/etcdserverpb\.(KV\/(Put|DeleteRange|Txn|Compact)|Lease\/Lease(Grant|Revoke)|Auth\/(User(Add|Delete|ChangePassword|GrantRole|RevokeRole)|Role(Add|Delete|GrantPermission|RevokePermission)))$/;
 

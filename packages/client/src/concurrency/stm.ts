@@ -33,8 +33,8 @@ export class StmConflictError extends EtcdError {
  * with other writes by the rules of the isolation level. After a conflict it runs `apply` again. `apply` must therefore
  * have no effects except through the transaction. If it throws, nothing is written and the error is passed on.
  *
- * A commit that may have been processed is not retried: this function throws Unavailable, and the caller must check
- * whether the writes were applied.
+ * A commit that may have been processed is resent only if the cluster deduplicates it. Otherwise this function throws
+ * Unavailable, and the caller must check whether the writes were applied.
  */
 export async function runStm<Value>(
   client: KeyspaceClient,

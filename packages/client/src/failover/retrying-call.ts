@@ -12,8 +12,8 @@ import {
   KV,
   quorumSize,
   type ResponseHeader,
+  WRITE_APPLIED,
   WRITE_HAD_NO_EFFECT,
-  WRITE_ID_EXPIRED,
 } from "@kvorum/proto";
 import { CallError, type EndpointFault } from "../diagnostics/errors.ts";
 import type { CallScope } from "../transport/call-scope.ts";
@@ -31,7 +31,7 @@ import {
 } from "./classify-failure.ts";
 import { toFault } from "./endpoint-set.ts";
 import { type Demand, ELECTION_WAIT_MS, type Route, type Router } from "./router.ts";
-import { type WriteAttempt, WriteAttempts } from "./write-attempts.ts";
+import { isIdRefused, type WriteAttempt, WriteAttempts } from "./write-attempts.ts";
 import { AttemptTimer, HEDGED_BYTES_MAX, type WriteMonitor } from "./write-monitor.ts";
 import { WriteRouter } from "./write-router.ts";
 
@@ -62,8 +62,6 @@ const BACKOFF_JITTER = 0.1;
 const RESEND_BACKOFF = new Backoff(BACKOFF_MS, 500);
 /** A compaction, or the hashing of a password, takes longer than these. */
 const TIMED_WRITE = /\/(Put|DeleteRange|Txn|LeaseGrant|LeaseRevoke)$/;
-/** The application must not take this error to mean that the write had no effect. */
-const APPLIED = "kvorum: the write was applied";
 /** The writes that a member can serve without a quorum. */
 const LOCAL_WRITE = /^\/kvorumpb\.Certificates\/|\/(ClientKill|Defragment|Greet|Cleanup)$/;
 
@@ -108,7 +106,9 @@ export class RetryingCall<Result> {
       return await (canHedge || this.#writeRouter ? this.#hedged(scope) : this.#retry(scope));
     } catch (error) {
       if (this.#isOutcomeUnknown) this.#write?.reportUnknown();
-      throw error instanceof EtcdError ? this.#explain(error) : error;
+      throw error instanceof EtcdError
+        ? this.#explain(this.#writeRouter?.toReported(error) ?? error)
+        : error;
     }
   }
 
@@ -172,7 +172,11 @@ export class RetryingCall<Result> {
       // No `await` may separate these checks from the send, because the connection can be replaced.
       if (position && position !== route.connection.position) continue;
       if (position && !this.#isRepeatable && this.#write?.isSafe(position) === false) continue;
-      const sent = { route, sentAt: performance.now(), write: this.#write?.start(position) };
+      // Without an ID, the attempt names its cluster, and another cluster refuses it.
+      const isOwn =
+        position?.epoch === this.#write?.epoch || position?.belongsTo(route.metadata.clusterId);
+      const write = this.#write?.start(isOwn ? position : undefined);
+      const sent = { route, sentAt: performance.now(), write };
       let isChecking = false;
       try {
         const attempt = this.#attempt(sent, scope, hedging);
@@ -193,12 +197,14 @@ export class RetryingCall<Result> {
         const error = toEtcdError(thrown);
         const canRetry = this.#onFailure(sent, error, scope, hedging);
         const isExhausted = count >= ATTEMPTS_MAX && this.#busy.size === 0;
-        if (!canRetry || isExhausted || hedging?.isLast() === false) throw error;
+        if (hedging?.isLast() === false) throw error;
+        if (!canRetry && !isRecorded(error)) await this.#writeRouter?.waitForResponses(scope);
+        if (!canRetry || isExhausted) throw error;
       }
       // As in clientv3, there is a backoff only after a quorum of the endpoints has been tried.
       const rounds = count / quorumSize(this.#router.endpoints.names.length);
       if (Number.isInteger(rounds)) {
-        const delayMs = sent.write?.id ? RESEND_BACKOFF.delayMs(rounds - 1) : BACKOFF_MS;
+        const delayMs = write?.id ? RESEND_BACKOFF.delayMs(rounds - 1) : BACKOFF_MS;
         await scope.sleep(delayMs * (1 + BACKOFF_JITTER * (Math.random() * 2 - 1)));
       }
     }
@@ -317,7 +323,6 @@ export class RetryingCall<Result> {
 
   /** Reports whether a write with an ID may succeed later. */
   #canResend(error: EtcdError, isUncertain: boolean): boolean {
-    if (error.message === WRITE_ID_EXPIRED.message) return true;
     if (error.is(EtcdErrors.noLeader)) return this.#spec.options.hasLeader !== true;
     // The same response would exceed the size limit again.
     if (isUncertain) return error.code !== GrpcCode.ResourceExhausted;
@@ -335,7 +340,14 @@ export class RetryingCall<Result> {
       attempt: this.#attempts++,
       error: error.toRpcString(),
     });
-    if (write && error.message.startsWith(APPLIED)) return false;
+    // The attempt stays open, so that the application does not take the write to have had no effect.
+    if (write && error.message.startsWith(WRITE_APPLIED)) return false;
+    if (write?.id && isIdRefused(write, error)) {
+      this.#writeRouter?.onFailure(connection, error, false);
+      this.#write?.expire(write);
+      connection.position.invalidate(sentAt);
+      return true;
+    }
     const elapsedMs = performance.now() - sentAt;
     const canRetry = this.#canRetry(route, error, elapsedMs);
     if (write?.id && isRecorded(error)) return this.#onRecorded(write, error, hedging);
@@ -344,10 +356,7 @@ export class RetryingCall<Result> {
     if (write === undefined) return canRetry;
     const isUncertain = mayBeApplied(error, this.#spec.isOpenEnded ? Infinity : elapsedMs);
     this.#writeRouter?.onFailure(connection, error, isUncertain);
-    if (error.message === WRITE_ID_EXPIRED.message) {
-      this.#write?.expire(write);
-      connection.position.invalidate(sentAt);
-    } else if (!isUncertain) this.#write?.reject(write);
+    if (!isUncertain) this.#write?.reject(write);
     if (canRetry || write.id === undefined) return canRetry;
     return this.#canResend(error, isUncertain) && this.#writeRouter?.isOverdue(scope) === false;
   }
@@ -380,12 +389,7 @@ export class RetryingCall<Result> {
         faults.set(fault.endpoint, fault);
       }
     }
-    // A resend that runs out of time must not hide why it was needed.
-    const isResent = !this.#isRepeatable && error.code === GrpcCode.DeadlineExceeded;
-    const { code, message } = (isResent ? this.#writeRouter?.cause : undefined) ?? error;
-    return this.#toCallError(new EtcdError(code, message, { cause: error.cause }), [
-      ...faults.values(),
-    ]);
+    return this.#toCallError(error, [...faults.values()]);
   }
 
   #toCallError(error: EtcdError, faults: readonly EndpointFault[]): CallError {

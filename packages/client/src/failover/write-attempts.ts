@@ -1,5 +1,6 @@
 /** Tracks the attempts of one write that may take effect, and chooses their IDs. See `docs/reference/write-ids.md`. */
 import { randomFillSync } from "node:crypto";
+import { type EtcdError, EtcdErrors, WRITE_ID_EXPIRED } from "@kvorum/proto";
 import type { LogPosition } from "../transport/log-position.ts";
 
 export interface WriteAttempt {
@@ -105,6 +106,14 @@ export class WriteAttempts {
     const { value, epoch } = (this.#expiries < EXPIRIES_MAX ? position : undefined) ?? {};
     return { id: value && `${value}.${createNonce()}`, epoch, isResend: false };
   }
+}
+
+/** Reports whether the attempt's position is unusable. A member that does not receive or support IDs reports a mismatch. */
+export function isIdRefused({ isResend }: WriteAttempt, error: EtcdError): boolean {
+  return (
+    error.message === WRITE_ID_EXPIRED.message ||
+    (!isResend && error.is(EtcdErrors.clusterIdMismatch))
+  );
 }
 
 function sharesResult(attempt: WriteAttempt, other: WriteAttempt | undefined): boolean {

@@ -1,9 +1,9 @@
 /** Routes the attempts of one write that takes an ID, and decides when to stop resending it. */
-import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, GrpcCode, WRITE_APPLIED } from "@kvorum/proto";
 import type { CallScope } from "../transport/call-scope.ts";
 import type { Connection } from "../transport/connection.ts";
 import type { CallOptions } from "../transport/options.ts";
-import { isEndpointFailure } from "./classify-failure.ts";
+import { isEndpointFailure, mayBeApplied } from "./classify-failure.ts";
 import { queryPosition } from "./query-position.ts";
 import { type Demand, ELECTION_WAIT_MS, type Route, type Router } from "./router.ts";
 import type { WriteAttempts } from "./write-attempts.ts";
@@ -40,8 +40,18 @@ export class WriteRouter {
     this.#write = write;
   }
 
-  get cause(): EtcdError | undefined {
-    return this.#cause;
+  /**
+   * Replaces the error of a resend with the failure that has left the outcome unknown. Programs take a status such as
+   * "too many requests" to mean that nothing was written, and would repeat the write.
+   */
+  toReported(error: EtcdError): EtcdError {
+    const { attempts, isRepeatable } = this.#write;
+    if (isRepeatable || !attempts.isOutcomeUnknown || error === this.#cause) return error;
+    const isTimeout = error.code === GrpcCode.DeadlineExceeded;
+    if (!isTimeout && (mayBeApplied(error, 0) || error.message.startsWith(WRITE_APPLIED)))
+      return error;
+    const { code, message } = this.#cause ?? EtcdErrors.contextDeadlineExceeded;
+    return new EtcdError(code, message, { cause: isTimeout ? error.cause : error });
   }
 
   /** The only endpoint also gets the hedge, since it may be a proxy that balances requests. */
@@ -79,8 +89,16 @@ export class WriteRouter {
     }
     for (let left = this.#router.endpoints.names.length; ; left--) {
       const route = await this.#router.route(scope, options, demand(scope));
-      if (route.connection.position.updatedAt > -Infinity) return route;
-      if (left === 0 || (await this.#query(route, scope, -Infinity))) return route;
+      const { position } = route.connection;
+      if (left === 0 || !position.needsQuery(route.metadata.clusterId)) return route;
+      if (await this.#query(route, scope, position.updatedAt)) return route;
+    }
+  }
+
+  /** Delays the error of a hedge, which says nothing about the attempts that are still in flight. */
+  async waitForResponses(scope: CallScope): Promise<void> {
+    while (this.#write.expectsResponse() && !scope.isAborted && !scope.isExpired) {
+      await scope.sleep(POLL_MS);
     }
   }
 

@@ -5,6 +5,7 @@
 import { isIP, type Socket } from "node:net";
 import { type ConnectionOptions, createSecureContext } from "node:tls";
 import type { ChannelCredentials, Client } from "@grpc/grpc-js";
+import { CLUSTER_ID_METADATA, LOG_POSITION_METADATA } from "@kvorum/proto";
 import { parseAddress, type Endpoint } from "../net/endpoint.ts";
 import { proxyFor } from "../net/proxy.ts";
 import { type TlsOptions, verifyHost } from "../net/verify-host.ts";
@@ -126,8 +127,9 @@ export class Channel {
       return;
     }
     this.#query = first.query;
-    const query = first.query?.response.then((header) => {
-      if (header !== undefined) this.position.update(header);
+    const query = first.query?.response.then((headers) => {
+      if (headers)
+        this.position.update(headers[LOG_POSITION_METADATA], headers[CLUSTER_ID_METADATA]);
       return undefined;
     });
     if (query !== undefined) void this.position.share(query);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { constants, createServer, type ServerHttp2Stream } from "node:http2";
-import type { AddressInfo } from "node:net";
+import type { AddressInfo, Socket } from "node:net";
 import { test, type TestContext } from "node:test";
 import { KV } from "@kvorum/proto";
 import { isNotSent } from "../failover/classify-failure.ts";
@@ -35,13 +35,18 @@ async function serve(t: TestContext, ...script: ((stream: ServerHttp2Stream) => 
     sessions.push(stream.session);
     (script.shift() ?? respond)(stream);
   });
+  const sockets: Socket[] = [];
+  server.on("connection", (socket: Socket) => sockets.push(socket));
   await once(server.listen(0, "127.0.0.1"), "listening");
   const endpoint = `127.0.0.1:${(server.address() as AddressInfo).port}`;
   const pool = new ConnectionPool({ endpoints: [endpoint] });
   await pool.load();
-  t.after(() => {
+  const invoker = new Invoker({ endpoints: [endpoint] });
+  t.after(async () => {
     pool.close();
-    server.close();
+    invoker.close();
+    for (const socket of sockets) socket.destroy();
+    await once(server.close(), "close");
   });
   const put = async () =>
     (await pool.connect(endpoint, scope)).unary(
@@ -50,7 +55,7 @@ async function serve(t: TestContext, ...script: ((stream: ServerHttp2Stream) => 
       {},
       { scope },
     );
-  return { endpoint, sessions, pool, put };
+  return { invoker, endpoint, sessions, pool, put };
 }
 
 test("a call that a GOAWAY rejects does not move to the next connection", async (t) => {
@@ -71,9 +76,7 @@ test("reconnect lets a started call finish", async (t) => {
 
 for (const isNamed of [false, true]) {
   test(`a refused write is retried on ${isNamed ? "a named" : "the only"} endpoint`, async (t) => {
-    const { endpoint, sessions } = await serve(t, refuse, refuse, goAway, goAway);
-    const invoker = new Invoker({ endpoints: [endpoint] });
-    t.after(() => invoker.close());
+    const { invoker, endpoint, sessions } = await serve(t, refuse, refuse, goAway, goAway);
     await invoker.unary(KV.put, {}, "nonRepeatable", isNamed ? { endpoint } : {});
     assert.equal(sessions.length, 5);
   });

@@ -7,12 +7,14 @@ import {
   EtcdError,
   EtcdErrors,
   FAILOVER_METADATA,
+  FIRST_ATTEMPT_CLUSTER_ID,
   GrpcCode,
   Health,
   LOG_POSITION_METADATA,
   type MethodDefinition,
   POSITION_QUERY,
   RESEND_CLUSTER_ID,
+  type ResponseHeader,
   WRITE_ID_METADATA,
 } from "@kvorum/proto";
 import { type EndpointFailure, NO_RESPONSE, toFailure } from "../diagnostics/errors.ts";
@@ -158,8 +160,10 @@ export class Connection {
     const isQuery = id === undefined && (isProbe || position.value === undefined);
     const encoded = this.#encode(metadata);
     if (isQuery || id !== undefined) encoded.set(WRITE_ID_METADATA, id ?? POSITION_QUERY);
-    if (isResend === true) encoded.set(CLUSTER_ID_METADATA, RESEND_CLUSTER_ID);
-    let header: unknown;
+    if (id !== undefined) {
+      encoded.set(CLUSTER_ID_METADATA, isResend ? RESEND_CLUSTER_ID : FIRST_ATTEMPT_CLUSTER_ID);
+    }
+    let headers: Metadata | undefined;
     return new Promise((resolve, reject) => {
       const call = channel.client.makeUnaryRequest(
         method.path,
@@ -172,15 +176,18 @@ export class Connection {
           clearTimeout(timer);
           unsubscribe();
           const failure = error && toEtcdError(error);
-          header ??= (error?.metadata as Metadata | undefined)?.get(LOG_POSITION_METADATA)[0];
+          headers ??= error?.metadata;
+          const [value] = headers?.get(LOG_POSITION_METADATA) ?? [];
           const isAnswered = isQuery && (failure === null || hasReachedHandler(failure));
-          if (isAnswered || header !== undefined) position.update(header);
+          if (isAnswered || value !== undefined)
+            position.update(value, findClusterId(headers, response));
+          else if (id !== undefined && failure === null) position.confirmedAt = performance.now();
           if (failure === null) resolve(response as Response);
           else reject(failure);
         },
       );
-      call.on("metadata", (headers: Metadata) => {
-        [header] = headers.get(LOG_POSITION_METADATA);
+      call.on("metadata", (received: Metadata) => {
+        headers = received;
         onHeaders?.(headers);
       });
       const unsubscribe = scope.onAbort(() => call.cancel());
@@ -327,4 +334,10 @@ export class Connection {
       listener();
     }
   }
+}
+
+/** A health check has the cluster ID in its metadata, and other responses in their message. */
+function findClusterId(headers: Metadata | undefined, response: unknown): unknown {
+  const { header } = (response ?? {}) as { header?: ResponseHeader };
+  return headers?.get(CLUSTER_ID_METADATA)[0] ?? header?.clusterId.toString(16);
 }

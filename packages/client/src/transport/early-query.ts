@@ -2,16 +2,9 @@
  * Queries the log position together with the HTTP/2 connection preface. grpc-js starts no call before the server's
  * SETTINGS frame has arrived, so an ordinary query would cost the first write a round trip.
  */
-import type { ClientHttp2Session, ClientHttp2Stream } from "node:http2";
+import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpHeaders } from "node:http2";
 import type { Socket } from "node:net";
-import {
-  GrpcCode,
-  Health,
-  LOG_POSITION_METADATA,
-  POSITION_QUERY,
-  PROBE_SERVICE,
-  WRITE_ID_METADATA,
-} from "@kvorum/proto";
+import { GrpcCode, Health, POSITION_QUERY, PROBE_SERVICE, WRITE_ID_METADATA } from "@kvorum/proto";
 
 const CONCLUSIVE_CODES: readonly number[] = [
   GrpcCode.OK,
@@ -28,8 +21,8 @@ export function findSession(socket: Socket): ClientHttp2Session | undefined {
 }
 
 export class EarlyQuery {
-  /** Resolves to the header, which is empty without proof, or to undefined if only an ordinary call can tell. */
-  readonly response: Promise<string | undefined>;
+  /** Resolves to the headers, or to undefined if the query has failed. */
+  readonly response: Promise<IncomingHttpHeaders | undefined>;
   readonly #stream: ClientHttp2Stream;
 
   constructor(session: ClientHttp2Session, authority: string, apiVersion: string) {
@@ -48,7 +41,7 @@ export class EarlyQuery {
       stream.on("response", (headers) => {
         const code = Number(headers["grpc-status"] ?? GrpcCode.OK);
         const isConclusive = headers[":status"] === 200 && CONCLUSIVE_CODES.includes(code);
-        resolve(isConclusive ? String(headers[LOG_POSITION_METADATA] ?? "") : undefined);
+        resolve(isConclusive ? headers : undefined);
       });
     });
     const message = Health.check.requestType.encode({ service: PROBE_SERVICE });

@@ -9,7 +9,7 @@ import {
   UnreachableError,
   type UnreachableReason,
 } from "@kvorum/client";
-import { Auth, Backup, EtcdErrors } from "@kvorum/proto";
+import { Auth, Backup, EtcdErrors, WRITE_APPLIED } from "@kvorum/proto";
 import { RESTORE_CA } from "../advice/restore-ca.ts";
 import { type Step, step } from "../advice/step.ts";
 import { kvorumctl } from "../advice/suggested-command.ts";
@@ -110,6 +110,7 @@ function remedyLines(error: CallError): string[] {
   }
   // A live restore finds out its outcome, and its own message states it.
   if (!error.isOutcomeUnknown || error.method === Backup.restore.path) return [];
+  if (error.message.startsWith(WRITE_APPLIED)) return [];
   const check = CHECKS.find(([pattern]) => pattern.test(error.method))?.[1] ?? kvorumctl("status");
   return [
     `the outcome is unknown: the change may have been applied, or may still be; check with ${String(check)}`,
