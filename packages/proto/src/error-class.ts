@@ -1,6 +1,6 @@
 /** The classification of errors by which every retry loop decides. Each loop names the classes that it accepts. */
 import { EtcdErrors, type EtcdStatus } from "./error-codes.ts";
-import { EtcdError } from "./etcd-error.ts";
+import { canonicalCode, EtcdError } from "./etcd-error.ts";
 import { GrpcCode } from "./grpc-status.ts";
 
 export type ErrorClass =
@@ -46,6 +46,17 @@ const BY_CODE: ReadonlyMap<number, ErrorClass> = new Map([
   [GrpcCode.Unimplemented, "permanent"],
 ]);
 
+/** grpc-js reports most HTTP errors as Unknown. grpc-proxy and etcd 3.4 do the same with an error of their own context. */
+const UPSTREAM_FAILURE =
+  /^(Received HTTP status code 5\d\d|context deadline exceeded|context canceled)$/;
+
+function classifyCode(error: { readonly code: number; readonly message?: string }): ErrorClass {
+  if (error.code === GrpcCode.Unknown && UPSTREAM_FAILURE.test(error.message ?? "")) {
+    return "unavailable";
+  }
+  return BY_CODE.get(canonicalCode(error)) ?? "other";
+}
+
 export function classifyError(error: unknown): ErrorClass {
   if (!(error instanceof EtcdError)) return "permanent";
   // The client's `UnreachableError` has this property.
@@ -56,7 +67,7 @@ export function classifyError(error: unknown): ErrorClass {
     ([status]) =>
       error.is(status) || (error.code === status.code && error.message.startsWith(status.message)),
   );
-  return known?.[1] ?? BY_CODE.get(error.code) ?? "other";
+  return known?.[1] ?? classifyCode(error);
 }
 
 /**
@@ -68,6 +79,6 @@ export function isTransient(error: unknown, ...also: readonly ErrorClass[]): boo
 }
 
 /** Reports whether a write that failed with this status may have been applied, or may still be. */
-export function isOutcomeUnknown({ code }: { readonly code: number }): boolean {
-  return code === GrpcCode.Canceled || BY_CODE.get(code) === "unavailable";
+export function isOutcomeUnknown(error: { readonly code: number }): boolean {
+  return canonicalCode(error) === GrpcCode.Canceled || classifyCode(error) === "unavailable";
 }

@@ -1,5 +1,20 @@
-import { type EtcdStatus, findEtcdStatus } from "./error-codes.ts";
+import { EtcdErrors, type EtcdStatus, findEtcdStatus } from "./error-codes.ts";
 import { grpcCodeName } from "./grpc-status.ts";
+
+/** The errors of a Go context are left out, because a proxy's own must not pass for the caller's. */
+const BY_MESSAGE: ReadonlyMap<string, EtcdStatus> = new Map(
+  Object.values(EtcdErrors)
+    .filter(({ message }) => !message.startsWith("context "))
+    .map((status) => [status.message, status]),
+);
+
+/**
+ * Returns the code that etcd 3.7 sends with this error. grpc-proxy replaces most codes with Unknown, and older releases
+ * of etcd use other codes for some errors.
+ */
+export function canonicalCode(error: { readonly code: number; readonly message?: string }): number {
+  return BY_MESSAGE.get(error.message ?? "")?.code ?? error.code;
+}
 
 /**
  * An API error: a gRPC code and etcd's message. An error that is listed in `EtcdErrors` has that entry as its
@@ -22,8 +37,9 @@ export class EtcdError extends Error {
     return new EtcdError(status.code, status.message, options);
   }
 
+  /** Recognizes an error by its message alone, as etcd's Go client does, because a proxy may have changed the code. */
   is(status: EtcdStatus): boolean {
-    return this.status === status;
+    return (this.status ?? BY_MESSAGE.get(this.message)) === status;
   }
 
   /** Formats the error as Go prints it: "rpc error: code = NotFound desc = …". */

@@ -1,5 +1,7 @@
 /** Classifies a failed attempt: whether its endpoint is at fault, and whether the request may have taken effect. */
 import {
+  canonicalCode,
+  classifyError,
   type EtcdError,
   EtcdErrors,
   FAILOVER_REFUSAL,
@@ -65,7 +67,13 @@ function isReset({ code, message }: EtcdError): boolean {
 
 /** True if the same member may serve the request later. */
 export function isUnavailable(error: EtcdError): boolean {
-  return error.code === GrpcCode.Unavailable || isReset(error);
+  if (error.code === GrpcCode.Unknown) return classifyError(error) === "unavailable";
+  return canonicalCode(error) === GrpcCode.Unavailable || isReset(error);
+}
+
+/** True if a proxy did not forward the request. It may forward other methods, so its endpoint stays in use. */
+export function isProxyRejection({ message }: EtcdError): boolean {
+  return /^Received HTTP status code [34]\d\d$/.test(message);
 }
 
 /** True if the error is specific to the endpoint: it is down, has no leader, timed out or is a learner. */
