@@ -9,6 +9,7 @@ import { Client } from "@grpc/grpc-js/build/src/client.js";
 import { ConnectivityState } from "@grpc/grpc-js/build/src/connectivity-state.js";
 import { setup as registerPickFirst } from "@grpc/grpc-js/build/src/load-balancer-pick-first.js";
 import { Metadata } from "@grpc/grpc-js/build/src/metadata.js";
+import { createResolver, registerResolver } from "@grpc/grpc-js/build/src/resolver.js";
 import { setup as registerDns } from "@grpc/grpc-js/build/src/resolver-dns.js";
 import { setup as registerIp } from "@grpc/grpc-js/build/src/resolver-ip.js";
 import { setup as registerUnix } from "@grpc/grpc-js/build/src/resolver-uds.js";
@@ -24,4 +25,5 @@ export const grpc: GrpcJs = {
   Metadata,
   connectivityState: ConnectivityState,
   credentials: ChannelCredentials,
+  experimental: { createResolver, registerResolver },
 };

@@ -485,9 +485,10 @@ describe("watch", () => {
   });
 
   test("a watch with hasLeader fails when there is no leader", async (t) => {
-    const client = await startWatchServer(t, (stream) => {
+    const server = new ScriptedServer().bidi(rpc.Watch.watch, (stream) => {
       stream.emit("error", toStatus(EtcdErrors.noLeader));
     });
+    const client = connect(t, { endpoints: [(await start(t, server)).endpoint] });
     const watcher = client.watch({ hasLeader: true });
     await assert.rejects(watcher.next(), withStatus(EtcdErrors.noLeader));
   });

@@ -71,6 +71,11 @@ export function isUnavailable(error: EtcdError): boolean {
   return canonicalCode(error) === GrpcCode.Unavailable || isReset(error);
 }
 
+/** True if a proxy got no response from the member that it chose. */
+export function isProxyFailure({ message }: EtcdError): boolean {
+  return /^Received HTTP status code 5\d\d$/.test(message);
+}
+
 /** True if a proxy did not forward the request. It may forward other methods, so its endpoint stays in use. */
 export function isProxyRejection({ message }: EtcdError): boolean {
   return /^Received HTTP status code [34]\d\d$/.test(message);

@@ -1,18 +1,33 @@
 /** Decides which cluster a client belongs to when its endpoints report different IDs. */
-import { quorumSize } from "@kvorum/proto";
+import { isLaterRestore, quorumSize } from "@kvorum/proto";
 
 /** The cluster ID of each endpoint: undefined if it has not responded, and 0 if it reports none. */
 export type ReportedIds = ReadonlyMap<string, bigint | undefined>;
 
+/** The cluster that responds on one connection. */
+export interface Observation {
+  readonly endpoint: string;
+  readonly id: bigint;
+  /** 0 if unknown. */
+  readonly raftTerm: number;
+  readonly hasQuorum: boolean;
+}
+
 export class ClusterIdentity {
   #id: bigint | undefined;
-  /** The endpoints that have reported this ID. After a restore, they report another. */
-  #members: Set<string>;
+  readonly #isPinned: boolean;
+  /** The endpoints that have reported this ID to this client. After a restore, they report another. */
+  #members = new Set<string>();
+  #presumedMembers: readonly string[];
+  /** The clusters that have run beside this one, and so do not succeed it. */
+  readonly #foreignIds = new Set<bigint>();
+  readonly #terms = new Map<bigint | undefined, number>();
 
-  /** `id` is one that all `endpoints` have reported earlier. */
-  constructor(id?: bigint, endpoints: readonly string[] = []) {
+  /** `id` is the application's choice, and `presumedMembers` are the endpoints that it vouches for. */
+  constructor(id?: bigint, presumedMembers: readonly string[] = []) {
     this.#id = id;
-    this.#members = new Set(id === undefined ? [] : endpoints);
+    this.#isPinned = id !== undefined;
+    this.#presumedMembers = id === undefined ? [] : presumedMembers;
   }
 
   get id(): bigint | undefined {
@@ -26,10 +41,40 @@ export class ClusterIdentity {
     return true;
   }
 
+  adopt(id: bigint, endpoints: readonly string[]): void {
+    this.#id = id;
+    this.#members = new Set(endpoints);
+    this.#presumedMembers = [];
+    this.#foreignIds.delete(id);
+  }
+
+  /** Reports whether the Raft term of a cluster shows that Kvorum restored it, later than the client's cluster. */
+  isLaterRestore(id: bigint): boolean {
+    return isLaterRestore(this.#terms.get(id) ?? 0, this.#terms.get(this.#id) ?? 0);
+  }
+
+  /**
+   * Takes the connections that are open at one time, and remembers the other clusters among them. Members that are
+   * restored one by one also run beside the old cluster, so a cluster is exempt if it shows two signs of a restore.
+   */
+  observe(observations: readonly Observation[]): void {
+    for (const { id, raftTerm } of observations) if (raftTerm > 0) this.#terms.set(id, raftTerm);
+    const own = observations.filter(({ id }) => id === this.#id);
+    if (own.length === 0) return;
+    for (const { endpoint, id } of observations) {
+      if (id === this.#id) continue;
+      const signs = [
+        this.#wasMember(endpoint) && !own.some((other) => other.endpoint === endpoint),
+        !own.some(({ hasQuorum }) => hasQuorum),
+        this.isLaterRestore(id),
+      ];
+      if (signs.filter(Boolean).length < 2) this.#foreignIds.add(id);
+    }
+  }
+
   /**
    * Adopts the ID that the most endpoints report. `isComplete` means that no more will respond soon; until then it takes
-   * a majority of all. A minority replaces an earlier ID only if it includes a former member, so that an outage does not
-   * hand the client to an endpoint of another cluster.
+   * a majority of all.
    */
   vote(
     reported: ReportedIds,
@@ -48,13 +93,32 @@ export class ClusterIdentity {
     if (second?.[1].length === endpoints.length) {
       return this.#id === undefined ? "tied" : "unchanged";
     }
-    const isSuccessor =
-      this.#id === undefined ||
-      endpoints.some((endpoint) => this.#members.has(endpoint)) ||
-      (isMajority && isComplete && !groups.has(this.#id));
-    if (!isSuccessor || (this.#id !== undefined && !isRestored(id))) return "unchanged";
-    this.#id = id;
-    this.#members = new Set(endpoints);
+    if (this.#id !== undefined) {
+      const isUnopposed = isMajority && isComplete && !groups.has(this.#id);
+      const isSuccessor = this.#isSuccessor(id, endpoints, reported.size, isUnopposed);
+      if (!isSuccessor || !isRestored(id)) return "unchanged";
+    }
+    this.adopt(id, endpoints);
     return "adopted";
+  }
+
+  #wasMember(endpoint: string): boolean {
+    return this.#members.has(endpoint) || this.#presumedMembers.includes(endpoint);
+  }
+
+  /** Requires evidence that an outage of the client's own endpoints cannot produce. */
+  #isSuccessor(
+    id: bigint,
+    endpoints: readonly string[],
+    total: number,
+    isUnopposed: boolean,
+  ): boolean {
+    if (this.#foreignIds.has(id)) {
+      // One endpoint proves nothing, because it may lead to both clusters.
+      const converted = endpoints.filter((endpoint) => this.#members.has(endpoint));
+      return converted.length >= Math.max(2, quorumSize(this.#members.size));
+    }
+    if (endpoints.length === total || endpoints.some((name) => this.#wasMember(name))) return true;
+    return isUnopposed && (!this.#isPinned || this.isLaterRestore(id));
   }
 }

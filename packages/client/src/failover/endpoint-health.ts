@@ -1,11 +1,11 @@
-/** Tracks the health of one endpoint. Any failure takes it out of use, and only a probe puts it back. */
+/** Tracks the health of the connection to one endpoint. Any failure takes it out of use, and only a probe puts it back. */
 import { Backoff, EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import { CallScope } from "../transport/call-scope.ts";
 import type { Connection } from "../transport/connection.ts";
 import type { TransportOptions } from "../transport/options.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
 import { lacksQuorum } from "./classify-failure.ts";
-import { MemberProbe } from "./member-probe.ts";
+import { MemberProbe, type MemberReport } from "./member-probe.ts";
 import type { TokenCache } from "./token-cache.ts";
 
 /** How much an endpoint can do, from the most to the least. */
@@ -29,6 +29,8 @@ export interface HealthOptions {
   readonly guard?: TransportOptions["guard"];
   /** How long a probe may take before the endpoint counts as unresponsive. */
   readonly probeLimitMs: () => number;
+  readonly expectedId: () => bigint | undefined;
+  readonly onReport: (report: MemberReport) => void;
   readonly onChange: () => void;
   readonly closed: AbortSignal;
 }
@@ -44,15 +46,23 @@ export class EndpointHealth {
   readonly connection: Connection;
   /** The ID that was reported on the current connection: undefined if none yet, and 0 if the endpoint reports none. */
   clusterId: bigint | undefined;
+  /** The member that responded last on the current connection. */
+  memberId: bigint | undefined;
+  /** The Raft term of that member, or 0. */
+  raftTerm = 0;
+  /** The number of calls and streams that have failed since the last response. */
+  failures = 0;
   /** When the endpoint was last chosen for a call. */
   usedAt: number = -Infinity;
   readonly #options: HealthOptions;
   readonly #probe: MemberProbe;
   readonly #backoff = new Backoff(PROBE_BACKOFF_INITIAL_MS, PROBE_BACKOFF_MS_MAX);
+  readonly #retired = new AbortController();
   #fault: Fault | undefined;
   #isPresumedHealthy = false;
   #wasReady = false;
-  #isIdentifying = false;
+  #identifyingSince: number | undefined;
+  #hasIdentifyFailed = false;
   #probeStartedAt: number | undefined;
   #probedAt = -Infinity;
   #nextProbeAt = 0;
@@ -104,8 +114,44 @@ export class EndpointHealth {
     return this.#transferAt;
   }
 
+  get isIdentifying(): boolean {
+    return this.#identifyingSince !== undefined;
+  }
+
+  /** True if the connection is open, but no member responds on it, as with a frozen member or a proxy without a backend. */
+  get isDown(): boolean {
+    if (this.rank === Rank.unresponsive && this.#fault?.confirmedAt !== undefined) return true;
+    if (this.clusterId !== undefined) return false;
+    return this.#hasIdentifyFailed || this.isOverdue(performance.now());
+  }
+
+  /** True once another connection to the endpoint has replaced this one. */
+  get isRetired(): boolean {
+    return this.#retired.signal.aborted;
+  }
+
+  isOverdue(now: number): boolean {
+    return this.#isLate(this.#probeStartedAt ?? this.#identifyingSince ?? now, now);
+  }
+
+  /** Cancels the probe in flight, which would keep the connection open. */
+  retire(): void {
+    this.#retired.abort();
+  }
+
+  record(report: MemberReport | undefined): void {
+    if (report === undefined) return;
+    const { clusterId, memberId, raftTerm } = report;
+    const isSameCluster = clusterId === this.clusterId;
+    this.clusterId = clusterId;
+    this.memberId = memberId || (isSameCluster ? this.memberId : undefined);
+    this.raftTerm = raftTerm || (isSameCluster ? this.raftTerm : 0);
+    if (clusterId !== 0n) this.#options.onReport(report);
+  }
+
   /** Records a failed call or stream. */
   fail(error: EtcdError): void {
+    this.failures++;
     if (error.is(EtcdErrors.clusterIdMismatch)) this.clusterId = undefined;
     // A probe has found the reason for the timeout.
     if (error.code === GrpcCode.DeadlineExceeded && this.#fault?.confirmedAt !== undefined) return;
@@ -114,12 +160,13 @@ export class EndpointHealth {
 
   /** Connects, or starts a probe unless one is in flight or has ended within `intervalMs`. */
   probe(intervalMs: number): void {
+    if (this.connection.isClosed) return;
     if (!this.connection.isReady) return this.connection.connect();
     const now = performance.now();
     const dueAt = Math.max(this.#probedAt + intervalMs, this.#nextProbeAt);
     if (this.#probeStartedAt !== undefined || now < dueAt) return;
-    const scope = new CallScope(PROBE_TIMEOUT_MS, this.#options.closed);
-    if (this.clusterId === undefined && !this.#isIdentifying) void this.#identify(scope);
+    const scope = new CallScope(PROBE_TIMEOUT_MS, this.#options.closed, this.#retired.signal);
+    if (this.clusterId === undefined && !this.isIdentifying) void this.#identify(scope);
     void this.#check(scope, now);
   }
 
@@ -148,13 +195,16 @@ export class EndpointHealth {
     this.#probeStartedAt = startedAt;
     try {
       // A member that has refused on suspicion gets the chance to complete the read, which settles the matter.
-      this.clusterId = (await this.#probe.check(scope, !this.#fault)) ?? this.clusterId;
+      this.record(await this.#probe.check(scope, !this.#fault));
       const now = performance.now();
       this.#latencyMs = now - startedAt;
       if (this.#isLate(startedAt, now)) throw EtcdError.from(EtcdErrors.contextDeadlineExceeded);
+      // A proxy that alternates between two members could send every probe to one, and every call to the other.
+      if (this.failures > 0 && this.failures % 2 === 0) await this.#identify(scope);
       this.#fault = undefined;
       this.#backoff.reset();
     } catch (error) {
+      if (this.isRetired) return;
       this.#setFault(toEtcdError(error), true);
     }
     this.#isPresumedHealthy = false;
@@ -165,10 +215,14 @@ export class EndpointHealth {
   }
 
   async #identify(scope: CallScope): Promise<void> {
-    this.#isIdentifying = true;
+    this.#identifyingSince = performance.now();
     // The check that runs beside this reports a failure, and the next probe asks again.
-    this.clusterId = (await this.#probe.identify(scope).catch(() => undefined)) ?? this.clusterId;
-    this.#isIdentifying = false;
+    const report = await this.#probe
+      .identify(scope, this.#options.expectedId())
+      .catch(() => undefined);
+    this.record(report);
+    this.#hasIdentifyFailed = report === undefined && this.connection.isReady;
+    this.#identifyingSince = undefined;
     this.#options.onChange();
   }
 
@@ -186,6 +240,8 @@ export class EndpointHealth {
     if (hasFailed || (this.#wasReady && !isReady)) {
       this.clusterId = undefined;
       this.#isPresumedHealthy = false;
+      this.memberId = undefined;
+      this.#hasIdentifyFailed = false;
       this.#probedAt = -Infinity;
       this.#latencyMs = Infinity;
     }

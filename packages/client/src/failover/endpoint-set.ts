@@ -1,5 +1,5 @@
 /** The health of a client's endpoints, and the cluster that they belong to. */
-import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, type ResponseHeader } from "@kvorum/proto";
 import { type EndpointFault, NO_RESPONSE } from "../diagnostics/errors.ts";
 import { shortAddress } from "../net/endpoint.ts";
 import type { Connection } from "../transport/connection.ts";
@@ -8,19 +8,22 @@ import type { TransportOptions } from "../transport/options.ts";
 import { Balancer } from "./balancer.ts";
 import { describeFailure } from "./classify-failure.ts";
 import { ClusterIdentity } from "./cluster-identity.ts";
-import { EndpointHealth, type HealthOptions } from "./endpoint-health.ts";
+import { type EndpointHealth, Rank } from "./endpoint-health.ts";
+import { EndpointSlot, type SlotOptions } from "./endpoint-slot.ts";
 import type { TokenCache } from "./token-cache.ts";
 
 const PROBE_LIMIT_MS_MIN = 750;
 /** A probe is late only in comparison with the fastest endpoint, so that distance alone is no fault. */
 const PROBE_LIMIT_FACTOR = 4;
+/** An older probe does not show that a cluster still has a quorum. */
+const QUORUM_VALID_MS = 3000;
 
 export class EndpointSet {
   readonly #options: TransportOptions;
   readonly #pool: ConnectionPool;
   readonly #balancer: Balancer;
-  readonly #healthOptions: HealthOptions;
-  readonly #health = new Map<string, EndpointHealth>();
+  readonly #slotOptions: SlotOptions;
+  readonly #slots = new Map<string, EndpointSlot>();
   readonly #listeners = new Set<() => void>();
   #identity: ClusterIdentity;
   /** The endpoint that takes the first call without a probe, and whose cluster becomes the client's. */
@@ -40,16 +43,22 @@ export class EndpointSet {
     const start = Math.floor(Math.random() * endpoints.length);
     this.#balancer = new Balancer(endpoints, balancing, start);
     const isVoting = clusterId === "majority";
-    this.#identity = new ClusterIdentity(isVoting ? undefined : clusterId, endpoints);
+    // An application with `isRestored` knows which endpoints were members, and has the last word.
+    const members = options.isRestored === undefined ? [] : endpoints;
+    this.#identity = new ClusterIdentity(isVoting ? undefined : clusterId, members);
     this.#first = isVoting ? undefined : this.#balancer.order()[0];
     const probeLimitMs = (): number => this.#probeLimitMs();
-    this.#healthOptions = {
+    this.#slotOptions = {
+      pool,
+      isForeign: (health) => this.isForeign(health),
+      expectedId: () => this.clusterId,
       tokens,
       guard: options.guard,
       closed,
       probeLimitMs,
       onChange: () => this.#onChange(),
     };
+    closed.addEventListener("abort", () => this.#slots.forEach((slot) => slot.endSearch()));
   }
 
   get names(): readonly string[] {
@@ -60,9 +69,32 @@ export class EndpointSet {
     return this.#identity.id;
   }
 
+  /** True if the application has named the cluster. Otherwise, a client with one endpoint uses whichever responds there. */
+  get isPinned(): boolean {
+    return typeof this.#options.clusterId === "bigint" && this.clusterId !== undefined;
+  }
+
+  /** True if the endpoints are known to lead to more than one member. */
+  get hasChoice(): boolean {
+    if (this.names.length > 1) return true;
+    const slot = this.#slots.get(this.names[0] ?? "");
+    return slot !== undefined && (slot.backends.isShared || this.isForeign(slot.current));
+  }
+
+  /** True if the only endpoint is known to be a member's own URL. */
+  get isDirect(): boolean {
+    return (
+      this.names.length === 1 && this.#slots.get(this.names[0] ?? "")?.backends.isDirect === true
+    );
+  }
+
+  get slots(): EndpointSlot[] {
+    return [...this.#slots.values()];
+  }
+
   /** The endpoints that have been used or probed. */
   get known(): Iterable<EndpointHealth> {
-    return this.#health.values();
+    return this.slots.map(({ current }) => current);
   }
 
   /** Yields the endpoints in the order in which to try them. Each gets its channel only when it is reached. */
@@ -71,13 +103,22 @@ export class EndpointSet {
   }
 
   get(name: string): EndpointHealth {
-    let health = this.#health.get(name);
-    if (health === undefined) {
-      health = new EndpointHealth(this.#pool.get(name), this.#healthOptions);
-      health.isPresumedHealthy = name === this.#first;
-      this.#health.set(name, health);
+    return this.slot(name).current;
+  }
+
+  slot(name: string): EndpointSlot {
+    let slot = this.#slots.get(name);
+    if (slot === undefined) {
+      slot = new EndpointSlot(name, this.#slotOptions);
+      slot.current.isPresumedHealthy = name === this.#first;
+      this.#slots.set(name, slot);
     }
-    return health;
+    return slot;
+  }
+
+  /** Looks for other members behind the endpoints that have a fault. */
+  redial(): void {
+    for (const slot of this.slots) slot.redial();
   }
 
   markUsed(health: EndpointHealth, now: number): void {
@@ -104,7 +145,8 @@ export class EndpointSet {
     const isDisjoint = removed.length === this.names.length;
     for (const name of removed) {
       pool.remove(name);
-      this.#health.delete(name);
+      this.#slots.get(name)?.endSearch();
+      this.#slots.delete(name);
     }
     this.#balancer.replace(names);
     if (isDisjoint) this.#identity = new ClusterIdentity();
@@ -117,15 +159,22 @@ export class EndpointSet {
     return this.#identity.admit(connection.endpoint.text, clusterId);
   }
 
+  isShared({ endpoint }: Connection): boolean {
+    return this.#slots.get(endpoint.text)?.backends.isShared === true;
+  }
+
   isForeign({ clusterId }: EndpointHealth): boolean {
     const { id } = this.#identity;
     return id !== undefined && clusterId !== undefined && clusterId !== 0n && clusterId !== id;
   }
 
-  /** Records the cluster ID in a call's response. */
-  observe(health: EndpointHealth, clusterId: bigint | undefined): void {
-    if (clusterId === undefined || clusterId === 0n || clusterId === health.clusterId) return;
-    health.clusterId = clusterId;
+  /** Records the header of a call's response. */
+  observe(health: EndpointHealth, header: ResponseHeader | undefined): void {
+    health.failures = 0;
+    if (!header?.clusterId) return;
+    if (header.clusterId === health.clusterId && header.memberId === (health.memberId ?? 0n))
+      return;
+    health.record(header);
     this.#onChange();
   }
 
@@ -134,7 +183,7 @@ export class EndpointSet {
     const result = this.#identity.vote(
       this.#reportedIds(),
       isComplete,
-      (id) => this.#options.isRestored?.(id, this.#definiteIds()) ?? true,
+      (id) => this.#mayFollow(id) && (this.#options.isRestored?.(id, this.#definiteIds()) ?? true),
     );
     if (result === "tied") throw EtcdError.from(EtcdErrors.clusterIdMismatch);
     if (result === "unchanged") return;
@@ -160,8 +209,32 @@ export class EndpointSet {
     });
   }
 
+  /** Returns false while the client's cluster may still be serving, or may be behind the endpoints that report `id`. */
+  #mayFollow(id: bigint): boolean {
+    const { clusterId: own = 0n, slots } = this;
+    if (slots.some(({ current }) => current.clusterId === own && !current.fault)) return false;
+    const reporters = slots.filter(({ current }) => current.clusterId === id);
+    if (reporters.some(({ isSearching }) => isSearching)) return false;
+    if (this.#identity.isLaterRestore(id)) return true;
+    return !reporters.every(({ backends }) => backends.mayStillLeadTo(own, id));
+  }
+
+  #observeClusters(): void {
+    const open = this.slots.flatMap(({ connections }) => connections);
+    // The ID of a connection that has stopped responding is out of date.
+    const known = open.filter(
+      (health) => health.rank !== Rank.unresponsive && !health.isIdentifying,
+    );
+    this.#identity.observe(
+      known.flatMap(({ connection, clusterId: id, raftTerm, latencyMs, probedAt }) => {
+        const hasQuorum = latencyMs < Infinity && performance.now() - probedAt < QUORUM_VALID_MS;
+        return id ? { endpoint: connection.endpoint.text, id, raftTerm, hasQuorum } : [];
+      }),
+    );
+  }
+
   #reportedIds(): Map<string, bigint | undefined> {
-    return new Map(this.names.map((name) => [name, this.#health.get(name)?.clusterId]));
+    return new Map(this.names.map((name) => [name, this.#slots.get(name)?.current.clusterId]));
   }
 
   #definiteIds(): Map<string, bigint> {
@@ -171,14 +244,15 @@ export class EndpointSet {
   }
 
   #onChange(): void {
-    const isAlone = this.names.length === 1;
+    const isAlone = this.names.length === 1 && !this.isPinned;
     const name = isAlone ? this.names[0] : this.#first;
-    const first = name === undefined ? undefined : this.#health.get(name);
+    const first = name === undefined ? undefined : this.#slots.get(name)?.current;
     const decides = isAlone || (this.clusterId === undefined && first?.fault === undefined);
     if (decides && first?.clusterId && first.clusterId !== this.clusterId) {
-      this.#identity = new ClusterIdentity(first.clusterId, [first.connection.endpoint.text]);
+      this.#identity.adopt(first.clusterId, [first.connection.endpoint.text]);
     }
     for (const health of this.known) this.belongs(health);
+    this.#observeClusters();
     this.#report();
     for (const listener of [...this.#listeners]) listener();
   }
@@ -200,7 +274,8 @@ export class EndpointSet {
   }
 
   #probeLimitMs(): number {
-    const fastestMs = Math.min(...[...this.known].map(({ latencyMs }) => latencyMs));
+    const open = this.slots.flatMap(({ connections }) => connections);
+    const fastestMs = Math.min(...open.map(({ latencyMs }) => latencyMs));
     return Math.max(
       PROBE_LIMIT_MS_MIN,
       fastestMs === Infinity ? 0 : PROBE_LIMIT_FACTOR * fastestMs,

@@ -21,6 +21,8 @@ const TICK_MS = 250;
 const SLOW_RESPONSE_MS = 500;
 /** For how long after its last call an endpoint is still probed. */
 const IN_USE_MS = 60_000;
+/** A client whose only endpoint is a member's own URL is unlikely to find another member, so it probes less often. */
+const DIRECT_INTERVAL_FACTOR = 12;
 
 export class HealthMonitor {
   readonly #endpoints: EndpointSet;
@@ -54,18 +56,20 @@ export class HealthMonitor {
 
   #tick(): void {
     const now = performance.now();
-    const hasChoice = this.#endpoints.names.length > 1;
+    const { isDirect, slots } = this.#endpoints;
     let isNeeded = false;
-    for (const health of this.#endpoints.known) {
+    for (const slot of slots) {
+      isNeeded = slot.tick(now) || isNeeded;
+      const health = slot.current;
       const isInUse = now - health.usedAt < IN_USE_MS || this.#activities.has(health);
-      isNeeded = health.tick(now) || (hasChoice && isInUse) || isNeeded;
-      if (hasChoice && isInUse && now - this.#startedAt >= this.#intervalMs) {
-        health.probe(this.#intervalMs);
+      isNeeded = health.tick(now) || isInUse || isNeeded;
+      if (isInUse && now - this.#startedAt >= this.#intervalMs) {
+        health.probe(this.#intervalMs * (isDirect ? DIRECT_INTERVAL_FACTOR : 1));
       }
     }
     for (const [health, activities] of this.#activities) {
       if (activities.size === 0) this.#activities.delete(health);
-      else if (hasChoice || health.connection.isClosed) this.#inspect(health, activities, now);
+      else if (!health.isRetired) this.#inspect(health, activities, now);
     }
     this.#moveOffFaults();
     if (isNeeded || this.#activities.size > 0) return;
@@ -78,9 +82,10 @@ export class HealthMonitor {
       for (const other of this.#endpoints.inOrder()) other.probe(SLOW_RESPONSE_MS);
     }
     const isTransferring = now - health.transferAt < SLOW_RESPONSE_MS;
+    const mayHedge = this.#endpoints.hasChoice && !isTransferring;
     for (const activity of activities) {
       if (now - activity.waitingSince() >= SLOW_RESPONSE_MS) health.probe(SLOW_RESPONSE_MS);
-      if (now >= (activity.hedgeAt ?? Infinity) && !isTransferring) move(activity, activities);
+      if (now >= (activity.hedgeAt ?? Infinity) && mayHedge) move(activity, activities);
     }
   }
 
@@ -89,9 +94,13 @@ export class HealthMonitor {
     for (const [health, activities] of this.#activities) {
       if (activities.size === 0) continue;
       const others = [...endpoints.known].filter((other) => endpoints.belongs(other));
-      if (!others.some((other) => this.#isBetter(other, health))) continue;
+      if (!health.isRetired && !others.some((other) => this.#isBetter(other, health))) {
+        if (health.fault !== undefined) endpoints.redial();
+        continue;
+      }
+      const movesCalls = health.isRetired || !health.connection.isClosed;
       for (const activity of activities) {
-        if (activity.isStream || !health.connection.isClosed) move(activity, activities);
+        if (activity.isStream || movesCalls) move(activity, activities);
       }
     }
   }

@@ -59,6 +59,11 @@ export class Invoker {
     return this.#router.endpoints.names;
   }
 
+  /** False if the only endpoint is a member's own URL, so that a stream has nowhere else to go. */
+  get mayMove(): boolean {
+    return !this.#router.endpoints.isDirect;
+  }
+
   /** At least one endpoint is required. */
   setEndpoints(endpoints: readonly string[]): void {
     this.#router.endpoints.replace(endpoints);

@@ -1,4 +1,5 @@
 import {
+  canonicalCode,
   Cluster,
   EtcdError,
   GrpcCode,
@@ -80,9 +81,10 @@ export class LeaderCheck {
 }
 
 /** A missing leader could explain the error if a member was reached, but the call timed out or got Unavailable. */
-function suggestsNoLeader({ code, cause }: EtcdError): boolean {
+function suggestsNoLeader(error: EtcdError): boolean {
+  const code = canonicalCode(error);
   const isUnserved = code === GrpcCode.DeadlineExceeded || code === GrpcCode.Unavailable;
-  return isUnserved && !(cause instanceof UnreachableError);
+  return isUnserved && !(error.cause instanceof UnreachableError);
 }
 
 /** Resolves to undefined if the member does not respond. */

@@ -5,6 +5,7 @@ import {
   EtcdError,
   GrpcCode,
   Health,
+  type Member,
   PROBE_SERVICE,
   type ResponseHeader,
   Watch,
@@ -78,6 +79,14 @@ export async function readClusterId(
   }
 }
 
+/** A member's description of itself. Only the cluster ID is available in every case. */
+export interface MemberReport {
+  readonly clusterId: bigint;
+  readonly memberId?: bigint;
+  readonly raftTerm?: number;
+  readonly members?: readonly Member[];
+}
+
 /** A probe never logs in, because a login needs an endpoint that has passed one. */
 export class MemberProbe {
   readonly #connection: Connection;
@@ -93,20 +102,29 @@ export class MemberProbe {
   }
 
   /**
-   * Resolves if the member serves linearizable requests, to its cluster ID if the response has one. Without a valid
+   * Resolves if the member serves linearizable requests, to its report if the response has one. Without a valid
    * token, it can only establish that the member has a leader.
    */
-  async check(scope: CallScope, canFailOver: boolean): Promise<bigint | undefined> {
-    const clusterId = await this.#listMembers(true, { hasLeader: true, canFailOver }, scope);
-    return (
-      clusterId ?? checkHealth(this.#connection, { hasLeader: true, canFailOver: true }, scope)
-    );
+  async check(scope: CallScope, canFailOver: boolean): Promise<MemberReport | undefined> {
+    const report = await this.#listMembers(true, { hasLeader: true, canFailOver }, scope);
+    if (report !== undefined) return report;
+    const metadata = { hasLeader: true, canFailOver: true };
+    const clusterId = await checkHealth(this.#connection, metadata, scope);
+    return clusterId === undefined ? undefined : { clusterId };
   }
 
-  /** Resolves to the cluster ID, also without a leader. It is 0 for learners and proxies, which do not report one. */
-  async identify(scope: CallScope): Promise<bigint> {
-    const listed = await this.#listMembers(false, {}, scope).catch(toNoId);
-    return listed ?? (await readClusterId(this.#connection, scope)).clusterId;
+  /**
+   * Needs no leader. The cluster ID is 0 for learners and proxies, which do not report one. If it is not `expectedId`,
+   * the report includes the Raft term, which shows a restore.
+   */
+  async identify(scope: CallScope, expectedId: bigint | undefined): Promise<MemberReport> {
+    const listed = await this.#listMembers(false, {}, scope).catch((error: unknown) => ({
+      clusterId: toNoId(error),
+    }));
+    if (listed !== undefined) return listed;
+    const { clusterId, isChecked } = await readClusterId(this.#connection, scope);
+    if (!isChecked || clusterId === (expectedId ?? clusterId)) return { clusterId };
+    return (await readHeaderAnonymously(this.#connection, {}, scope)) ?? { clusterId };
   }
 
   /** The guard may know that the endpoint belongs to another cluster. */
@@ -120,23 +138,23 @@ export class MemberProbe {
     }
   }
 
-  /** Resolves to the cluster ID, or to undefined if the client may not list the members. */
+  /** Resolves to undefined if the client may not list the members. */
   async #listMembers(
     linearizable: boolean,
     metadata: RequestMetadata,
     scope: CallScope,
-  ): Promise<bigint | undefined> {
+  ): Promise<MemberReport | undefined> {
     const token = this.#tokens.current;
     if (token === undefined || token === this.#deniedToken) return undefined;
     if (token.value !== undefined && !(await this.#maySendToken(linearizable))) return undefined;
     try {
-      const { header } = await this.#connection.unary(
+      const { header, members } = await this.#connection.unary(
         Cluster.memberList,
         { linearizable },
         { ...metadata, token: token.value },
         { scope },
       );
-      return header?.clusterId ?? 0n;
+      return { clusterId: 0n, ...header, members };
     } catch (error) {
       throwIfEndpointFailure(error);
       this.#deniedToken = token;

@@ -3,7 +3,7 @@ import { type EtcdError, Health, PROBE_SERVICE } from "@kvorum/proto";
 import { CallScope } from "../transport/call-scope.ts";
 import type { Connection } from "../transport/connection.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
-import { isEndpointFailure } from "./classify-failure.ts";
+import { isEndpointFailure, isProxyFailure } from "./classify-failure.ts";
 import type { EndpointSet } from "./endpoint-set.ts";
 
 /** A proxy may route each query to another member. */
@@ -41,6 +41,8 @@ export async function queryPosition(
     const error = await round.race(query).catch(toEtcdError);
     scope.throwIfDone();
     if (position.query === query) position.query = undefined;
+    // A new connection may lead to another proxy.
+    if (count === QUERIES_MAX - 1 && error && isProxyFailure(error)) return error;
     if (error === undefined || others === undefined) continue;
     while (!isOver()) {
       if (probeOthers(others, connection)) return error;

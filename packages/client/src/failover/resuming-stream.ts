@@ -1,6 +1,7 @@
 /** Keeps a bidirectional stream open on a healthy endpoint, with a valid token. Watches and keep-alives build on it. */
 import {
   Backoff,
+  canonicalCode,
   EtcdError,
   EtcdErrors,
   GrpcCode,
@@ -14,7 +15,14 @@ import type { Connection } from "../transport/connection.ts";
 import type { CallOptions } from "../transport/options.ts";
 import { readStream } from "../transport/read-stream.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
-import { describeFailure, isEndpointFailure, isRefusal, isStaleToken } from "./classify-failure.ts";
+import {
+  describeFailure,
+  isEndpointFailure,
+  isProxyRejection,
+  isRefusal,
+  isStaleToken,
+  isUnavailable,
+} from "./classify-failure.ts";
 import { toFault } from "./endpoint-set.ts";
 import { ELECTION_WAIT_MS, type Route, type Router } from "./router.ts";
 
@@ -127,11 +135,13 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
     const untrack =
       health && monitor.track(health, { isStream: true, waitingSince, move: abandon });
     try {
-      const write = (request: Request): void => void stream.write(request);
+      const write = (request: Request): void => {
+        if (!stream.writableEnded) stream.write(request);
+      };
       onOpen({ write, isFull: () => stream.writableNeedDrain, abandon });
       for await (const response of responses) {
         if (health !== undefined && !connection.isClosed) {
-          endpoints.observe(health, response.header?.clusterId);
+          endpoints.observe(health, response.header);
           if (endpoints.isForeign(health)) throw EtcdError.from(EtcdErrors.clusterIdMismatch);
         }
         const error = errorOf?.(response);
@@ -169,7 +179,9 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
       const canRenew = this.#router.tokens.discard(route.token, endpoint);
       return canRenew && ++this.#tokenRetries <= TOKEN_RETRIES_MAX;
     }
-    if (error.code === GrpcCode.ResourceExhausted && error.message.startsWith(MEMORY_REFUSAL)) {
+    const isFull =
+      error.code === GrpcCode.ResourceExhausted && error.message.startsWith(MEMORY_REFUSAL);
+    if (isFull || (isProxyRejection(error) && !isBrokenStream(error))) {
       // The member still serves this client's other calls, so it stays in use.
       if (this.#tried.has(route.connection)) return false;
       this.#tried.add(route.connection);
@@ -181,18 +193,20 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
     this.#failedAt = performance.now();
     this.#router.fail(route, error);
     if (!this.#router.hasChoice(this.#options)) {
+      if (this.#router.canMove(route, this.#options)) return true;
       return !isFinalNoLeader && (isBrokenStream(error) || !isRefusal(error, 0));
     }
     const hasTriedAll = this.#tried.size >= this.#router.endpoints.names.length;
-    return this.#wasOpen || !hasTriedAll || !error.is(EtcdErrors.notSupportedForLearner);
+    const isLastResort = hasTriedAll && route.metadata.canFailOver !== true;
+    return this.#wasOpen || !isLastResort || !error.is(EtcdErrors.notSupportedForLearner);
   }
 }
 
 /** A server that crashes or shuts down ends its streams with one of these errors. */
 function isBrokenStream(error: EtcdError): boolean {
   return (
-    error.code === GrpcCode.Unavailable ||
+    isUnavailable(error) ||
     error.code === GrpcCode.Internal ||
-    (error.code === GrpcCode.Canceled && !error.is(EtcdErrors.watchCanceled))
+    (canonicalCode(error) === GrpcCode.Canceled && !error.is(EtcdErrors.watchCanceled))
   );
 }

@@ -5,6 +5,7 @@
  */
 import {
   Backoff,
+  canonicalCode,
   classifyError,
   EtcdError,
   EtcdErrors,
@@ -24,6 +25,8 @@ import {
   describeFailure,
   isEndpointFailure,
   isNotSent,
+  isProxyFailure,
+  isProxyRejection,
   isRefusal,
   isStaleToken,
   isUnavailable,
@@ -68,7 +71,6 @@ const LOCAL_WRITE = /^\/kvorumpb\.Certificates\/|\/(ClientKill|Defragment|Greet|
 export class RetryingCall<Result> {
   readonly #router: Router;
   readonly #spec: CallSpec<Result>;
-  readonly #isRepeatable: boolean;
   readonly #write: WriteAttempts | undefined;
   readonly #writeRouter: WriteRouter | undefined;
   readonly #timers = new Set<AttemptTimer>();
@@ -83,7 +85,6 @@ export class RetryingCall<Result> {
   constructor(router: Router, spec: CallSpec<Result>) {
     this.#router = router;
     this.#spec = spec;
-    this.#isRepeatable = spec.isRepeatable || (!spec.isWrite && router.hasChoice(spec.options));
     const { isWrite, writes, options, isRepeatable } = spec;
     if (!isWrite) return;
     this.#write = new WriteAttempts(options.onOutcomeUnknown);
@@ -102,7 +103,8 @@ export class RetryingCall<Result> {
 
   async run(scope: CallScope): Promise<Result> {
     try {
-      const canHedge = this.#isRepeatable && this.#router.hasChoice(this.#spec.options);
+      const { isWrite, options } = this.#spec;
+      const canHedge = (this.#isRepeatable || !isWrite) && options.endpoint === undefined;
       return await (canHedge || this.#writeRouter ? this.#hedged(scope) : this.#retry(scope));
     } catch (error) {
       if (this.#isOutcomeUnknown) this.#write?.reportUnknown();
@@ -110,6 +112,12 @@ export class RetryingCall<Result> {
         ? this.#explain(this.#writeRouter?.toReported(error) ?? error)
         : error;
     }
+  }
+
+  /** A client can find a second member behind its only endpoint during the call. */
+  get #isRepeatable(): boolean {
+    const { isRepeatable, isWrite, options } = this.#spec;
+    return isRepeatable || (!isWrite && this.#router.hasChoice(options));
   }
 
   get #isOutcomeUnknown(): boolean {
@@ -238,6 +246,7 @@ export class RetryingCall<Result> {
     const needsLeader = options.hasLeader === true && this.#busy.size === 0;
     const waitMs = scope.remainingMs === Infinity ? ELECTION_WAIT_MS : Infinity;
     return {
+      isWrite: this.#spec.isWrite,
       canFallBack: !needsLeader && (this.#isRepeatable || LOCAL_WRITE.test(path)),
       waitMs: needsLeader ? 0 : waitMs,
       failedAt: this.#failedAt,
@@ -254,7 +263,8 @@ export class RetryingCall<Result> {
     const timer = hedging && health && this.#startTimer(route, hedging);
     const move = (): void => {
       if (timer !== undefined) return timer.onFault();
-      if (!this.#isRepeatable || (this.#spec.requestBytes?.() ?? 0) > HEDGED_BYTES_MAX) return;
+      if (isWrite && !this.#isRepeatable) return;
+      if ((this.#spec.requestBytes?.() ?? 0) > HEDGED_BYTES_MAX) return;
       this.#faults.set(connection.endpoint.text, toFault(connection, "no response"));
       hedging?.start();
     };
@@ -284,8 +294,9 @@ export class RetryingCall<Result> {
     if (write) this.#write?.settle(write);
     timer?.onSuccess(this.#timers);
     if (health === undefined) return result;
-    endpoints.observe(health, (result as { header?: ResponseHeader }).header?.clusterId);
-    if (connection.isClosed || !endpoints.isForeign(health)) return result;
+    endpoints.observe(health, (result as { header?: ResponseHeader }).header);
+    const isRemoved = connection.isClosed && !health.isRetired;
+    if (isRemoved || !endpoints.isForeign(health)) return result;
     if (await this.#router.wasRestored(health, scope).catch(() => false)) return result;
     const mismatch = EtcdError.from(EtcdErrors.clusterIdMismatch);
     if (!isWrite) throw mismatch;
@@ -315,10 +326,14 @@ export class RetryingCall<Result> {
     // A certificate needs no renewal: users or roles changed while the request was in the log, and it had no effect.
     if (error.is(EtcdErrors.authOldRevision) || isNotSent(error)) return true;
     if (this.#isRepeatable && isUnavailable(error)) return true;
-    if (!this.#router.hasChoice(options)) return false;
+    const canTryAnother = this.#router.hasChoice(options) && !this.#tried.has(route.connection);
     // Another member may have an intact copy.
-    if (error.code === GrpcCode.DataLoss) return !isWrite && !this.#tried.has(route.connection);
-    return isRefusal(error, isOpenEnded ? Infinity : elapsedMs);
+    if (canonicalCode(error) === GrpcCode.DataLoss) return !isWrite && canTryAnother;
+    if (isProxyRejection(error)) return canTryAnother;
+    if (!this.#router.canMove(route, options)) return false;
+    return (
+      isRefusal(error, isOpenEnded ? Infinity : elapsedMs) || (!isWrite && isProxyFailure(error))
+    );
   }
 
   /** Reports whether a write with an ID may succeed later. */
@@ -351,7 +366,8 @@ export class RetryingCall<Result> {
     const elapsedMs = performance.now() - sentAt;
     const canRetry = this.#canRetry(route, error, elapsedMs);
     if (write?.id && isRecorded(error)) return this.#onRecorded(write, error, hedging);
-    if (error.code === GrpcCode.DataLoss) this.#tried.add(connection);
+    if (canonicalCode(error) === GrpcCode.DataLoss || isProxyRejection(error))
+      this.#tried.add(connection);
     if (isEndpointFailure(error)) this.#avoid(route, error);
     if (write === undefined) return canRetry;
     const isUncertain = mayBeApplied(error, this.#spec.isOpenEnded ? Infinity : elapsedMs);

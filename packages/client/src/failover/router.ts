@@ -8,13 +8,16 @@ import type { CallScope } from "../transport/call-scope.ts";
 import type { Connection, RequestMetadata } from "../transport/connection.ts";
 import { ConnectionPool } from "../transport/connection-pool.ts";
 import type { CallOptions, TransportOptions } from "../transport/options.ts";
+import { isProxyFailure, isRefusal } from "./classify-failure.ts";
 import { type EndpointHealth, Rank } from "./endpoint-health.ts";
 import { EndpointSet } from "./endpoint-set.ts";
+import type { EndpointSlot } from "./endpoint-slot.ts";
 import { HealthMonitor } from "./health-monitor.ts";
 import { NO_TOKEN, type Token, TokenCache } from "./token-cache.ts";
 
 /** Restricts the endpoints that an attempt may use. */
 export interface Demand {
+  readonly isWrite?: boolean;
   /** If no endpoint is healthy, any that responds will do: the request needs no quorum, or can move on later. */
   readonly canFallBack: boolean;
   /** Otherwise, whether one will do that is slow, but has not reported a missing leader. */
@@ -35,6 +38,8 @@ export interface Route {
   readonly health: EndpointHealth | undefined;
   readonly token: Token;
   readonly metadata: RequestMetadata;
+  /** False if the client knows that another attempt would reach the same member. */
+  readonly mayHaveAlternative: boolean;
 }
 
 /** How long a request without a deadline waits for an election, before it fails with "no leader". */
@@ -47,6 +52,10 @@ const PROBE_VALID_INTERVALS = 4;
 const HEAD_START_MS = 200;
 /** How long an endpoint may take to connect before a worse one is used. TLS takes three round trips. */
 const CONNECT_WAIT_MS = 2000;
+/** A client stops looking for a second member behind its only endpoint after this many calls have failed in a row. */
+const FAILURES_MAX = 4;
+/** A call opens no further connection for a hedge once it is in flight on this many. */
+const HEDGE_CONNECTIONS_MAX = 4;
 
 function isOnlySlow({ rank, fault }: EndpointHealth): boolean {
   return rank === Rank.noQuorum && fault?.error.is(EtcdErrors.noLeader) === false;
@@ -69,9 +78,14 @@ export class Router {
     this.monitor = new HealthMonitor(this.endpoints, this.#intervalMs, closed);
   }
 
-  /** Reports whether a request with these options could go to more than one endpoint. */
+  /** Reports whether a request with these options is known to have more than one member to go to. */
   hasChoice({ endpoint }: CallOptions): boolean {
-    return endpoint === undefined && this.endpoints.names.length > 1;
+    return endpoint === undefined && this.endpoints.hasChoice;
+  }
+
+  /** Reports whether a request that was refused on this route may reach another member next time. */
+  canMove({ mayHaveAlternative, health }: Route, options: CallOptions): boolean {
+    return mayHaveAlternative || health?.isRetired === true || this.hasChoice(options);
   }
 
   /** Waits for an endpoint and a token. */
@@ -85,20 +99,25 @@ export class Router {
       ({ connection, health } = await this.#acquire(scope, options, demand));
     }
     const hasChoice = this.hasChoice(options);
-    const isHealthy = hasChoice && health?.fault === undefined;
+    const mayHaveAlternative = hasChoice || (health !== undefined && this.#mayBeBalanced(health));
+    // Reads and streams can move after they were sent, so they need no refusal from what may be the only member.
+    const needsRefusal = demand.isWrite === true || !(demand.canFallBack || demand.acceptsSlow);
+    const isHealthy = hasChoice ? health?.fault === undefined : mayHaveAlternative && needsRefusal;
+    const checksCluster = hasChoice || (health !== undefined && this.endpoints.isPinned);
     const metadata: RequestMetadata = {
       token: token.value,
       hasLeader: isHealthy || options.hasLeader === true,
       canFailOver: isHealthy && demand.failedAt === undefined,
-      clusterId: hasChoice ? this.endpoints.clusterId : undefined,
+      clusterId: checksCluster ? this.endpoints.clusterId : undefined,
     };
-    return { connection, health, token, metadata };
+    return { connection, health, token, metadata, mayHaveAlternative };
   }
 
   /** Takes the route's endpoint out of use until it passes a probe. */
   fail({ connection }: Route, error: EtcdError): void {
     const name = connection.endpoint.text;
-    if (this.endpoints.names.includes(name)) this.endpoints.get(name).fail(error);
+    if (connection.isClosed || !this.endpoints.names.includes(name)) return;
+    this.endpoints.get(name).fail(error);
   }
 
   /**
@@ -112,6 +131,11 @@ export class Router {
 
   close(): void {
     this.#pool.close();
+  }
+
+  #mayBeBalanced({ fault, failures }: EndpointHealth): boolean {
+    if (fault?.confirmedAt !== undefined || failures >= FAILURES_MAX) return false;
+    return !this.endpoints.isDirect;
   }
 
   async #acquire(
@@ -145,14 +169,11 @@ export class Router {
 
   #pick(demand: Demand, waitedMs: number, connectWaitMs: number): EndpointHealth | undefined {
     const { endpoints } = this;
-    const [name = "", second] = endpoints.names;
-    if (second === undefined) {
-      const only = endpoints.get(name);
-      if (only.connection.isReady) return only;
-      only.connection.connect();
-      return undefined;
-    }
     this.monitor.start();
+    if (!endpoints.hasChoice) {
+      const slot = endpoints.slot(endpoints.names[0] ?? "");
+      return this.#pickOnly(slot, demand, waitedMs < connectWaitMs);
+    }
     const all: EndpointHealth[] = [];
     for (const health of endpoints.inOrder()) {
       const { connection } = health;
@@ -169,6 +190,33 @@ export class Router {
     return this.#search(all, demand, waitedMs, connectWaitMs);
   }
 
+  /** Uses the only member known whatever its health, after a short search for another behind the same endpoint. */
+  #pickOnly(slot: EndpointSlot, demand: Demand, mayWait: boolean): EndpointHealth | undefined {
+    const health = slot.current;
+    const { connection, fault } = health;
+    const isUnverified = this.endpoints.isPinned && !this.endpoints.belongs(health);
+    const isRetry = demand.failedAt !== undefined;
+    const isConfirmed = fault?.confirmedAt !== undefined;
+    const wasRejected =
+      isRetry && fault && (isRefusal(fault.error, 0) || isProxyFailure(fault.error));
+    const isSuspect = isConfirmed || wasRejected === true;
+    if (!connection.isReady || isSuspect || isUnverified) health.probe(0);
+    slot.redial();
+    if (!connection.isReady || isUnverified || demand.busy?.has(connection)) return undefined;
+    if (!isSuspect || !mayWait || slot.backends.isDirect) return health;
+    if (!isConfirmed) return undefined;
+    const canMoveLater = demand.canFallBack && demand.isWrite !== true && !isRetry;
+    return slot.isSearching && !canMoveLater ? undefined : health;
+  }
+
+  /** Asks for a new connection to each endpoint whose current one cannot take the request. */
+  #redial({ busy }: Demand): void {
+    for (const slot of this.endpoints.slots) {
+      const isBusy = busy?.has(slot.current.connection) === true;
+      slot.redial(isBusy && slot.backends.isShared && busy.size < HEDGE_CONNECTIONS_MAX);
+    }
+  }
+
   /** Probes all endpoints, and settles for less than a healthy, untried one once every result is in. */
   #search(
     all: readonly EndpointHealth[],
@@ -177,9 +225,10 @@ export class Router {
     connectWaitMs: number,
   ): EndpointHealth | undefined {
     const { endpoints } = this;
-    const isDown = ({ connection, rank, fault }: EndpointHealth): boolean =>
+    this.#redial(demand);
+    const isDown = ({ connection, isDown: hasNoMember }: EndpointHealth): boolean =>
       connection.isReady
-        ? rank === Rank.unresponsive && fault?.confirmedAt !== undefined
+        ? hasNoMember
         : connection.hasFailed || connection.connectingMs > connectWaitMs;
     const isIdentified = all.every((health) => health.clusterId !== undefined || isDown(health));
     if (isIdentified || waitedMs >= HEAD_START_MS) endpoints.vote(isIdentified);
@@ -194,6 +243,8 @@ export class Router {
     const isSettled = all.every((health) => isDown(health) || isProbed(health));
     if (!isSettled && waitedMs < connectWaitMs) return undefined;
     if (usable.length > 0) return usable[0];
+    const isSearching = endpoints.slots.some((slot) => slot.isSearching);
+    if (isSearching && waitedMs < connectWaitMs) return undefined;
     const faulty = all.filter((health) => health.fault && this.#isEligible(health, demand));
     const [best] = faulty.toSorted((a, b) => a.rank - b.rank);
     if (demand.canFallBack || best?.fault === undefined) return best;

@@ -54,6 +54,10 @@ export class WriteMonitor {
    */
   isDown(route: Route): Promise<boolean> {
     const { connection } = route;
+    // A new connection to a balancer says nothing about the member that the client has left.
+    if (route.health?.isRetired === true && this.router.endpoints.isShared(connection)) {
+      return Promise.resolve(true);
+    }
     let check = this.#checks.get(connection);
     if (check === undefined) {
       const forget = (): boolean => this.#checks.delete(connection);

@@ -155,7 +155,7 @@ export class Watcher implements AsyncIterable<WatchResponse> {
   /** Backs off while there is no response, because the consumer may have stopped reading. */
   #requestProgressIfIdle(): void {
     const isDue = Number.isInteger(Math.log2(this.#idleIntervals++));
-    if (isDue && this.#invoker.endpoints.length > 1) this.#sendProgressRequest();
+    if (isDue && this.#invoker.mayMove) this.#sendProgressRequest();
   }
 
   #accept(response: WatchResponse): WatchResponse | undefined {

@@ -4,7 +4,7 @@
  */
 import { isIP, type Socket } from "node:net";
 import { type ConnectionOptions, createSecureContext } from "node:tls";
-import type { ChannelCredentials, Client } from "@grpc/grpc-js";
+import type { ChannelCredentials, ChannelOptions, Client } from "@grpc/grpc-js";
 import { CLUSTER_ID_METADATA, LOG_POSITION_METADATA } from "@kvorum/proto";
 import { parseAddress, type Endpoint } from "../net/endpoint.ts";
 import { proxyFor } from "../net/proxy.ts";
@@ -13,6 +13,7 @@ import { EarlyQuery, findSession } from "./early-query.ts";
 import type { GrpcJs } from "./grpc-js.ts";
 import { LogPosition } from "./log-position.ts";
 import type { TransportOptions } from "./options.ts";
+import { rotateTarget, type Rotation } from "./rotating-resolver.ts";
 
 export const API_VERSION = "3.7";
 
@@ -30,6 +31,11 @@ interface Handshake {
   query?: EarlyQuery;
 }
 
+export interface DialOptions extends TransportOptions {
+  /** Default: the addresses of a name are tried in the order of the system's resolver. */
+  readonly rotation?: Rotation | undefined;
+}
+
 export class Channel {
   readonly client: Client;
   readonly position: LogPosition = new LogPosition();
@@ -45,16 +51,17 @@ export class Channel {
   readonly #handshaking = new Map<Socket, Handshake>();
   #socket: Socket | undefined;
   #readyAt: number | undefined;
+  #acceptedAt = 0;
   #isClosed = false;
 
-  constructor(grpc: GrpcJs, endpoint: Endpoint, options: TransportOptions, onChange: () => void) {
+  constructor(grpc: GrpcJs, endpoint: Endpoint, options: DialOptions, onChange: () => void) {
     this.#grpc = grpc;
     this.#options = options;
     const credentials = endpoint.isSecure
       ? tlsCredentials(grpc, options.tls ?? {})
       : grpc.credentials.createInsecure();
     onSocket(credentials, (socket) => this.#addSocket(socket));
-    const route = resolveRoute(endpoint);
+    const route = resolveRoute(grpc, endpoint, options.rotation);
     const settings = { ...route.channelOptions, ...channelOptions(endpoint, options) };
     const host = /^dns:(.*)/.exec(endpoint.target)?.[1] ?? "localhost";
     this.#authority = String(settings["grpc.default_authority"] ?? host);
@@ -83,6 +90,16 @@ export class Channel {
     return this.#socket?.bytesRead ?? 0;
   }
 
+  get remoteAddress(): string | undefined {
+    return this.#socket?.remoteAddress;
+  }
+
+  /** The time for which a server that accepted the TCP connection has sent nothing at all, or 0. */
+  get silentMs(): number {
+    const isSilent = this.#socket?.destroyed === false && this.bytesRead === 0;
+    return isSilent ? performance.now() - this.#acceptedAt : 0;
+  }
+
   connect(): void {
     this.client.getChannel().getConnectivityState(true);
   }
@@ -100,6 +117,7 @@ export class Channel {
     if (this.#isClosed) throw new Error("the channel is closed");
     if (this.#readyAt !== undefined) throw new Error("the channel has a connection");
     this.#socket = socket;
+    this.#acceptedAt = performance.now();
     const handshake: Handshake = { startedAt: performance.now() };
     this.#handshaking.set(socket, handshake);
     socket.once("close", () => this.#handshaking.delete(socket));
@@ -117,6 +135,12 @@ export class Channel {
 
   #onReady(): void {
     this.#readyAt = performance.now();
+    const sockets = [...this.#handshaking.keys()];
+    // grpc-js leaves the socket to a frozen address open when another address of the name responds.
+    this.#socket = sockets.find(({ bytesRead }) => bytesRead > 0) ?? this.#socket;
+    for (const socket of sockets) {
+      if (socket !== this.#socket && socket.bytesRead === 0) socket.destroy();
+    }
     const handshakes = [...this.#handshaking.values()].filter(({ secured }) => secured);
     this.#handshaking.clear();
     const [first, second] = handshakes;
@@ -193,16 +217,17 @@ function channelOptions(
 
 interface Route {
   readonly target: string;
-  readonly channelOptions: Readonly<Record<string, string>>;
+  readonly channelOptions: ChannelOptions;
 }
 
 /** Routes grpc-js to the endpoint directly or through a proxy. */
-function resolveRoute(endpoint: Endpoint): Route {
+function resolveRoute(grpc: GrpcJs, endpoint: Endpoint, rotation: Rotation | undefined): Route {
   const { target } = endpoint;
   const address = parseAddress(endpoint);
-  const proxy =
-    address === undefined || "path" in address ? undefined : proxyFor(address.host, address.port);
-  if (proxy === undefined) return { target, channelOptions: {} };
+  const direct = { target, channelOptions: {} };
+  if (address === undefined || "path" in address) return direct;
+  const proxy = proxyFor(address.host, address.port);
+  if (proxy === undefined) return rotation ? rotateTarget(grpc, target, rotation) : direct;
   const { host, port, credentials } = proxy;
   return {
     target: `dns:${isIP(host) === 6 ? `[${host}]` : host}:${port}`,

@@ -6,6 +6,7 @@ import type { CallScope } from "./call-scope.ts";
 import { Connection } from "./connection.ts";
 import { type GrpcJs, loadGrpcJs } from "./grpc-js.ts";
 import type { TransportOptions } from "./options.ts";
+import type { Rotation } from "./rotating-resolver.ts";
 
 /** A choice also depends on the time, so it is repeated at this interval. */
 const POLL_MS = 50;
@@ -40,19 +41,30 @@ export class ConnectionPool {
   get(text: string): Connection {
     let connection = this.#connections.get(text);
     if (connection === undefined) {
-      const endpoint = parseEndpoint(text, this.#options.tls !== undefined);
-      connection = new Connection(this.#grpc!, endpoint, this.#options);
+      connection = this.open(text);
       this.#connections.set(text, connection);
     }
     return connection;
   }
 
+  /** Returns a further connection, which the caller must close or pass to `replace`. */
+  open(text: string, rotation?: Rotation): Connection {
+    const endpoint = parseEndpoint(text, this.#options.tls !== undefined);
+    return new Connection(this.#grpc!, endpoint, { ...this.#options, rotation });
+  }
+
+  replace(connection: Connection): void {
+    this.remove(connection.endpoint.text);
+    this.#connections.set(connection.endpoint.text, connection);
+  }
+
   /** Returns a ready connection to `endpoint`. */
   async connect(endpoint: string, scope: CallScope): Promise<Connection> {
-    const connection = this.get(endpoint);
+    let connection = this.get(endpoint);
     if (connection.isReady) return connection;
     return this.waitFor(scope, {
       pick: () => {
+        connection = this.get(endpoint);
         connection.connect();
         return connection.isReady ? connection : undefined;
       },
@@ -83,7 +95,7 @@ export class ConnectionPool {
   }
 
   remove(text: string): void {
-    this.#connections.get(text)?.close();
+    this.#connections.get(text)?.drain();
     this.#connections.delete(text);
   }
 

@@ -65,9 +65,9 @@ test("a call that a GOAWAY rejects does not move to the next connection", async 
   assert.equal(new Set(sessions).size, 2);
 });
 
-test("reconnect lets a started call finish", async (t) => {
+test("a replaced connection lets a started call finish", async (t) => {
   const { put, sessions, pool, endpoint } = await serve(t, (stream) => {
-    pool.get(endpoint).reconnect();
+    pool.replace(pool.open(endpoint));
     void put().then(() => respond(stream));
   });
   await put();

@@ -1,4 +1,5 @@
 /** The connection to one endpoint, with its connectivity state and the reason for its last failure. */
+import type { EventEmitter } from "node:events";
 import type { ClientDuplexStream, ClientReadableStream, Metadata } from "@grpc/grpc-js";
 import {
   Backoff,
@@ -20,16 +21,18 @@ import {
 import { type EndpointFailure, NO_RESPONSE, toFailure } from "../diagnostics/errors.ts";
 import type { Endpoint } from "../net/endpoint.ts";
 import { type CallScope, TIMER_MS_MAX } from "./call-scope.ts";
-import { API_VERSION, Channel } from "./channel.ts";
+import { API_VERSION, Channel, type DialOptions } from "./channel.ts";
 import type { GrpcJs } from "./grpc-js.ts";
 import { hasReachedHandler, type LogPosition } from "./log-position.ts";
-import type { TransportOptions } from "./options.ts";
 import { readStream } from "./read-stream.ts";
 import { toEtcdError } from "./to-etcd-error.ts";
 
 const HEDGE_INITIAL_MS = 2000;
 /** The time that gRPC's connection backoff protocol gives an attempt. */
 const HEDGE_MS_MAX = 20_000;
+/** The host of a frozen member, or a balancer in front of it, accepts a connection and then sends nothing. */
+const SILENCE_MS = 750;
+const SILENCE_HEDGES_MAX = 4;
 /** Connections that end sooner than this are reopened with a backoff, from the second in a row. */
 const STABLE_MS = 1000;
 const REOPEN_INITIAL_MS = 25;
@@ -58,7 +61,7 @@ export interface UnaryScope {
 export class Connection {
   readonly endpoint: Endpoint;
   readonly #grpc: GrpcJs;
-  #options: TransportOptions;
+  #options: DialOptions;
   readonly #listeners = new Set<() => void>();
   readonly #hedgeBackoff = new Backoff(HEDGE_INITIAL_MS, HEDGE_MS_MAX);
   readonly #reopenBackoff = new Backoff(REOPEN_INITIAL_MS, STABLE_MS);
@@ -69,12 +72,14 @@ export class Connection {
   /** Replaces `#channel` if it is ready first. */
   #hedge: Channel | undefined;
   #hedgeAt = Infinity;
+  #hedges = 0;
+  #calls = 0;
   #failure: Promise<EndpointFailure | undefined> | undefined;
   #failureAt = 0;
   #connectingSince: number | undefined;
   #loggedFailure = "";
 
-  constructor(grpc: GrpcJs, endpoint: Endpoint, options: TransportOptions) {
+  constructor(grpc: GrpcJs, endpoint: Endpoint, options: DialOptions) {
     this.endpoint = endpoint;
     this.#grpc = grpc;
     this.#options = options;
@@ -107,6 +112,10 @@ export class Connection {
     return this.#channel.bytesRead;
   }
 
+  get remoteAddress(): string | undefined {
+    return this.#channel.remoteAddress;
+  }
+
   /** The time since the first call of `connect` after the connection was last ready. */
   get connectingMs(): number {
     return this.#connectingSince === undefined ? 0 : performance.now() - this.#connectingSince;
@@ -121,23 +130,18 @@ export class Connection {
     const now = performance.now();
     if (this.#connectingSince === undefined) {
       this.#connectingSince = now;
+      this.#hedges = 0;
       this.#hedgeBackoff.reset();
       this.#hedgeAt = now + this.#hedgeBackoff.nextMs();
-    } else if (now >= this.#hedgeAt) {
-      this.#hedgeAt = now + this.#hedgeBackoff.nextMs();
+    } else if (now >= this.#hedgeAt || this.#isSilent()) {
+      this.#hedgeAt = now + (now >= this.#hedgeAt ? this.#hedgeBackoff.nextMs() : HEDGE_INITIAL_MS);
+      this.#hedges++;
       this.#hedge?.close();
       this.#hedge = this.#openChannel();
     }
     if (now < this.#reopenAt) return;
     this.#channel.connect();
     this.#hedge?.connect();
-  }
-
-  /** Replaces a ready connection, since a new one may lead to another member. Calls that have started may finish. */
-  reconnect(): void {
-    if (!this.isReady) return;
-    this.#channel.close();
-    this.connect();
   }
 
   /** Calls `listener` whenever `isReady` or `hasFailed` may have changed. Returns a function that removes it. */
@@ -190,6 +194,7 @@ export class Connection {
         headers = received;
         onHeaders?.(headers);
       });
+      this.#count(call);
       const unsubscribe = scope.onAbort(() => call.cancel());
       const expireAfter = (ms: number, bytesBefore = channel.bytesRead): NodeJS.Timeout =>
         setTimeout(() => {
@@ -213,7 +218,7 @@ export class Connection {
     const { encode } = method.requestType;
     const { decode } = method.responseType;
     const options = { deadline: scope.deadline };
-    return this.#channel.client.makeServerStreamRequest(
+    const stream = this.#channel.client.makeServerStreamRequest(
       method.path,
       encode,
       decode,
@@ -221,6 +226,7 @@ export class Connection {
       this.#encode(metadata),
       options,
     );
+    return this.#count(stream);
   }
 
   bidiStream<Request, Response>(
@@ -230,7 +236,7 @@ export class Connection {
   ): ClientDuplexStream<Request, Response> {
     const { encode } = method.requestType;
     const { decode } = method.responseType;
-    return this.#channel.client.makeBidiStreamRequest(
+    const stream = this.#channel.client.makeBidiStreamRequest(
       method.path,
       encode,
       decode,
@@ -239,6 +245,11 @@ export class Connection {
         deadline: scope.deadline,
       },
     );
+    // grpc-js reports a proxy's error page only after both sides have ended the stream.
+    stream.on("metadata", (headers: Metadata) => {
+      if (!String(headers.get("content-type")[0]).startsWith("application/grpc")) stream.end();
+    });
+    return this.#count(stream);
   }
 
   /** Sends one request on a bidirectional stream, and resolves to the first response. */
@@ -282,6 +293,24 @@ export class Connection {
     this.#isClosed = true;
     this.#channel.close();
     this.#hedge?.close();
+  }
+
+  /** Closes after the last call. On a closed channel, the next keepalive ping would fail the calls that remain. */
+  drain(): void {
+    this.#isClosed = true;
+    if (this.#calls === 0 || !this.isReady) this.close();
+  }
+
+  #count<Call extends EventEmitter>(call: Call): Call {
+    this.#calls++;
+    return call.on("status", () => {
+      if (--this.#calls === 0 && this.#isClosed) this.close();
+    });
+  }
+
+  #isSilent(): boolean {
+    if (this.#hedges >= SILENCE_HEDGES_MAX) return false;
+    return Math.min(this.#channel.silentMs, this.#hedge?.silentMs ?? Infinity) >= SILENCE_MS;
   }
 
   #encode({ token, hasLeader, canFailOver, clusterId, extra }: RequestMetadata): Metadata {

@@ -6,6 +6,7 @@ export interface GrpcJs extends Pick<typeof grpc, "Client" | "Metadata" | "conne
     typeof grpc.credentials,
     "createInsecure" | "createSsl" | "createFromSecureContext"
   >;
+  readonly experimental: Pick<typeof grpc.experimental, "createResolver" | "registerResolver">;
 }
 
 /** Loads grpc-js lazily, because loading it would dominate the run time of a short command. */

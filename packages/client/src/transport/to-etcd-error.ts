@@ -8,6 +8,10 @@ import { EtcdError, EtcdErrors, GrpcCode, WRITE_RECORDED_METADATA } from "@kvoru
 export function toEtcdError(error: unknown): EtcdError {
   if (error instanceof EtcdError) return error;
   const { code, details } = error as Partial<ServiceError>;
+  // A connection can be replaced between its choice and the call.
+  if (error instanceof Error && error.message === "Channel has been shut down") {
+    return new EtcdError(GrpcCode.Unavailable, "Channel closed before call started");
+  }
   if (typeof code !== "number") {
     return new EtcdError(GrpcCode.Unknown, String(error), { cause: error });
   }

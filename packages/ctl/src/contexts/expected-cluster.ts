@@ -14,7 +14,7 @@ export function expectedCluster(
   options: ClientOptions,
   timeoutMs: number,
   io: Io,
-): Pick<ClientOptions, "clusterId" | "onClusterId"> {
+): Pick<ClientOptions, "clusterId" | "onClusterId" | "isRestored"> {
   const { endpoints } = options;
   const cachedId = context && readCachedId(io.env, context, "all");
   const source = context === undefined ? "--endpoints" : `context ${context.name}`;
@@ -48,5 +48,7 @@ export function expectedCluster(
       cacheClusterId(io.env, context, undefined, "all");
     }
   };
-  return { clusterId: context && (cachedId ?? "majority"), onClusterId };
+  // Every endpoint has reported the cached ID, so any of them can bring a restored cluster.
+  const restore = cachedId !== undefined && { isRestored: () => true };
+  return { clusterId: context && (cachedId ?? "majority"), onClusterId, ...restore };
 }
