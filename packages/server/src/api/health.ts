@@ -10,7 +10,7 @@ import {
 import type { Clock } from "../env/env.ts";
 import { sleep } from "../env/sleep.ts";
 import type { MemberInterface } from "../member/interfaces.ts";
-import { type MethodRegistration, serverStream, unary } from "../rpc/service.ts";
+import { type MethodRegistration, openEnded, serverStream, unary } from "../rpc/service.ts";
 
 /** The service name that denotes overall server health. */
 const OVERALL_HEALTH = "";
@@ -38,17 +38,23 @@ export function healthMethods(member: MemberInterface, clock: Clock): MethodRegi
       if (service !== OVERALL_HEALTH) throw new EtcdError(GrpcCode.NotFound, "unknown service");
       return check();
     }),
-    serverStream(Health.watch, async ({ service }, call, sink) => {
-      if (service !== OVERALL_HEALTH) {
-        sink.write(HealthCheckResponse.create({ status: ServingStatus.SERVICE_UNKNOWN }));
-        return;
-      }
-      for (let sent: number | undefined; !call.isCanceled; await sleep(clock, WATCH_INTERVAL_MS)) {
-        const response = await check();
-        if (response.status === sent || !sink.isWritable) continue;
-        sink.write(response);
-        sent = response.status;
-      }
-    }),
+    openEnded(
+      serverStream(Health.watch, async ({ service }, call, sink) => {
+        if (service !== OVERALL_HEALTH) {
+          sink.write(HealthCheckResponse.create({ status: ServingStatus.SERVICE_UNKNOWN }));
+          return;
+        }
+        for (
+          let sent: number | undefined;
+          !call.isCanceled;
+          await sleep(clock, WATCH_INTERVAL_MS)
+        ) {
+          const response = await check();
+          if (response.status === sent || !sink.isWritable) continue;
+          sink.write(response);
+          sent = response.status;
+        }
+      }),
+    ),
   ];
 }

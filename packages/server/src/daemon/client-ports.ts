@@ -79,11 +79,22 @@ export class ClientPorts {
     }
   }
 
-  /** Closes all connections, and holds new ones as before `release`, except for health checks. */
-  suspend(): void {
+  /** Holds new connections as before `release`, except for health checks. */
+  holdNew(): void {
     this.#heldPaths = MONITORING_PATHS;
     this.#serve = undefined;
+  }
+
+  /** Closes all connections, and holds new ones. */
+  suspend(): void {
+    this.holdNew();
     for (const socket of this.#open) socket.destroy();
+  }
+
+  /** Stops listening. If clients are served, so is every connection that has been established. */
+  async drain(): Promise<void> {
+    if (this.#serve === undefined) return this.close();
+    await Promise.all(this.#listeners.map((listener) => listener.drain()));
   }
 
   /** Stops accepting connections and closes the waiting ones. */

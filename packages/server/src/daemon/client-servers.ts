@@ -7,6 +7,7 @@ import { withHostAndCorsChecks } from "../http/access.ts";
 import { createClientHttp, type PathHandler } from "../http/client-http.ts";
 import { isSecureUrl, type MemberUrl } from "../lib/member-url.ts";
 import { createHttp1Server } from "../rpc/http1-server.ts";
+import { type DrainLimits, OpenSockets } from "../rpc/open-sockets.ts";
 import { RpcServer, type RpcServerOptions } from "../rpc/server.ts";
 import { getClientPurpose } from "../rpc/tls.ts";
 import { ClientPorts } from "./client-ports.ts";
@@ -44,6 +45,7 @@ export class ClientServers {
   readonly #env: Env;
   readonly #limits: ResourceLimits;
   readonly #portGroups: readonly PortGroup[];
+  readonly #sockets = new OpenSockets();
   #servers: RpcServer[] = [];
   #phase: "starting" | "serving" | "suspended" = "starting";
   #pathHandlers: readonly PathHandler[] = [];
@@ -70,7 +72,8 @@ export class ClientServers {
     for (const { traffic, urls, ports } of this.#portGroups) {
       const protocols = traffic === "grpc" ? ["h2"] : undefined;
       for (const address of listenAddresses(urls, { ...options, protocols })) {
-        await ports.listen(this.#limits.withConnectionLimit("client", address));
+        const limited = this.#limits.withConnectionLimit("client", address);
+        await ports.listen({ ...limited, sockets: this.#sockets });
       }
     }
   }
@@ -125,16 +128,31 @@ export class ClientServers {
     for (const { ports } of this.#portGroups) ports.suspend();
   }
 
-  /** Stops accepting connections and aborts long-running HTTP requests. */
-  async close(): Promise<void> {
+  /** Sends the clients to other members, because this one cannot complete their calls. Never rejects. */
+  async refuseCalls(keepsListening: boolean): Promise<void> {
+    if (this.#phase !== "serving") return;
+    const closed = this.#portGroups.map(async ({ ports }) =>
+      keepsListening ? ports.holdNew() : ports.close(),
+    );
+    for (const server of this.#servers) server.refuseCalls();
     for (const handler of this.#pathHandlers) handler.stop();
-    this.#limits.clients?.stop();
-    await Promise.all(this.#portGroups.map(({ ports }) => ports.close()));
+    await Promise.all(closed);
   }
 
-  /** Waits up to `graceMs` for in-flight calls, then aborts them. */
-  async stop(graceMs: number): Promise<void> {
-    await Promise.all(this.#servers.map((server) => server.stop(graceMs)));
+  /** Serves the requests that clients have sent or are sending, within `limits`, and then aborts the rest. */
+  async stop(limits: DrainLimits): Promise<void> {
+    // The ports close first, so that a client that is asked to leave does not come back.
+    await Promise.all(this.#portGroups.map(({ ports }) => ports.drain()));
+    this.#limits.clients?.stop();
+    for (const server of this.#servers) server.drain();
+    for (const handler of this.#pathHandlers) handler.stop();
+    const expectsResponse = (): boolean =>
+      limits.expectsResponse() && this.#servers.some(({ isHandling }) => isHandling);
+    if (this.#phase === "serving") {
+      await this.#sockets.waitForClose(this.#env.clock, { ...limits, expectsResponse });
+    }
+    await Promise.all(this.#servers.map((server) => server.stop(0)));
+    this.#sockets.destroy();
   }
 
   #serverOptions(api: ClientService["api"]): RpcServerOptions {

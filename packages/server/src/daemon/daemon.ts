@@ -85,8 +85,8 @@ export interface DaemonOptions {
   readonly isRehearsal?: boolean | undefined;
 }
 
-/** How long in-flight requests have to finish when the daemon stops. */
-const STOP_GRACE_MS = 1_000;
+/** A client that is silent for this long during a stop is taken for dead. Longer election timeouts raise it. */
+const STOP_IDLE_TIMEOUT_MS = 2_000;
 
 export class Daemon {
   readonly #options: DaemonOptions;
@@ -215,7 +215,7 @@ export class Daemon {
     return `${role}, revision ${member.maintenance.status().header?.revision ?? 0}`;
   }
 
-  /** Shuts down in order: clients, member, peers. Idempotent. */
+  /** Shuts down in order: leadership, clients, member, peers. Idempotent. */
   stop(): Promise<void> {
     this.#stopping ??= this.#stop();
     return this.#stopping;
@@ -226,9 +226,11 @@ export class Daemon {
     log.info("closing etcd server");
     this.#autoJoin?.stop();
     this.#oldMembers?.close();
-    const closed = this.#clients.close();
     await this.#member?.transferLeadership();
-    await Promise.all([closed, this.#clients.stop(STOP_GRACE_MS)]);
+    const hasResigned = this.#member?.isLeader === false;
+    await this.#stopClients();
+    // Another member that is stopping may have chosen this one as its successor.
+    if (hasResigned) await this.#member?.transferLeadership();
     await Promise.all([this.#member?.flush(), this.#audit?.close()]);
     await Promise.all([this.#metricsPorts.close(), this.#tracing?.close()]);
     await Promise.all([this.#tls?.pki?.close(), this.#mover?.stop()]);
@@ -237,6 +239,18 @@ export class Daemon {
     this.#tls?.clients?.close();
     this.#tls?.peers?.close();
     log.info("closed etcd server");
+  }
+
+  #stopClients(): Promise<void> {
+    const { config, isRehearsal = false } = this.#options;
+    const settings = memberSettings(config, getWalDirectory(config), isRehearsal);
+    return this.#clients.stop({
+      timeoutMs: requestTimeoutMs(settings),
+      idleTimeoutMs: Math.max(STOP_IDLE_TIMEOUT_MS, electionTimeoutMs(settings)),
+      expectsResponse: () =>
+        this.#member !== undefined &&
+        (this.#member.leaderId !== 0n || this.#member.core.replication.expectsLeader),
+    });
   }
 
   async #listen({ clients, peers }: TlsConfigs): Promise<void> {
@@ -346,6 +360,8 @@ export class Daemon {
         ),
       ...(isRehearsal ? { isRehearsal } : await backupDeps(config.backup, env)),
       openSnapshotFile: (...snapshot) => snapshotThreads.open(...snapshot),
+      // With `--auto-join`, a removed member keeps answering health checks.
+      onStopping: () => void this.#clients.refuseCalls(this.#autoJoin !== undefined),
       onStopped: (failure) => this.#onMemberStopped(failure),
     };
     await this.#options.prepareDirectory?.({ env, engines, dataDir, walDir: walDirectory });

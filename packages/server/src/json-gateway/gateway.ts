@@ -13,13 +13,14 @@ import { getClient } from "../rpc/client.ts";
 import { trackRequestBytes } from "../rpc/http1-memory.ts";
 import { type ResponseWriter, sendResponse } from "../rpc/http1-response.ts";
 import { isWebSocketHandshake } from "../rpc/http1-upgrade.ts";
-import type {
-  BidiRegistration,
-  Call,
-  Interceptor,
-  MethodRegistration,
-  ServerStreamRegistration,
-  UnaryRegistration,
+import {
+  type BidiRegistration,
+  type Call,
+  type Interceptor,
+  isFiniteMethod,
+  type MethodRegistration,
+  type ServerStreamRegistration,
+  type UnaryRegistration,
 } from "../rpc/service.ts";
 import type { ReadAdmission } from "../rpc/read-admission.ts";
 import { RpcError } from "../rpc/status.ts";
@@ -73,6 +74,7 @@ interface Exchange extends Transport {
 export class Gateway {
   readonly #options: GatewayOptions;
   readonly #registrations: ReadonlyMap<string, MethodRegistration>;
+  /** The open calls that would not end by themselves. */
   readonly #calls = new Set<HttpCall>();
   #isStopped = false;
 
@@ -97,13 +99,15 @@ export class Gateway {
   stop(): void {
     const { stopStatus } = this.#options;
     this.#isStopped = true;
-    for (const call of [...this.#calls]) if (call.isOpenEnded) call.abort(stopStatus);
+    for (const call of [...this.#calls]) call.abortForStop(stopStatus);
   }
 
   async #upgrade(path: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { acceptWebSocket } = await import("./websocket.ts");
     const { receiveBytesMax, stopStatus } = this.#options;
-    if (this.#isStopped) return rejectRequest(request, response, stopStatus);
+    if (this.#isStopped && ROUTES.get(path)?.requestStream === true) {
+      return rejectRequest(request, response, stopStatus);
+    }
     response.detachSocket(request.socket);
     acceptWebSocket(request, JSON_SIZE_FACTOR * receiveBytesMax, (webSocket) =>
       this.#route(path, { request, response: webSocket, webSocket }),
@@ -121,7 +125,11 @@ export class Gateway {
       const status = new RpcError(GrpcCode.Unimplemented, "Method Not Allowed");
       return rejectRequest(request, response, status);
     }
-    this.#run(registration, this.#open(registration, method, transport));
+    const exchange = this.#open(registration, method, transport);
+    this.#run(registration, exchange);
+    if (this.#isStopped && !isFiniteMethod(registration)) {
+      exchange.call.abortForStop(this.#options.stopStatus);
+    }
   }
 
   #open(registration: MethodRegistration, method: ApiMethod, transport: Transport): Exchange {
@@ -147,7 +155,7 @@ export class Gateway {
       onAbort,
       delivery: sink.delivery,
     });
-    this.#calls.add(call);
+    if (!isFiniteMethod(registration)) this.#calls.add(call);
     response.on("close", () => {
       this.#calls.delete(call);
       call.responseClosed();

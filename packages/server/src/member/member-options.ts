@@ -140,6 +140,8 @@ export interface MemberDeps {
    * undefined) or after a fatal error.
    */
   readonly onStopped: (failure: Error | undefined) => void;
+  /** Called before `onStopped`, possibly twice, as soon as the member cannot complete new requests. */
+  readonly onStopping?: () => void;
 }
 
 /** The minimum time that a follower waits without leader contact before it campaigns. */

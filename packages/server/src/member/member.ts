@@ -357,7 +357,7 @@ export class Member<F extends Features = Features> {
 
   /** Transfers leadership if this member is the leader and there is another voter. Never rejects. */
   async transferLeadership(): Promise<void> {
-    if (!this.#hasFailed) await this.leaderTransfer.resign();
+    if (this.#stopping === undefined) await this.leaderTransfer.resign();
   }
 
   /** See `FeatureHost.halt`. */
@@ -411,6 +411,7 @@ export class Member<F extends Features = Features> {
         : "keep the obsolete data directory until you have checked that the cluster has its writes; to rejoin, " +
           'run the command that "kvorumctl member invite" prints',
     });
+    this.#deps.onStopping?.();
     clock.setTimer(electionTimeoutMs(this.#settings), () => this.#stopWith(undefined));
   }
 
@@ -426,6 +427,7 @@ export class Member<F extends Features = Features> {
   }
 
   #stopWith(failure: Error | undefined): void {
+    this.#deps.onStopping?.();
     this.#stopping ??= this.#shutDown();
     this.#stopping.then(
       () => this.#deps.onStopped(failure),

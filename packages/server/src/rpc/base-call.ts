@@ -1,5 +1,5 @@
 /** The transport-independent lifecycle of a call: it is open until its handler ends it or it is canceled. */
-import { GrpcCode, MEMORY_REFUSAL } from "@kvorum/proto";
+import { GrpcCode, Lease, MEMORY_REFUSAL } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { runWithAdmission } from "../lib/read-memory.ts";
 import type {
@@ -20,6 +20,9 @@ const RETIRED = new RpcError(
   GrpcCode.Unavailable,
   `${MEMORY_REFUSAL}too many connections; close the unused ones, or use another member`,
 );
+
+/** A call that is younger than this may end by itself: an uncontended Lock or Campaign, or a single lease renewal. */
+const SHORT_CALL_MS_MAX = 1_000;
 
 export interface BaseCallContext {
   readonly clock: Clock;
@@ -120,6 +123,15 @@ export abstract class BaseCall implements Call {
   /** See `StreamOwner`. */
   onRetire(): void {
     if (this.isOpenEnded) this.abort(RETIRED);
+  }
+
+  /** Aborts a call that may never end by itself, because the server stops. */
+  abortForStop(status: RpcError): void {
+    const { clock } = this.context;
+    const leftMs = this.startedMs + SHORT_CALL_MS_MAX - clock.monotonicMs();
+    const mayBeShort = !this.isStream || this.path === Lease.leaseKeepAlive.path;
+    if (!mayBeShort || leftMs <= 0) this.abort(status);
+    else clock.setTimer(leftMs, () => this.abort(status));
   }
 
   onDeadline(): void {

@@ -4,6 +4,7 @@ import { BaseCall, type BaseCallContext } from "./base-call.ts";
 import { gzipMessage, shouldGzip } from "./compression.ts";
 import type { Deadlines, Expiring } from "./deadlines.ts";
 import type { Http2Connection } from "./http2/connection.ts";
+import { Http2Code } from "./http2/error-codes.ts";
 import { RAPID_RESET_MS } from "./http2/limits.ts";
 import type { Http2Stream } from "./http2/stream.ts";
 import {
@@ -18,7 +19,7 @@ import {
 import type { MethodCounts } from "./method-counts.ts";
 import type { ReadAdmission, Reservation } from "./read-admission.ts";
 import type { GrpcRequest } from "./request.ts";
-import type { CallClient } from "./service.ts";
+import { type CallClient, isFiniteMethod } from "./service.ts";
 import { DelayedRejection, type RpcError } from "./status.ts";
 
 /** State shared by all calls of a server. */
@@ -77,6 +78,10 @@ export abstract class ServerCall extends BaseCall implements Expiring {
 
   get client(): CallClient {
     return this.connection.client;
+  }
+
+  get isFinite(): boolean {
+    return isFiniteMethod(this.request.registration!);
   }
 
   protected get startedMs(): number {
@@ -189,6 +194,13 @@ export abstract class ServerCall extends BaseCall implements Expiring {
   abort(error: RpcError): void {
     if (!this.isOpen) return;
     this.#sendStatus(error);
+    this.cancel(error);
+  }
+
+  /** Makes the client repeat the call, which must have had no effect. Does nothing once the response has begun. */
+  refuse(error: RpcError): void {
+    if (!this.isOpen || this.#hasSentHeaders) return;
+    this.stream.host.reset(this.stream, Http2Code.REFUSED_STREAM);
     this.cancel(error);
   }
 

@@ -9,6 +9,7 @@ import type { Clock } from "../env/env.ts";
 import type { SlabPool } from "../lib/slab-pool.ts";
 import { clientAddress } from "./client-address.ts";
 import { assignClient, type Client } from "./client.ts";
+import { Http1Drain } from "./http1-drain.ts";
 import { openAccount, withBodyAdmission } from "./http1-memory.ts";
 import { createHttp1Server } from "./http1-server.ts";
 import {
@@ -56,12 +57,14 @@ export class Connections implements ConnectionServer {
   readonly options: ConnectionOptions;
   readonly openStream: ConnectionsOptions["openStream"];
   readonly #http1: Server | undefined;
+  readonly #http1Drain: Http1Drain;
   readonly #sockets = new Set<Socket>();
   readonly #open = new Set<Http2Connection>();
   readonly #pending = new Set<Http2Connection | Socket>();
   readonly #pendingMax: number;
   #toFlush: Http2Connection[] = [];
   readonly #flushAll = (): void => this.#flush();
+  #isDraining = false;
   #onEmpty: (() => void) | undefined;
 
   constructor(options: ConnectionsOptions) {
@@ -72,9 +75,11 @@ export class Connections implements ConnectionServer {
     this.reads = options.reads;
     this.onRejection = options.onRejection;
     this.openStream = options.openStream;
+    this.#http1Drain = new Http1Drain(options.clock);
     const { onHttp1, reads } = options;
     if (onHttp1 === undefined) return;
-    this.#http1 = createHttp1Server(reads ? withBodyAdmission(onHttp1, reads) : onHttp1, options);
+    const listener = reads ? withBodyAdmission(onHttp1, reads) : onHttp1;
+    this.#http1 = createHttp1Server(this.#http1Drain.observe(listener), options);
     this.#http1.on("connection", (socket) => openAccount(socket, this.memory, this.onRejection));
   }
 
@@ -133,6 +138,7 @@ export class Connections implements ConnectionServer {
 
   onReady(connection: Http2Connection): void {
     this.#pending.delete(connection);
+    if (this.#isDraining) connection.drain();
   }
 
   onClose(connection: Http2Connection): void {
@@ -149,9 +155,23 @@ export class Connections implements ConnectionServer {
     return this.memory.usedBytes;
   }
 
-  /** Closes each connection once its streams have ended. Resolves when the last connection is closed. */
-  drain(): Promise<void> {
-    for (const connection of [...this.#open]) connection.drain();
+  /** True if a complete request waits for its handler, and not for its client to read. */
+  get isHandling(): boolean {
+    return this.#http1Drain.isHandling || [...this.#open].some(({ isHandling }) => isHandling);
+  }
+
+  /**
+   * Asks every client to leave. A connection in its handshake is asked afterwards, because its client may have sent a
+   * request already.
+   */
+  drain(): void {
+    this.#isDraining = true;
+    for (const connection of this.#open) if (!this.#pending.has(connection)) connection.drain();
+    this.#http1Drain.start();
+  }
+
+  /** Closes the connections that have no request. Call after `drain`. Resolves when the last connection is closed. */
+  close(): Promise<void> {
     for (const socket of [...this.#pending]) socket.destroy();
     // Closes idle HTTP/1 connections and stops Node's timeout checks for the others.
     this.#http1?.close();
@@ -193,6 +213,7 @@ export class Connections implements ConnectionServer {
       return;
     }
     socket.unshift(bytes);
+    this.#http1Drain.add(socket);
     this.#http1.emit("connection", socket);
   }
 

@@ -2,11 +2,14 @@
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { isUnspecifiedHost } from "@kvorum/proto";
 import { findLoopbackAddress } from "../env/free-ports.ts";
+import { nodeClock } from "../env/node-env.ts";
 import { TCP_KEEP_ALIVE } from "../lib/keep-alive.ts";
 import { LISTEN_BACKLOG } from "../lib/listen-backlog.ts";
 import { joinHostPort } from "../lib/member-url.ts";
 import type { ClientMemory } from "./client-memory.ts";
 import type { ConnectionLimit } from "./connection-limit.ts";
+import { CLOSE_TIMEOUT_MS } from "./http2/limits.ts";
+import type { OpenSockets } from "./open-sockets.ts";
 import type { OnRejection } from "./rejections.ts";
 import { type TlsListenerConfig, TlsAcceptor } from "./tls.ts";
 
@@ -30,6 +33,7 @@ export interface ListenAddress {
   /** Also accept plaintext connections on the same port. */
   readonly allowsPlaintext?: boolean;
   readonly limit?: ConnectionLimit;
+  readonly sockets?: OpenSockets;
   readonly clients?: ClientMemory | undefined;
   readonly onRejection?: OnRejection;
   /** The memory that pending TLS handshakes may use. */
@@ -69,6 +73,8 @@ export interface Listener {
   readonly port: number;
   /** Stops listening. Accepted connections stay open. */
   close(): Promise<void>;
+  /** Like `close`, but first accepts the connections in the kernel's queue, which closing would reset. */
+  drain(): Promise<void>;
 }
 
 /**
@@ -129,6 +135,25 @@ function closeServer(server: Server): Promise<void> {
   });
 }
 
+const STALENESS_STEP_MS = 0.1;
+
+/** Node may accept only one connection per event-loop iteration, so the queue is empty after an iteration without any. */
+async function drainServer(server: Server): Promise<void> {
+  const endOfIteration = (): Promise<void> => new Promise((resolve) => nodeClock.defer(resolve));
+  let accepted = 0;
+  server.on("connection", () => (accepted += 1));
+  await endOfIteration();
+  const deadlineMs = nodeClock.monotonicMs() + CLOSE_TIMEOUT_MS;
+  for (let iteration = 1; nodeClock.monotonicMs() < deadlineMs; iteration++) {
+    const [before, startMs] = [accepted, nodeClock.monotonicMs()];
+    await endOfIteration();
+    // More may have arrived during a long iteration, but a busy member may never have a short one.
+    const isRecent = nodeClock.monotonicMs() - startMs <= iteration * STALENESS_STEP_MS;
+    if (accepted === before && isRecent) break;
+  }
+  await closeServer(server);
+}
+
 function withTls(address: ListenAddress, onSecure: (socket: Socket) => void) {
   const { secure: port, allowsPlaintext, protocols, onRejection, memoryBytesMax } = address;
   if (port === undefined) return onSecure;
@@ -155,6 +180,7 @@ export async function listen(
   const accept = withTls(address, onConnection);
   const server = createServer({ noDelay: true, ...TCP_KEEP_ALIVE }, (socket) => {
     socket.on("error", () => undefined);
+    address.sockets?.add(socket);
     address.limit?.add(socket);
     if (address.clients === undefined) accept(socket);
     else address.clients.accept(socket, address.secure !== undefined, accept);
@@ -167,5 +193,6 @@ export async function listen(
     url: address.url,
     port: typeof bound === "object" && bound !== null ? bound.port : 0,
     close: () => closeServer(server),
+    drain: () => drainServer(server),
   };
 }

@@ -593,7 +593,9 @@ test("a stream that the client resets is discarded along with its queued data", 
 
 test("draining: the last stream is served to completion, and later streams are refused", async () => {
   const release = createDeferred<string>();
-  const toy = await startToyServer([unary(Toy.echo, () => release.promise)]);
+  const toy = await startToyServer([
+    unary(Toy.echo, (text) => (text === "x" ? release.promise : text)),
+  ]);
   const client = await RawClient.open(toy.port);
   client.call(1, "x");
   await client.roundTrip();
@@ -604,7 +606,7 @@ test("draining: the last stream is served to completion, and later streams are r
     ({ type, flags }) => type === FrameType.PING && flags === 0,
   );
   client.call(3, "after the first GOAWAY");
-  assert.equal((await client.waitForTrailers(3))["grpc-message"], "server stopped");
+  assert.equal((await client.waitForTrailers(3))["grpc-status"], "0");
   client.send(FrameType.PING, Flag.ACK, 0, ping.payload);
   const last = await client.waitForFrame(
     ({ type, payload }) => type === FrameType.GOAWAY && payload[0] === 0,

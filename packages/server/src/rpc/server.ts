@@ -1,18 +1,20 @@
 /** The gRPC server, built on our own HTTP/2 implementation. Decoding, limits and responses follow grpc-go. */
 import type { RequestListener } from "node:http";
 import type { Socket } from "node:net";
+import { findMethod, Lease } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { type CallContext, type ServerCallOptions, ServerCall } from "./call.ts";
 import { Connections } from "./connections.ts";
 import { Deadlines } from "./deadlines.ts";
 import { ForwardedRequest, type ForwardOptions } from "./forwarded-request.ts";
 import type { Http2Connection } from "./http2/connection.ts";
+import { Http2Code } from "./http2/error-codes.ts";
 import { OutgoingField } from "./http2/hpack/encoder.ts";
 import { FORWARDED_BYTES, STREAMS_MAX } from "./http2/limits.ts";
 import type { RequestHead } from "./http2/request-head.ts";
 import type { Http2Stream, StreamOwner } from "./http2/stream.ts";
-import type { Interceptor, MethodRegistration } from "./service.ts";
-import { type Fields, trailersOnly } from "./metadata.ts";
+import { type Interceptor, isFiniteMethod, type MethodRegistration } from "./service.ts";
+import type { Fields } from "./metadata.ts";
 import type { ReadAdmission } from "./read-admission.ts";
 import type { OnRejection } from "./rejections.ts";
 import { isGrpc, MethodTable } from "./request.ts";
@@ -79,13 +81,12 @@ export class RpcServer {
   readonly #methods: MethodTable;
   readonly #context: CallContext;
   readonly #connections: Connections;
-  readonly #stopResponse: Fields;
+  #state: "serving" | "draining" | "refusing" = "serving";
   #stopped: Promise<void> | undefined;
 
   constructor(options: RpcServerOptions) {
     this.#options = options;
     this.#methods = new MethodTable(options.methods);
-    this.#stopResponse = trailersOnly(options.stopStatus);
     this.#context = {
       clock: options.clock,
       deadlines: new Deadlines(options.clock),
@@ -128,9 +129,40 @@ export class RpcServer {
     else this.#connections.accept(socket);
   }
 
+  /** True if a complete request waits for its handler. */
+  get isHandling(): boolean {
+    return this.#connections.isHandling;
+  }
+
   /**
-   * Stops accepting connections and calls, aborts open-ended calls with the stop status, gives the other
-   * calls `graceMs` to finish, and then aborts the rest. Resolves when every connection is closed.
+   * Asks all clients to leave, and aborts the calls that would not end by themselves. Other calls are served, including
+   * those that clients send before they learn of this. Call `stop` to end the drain.
+   */
+  drain(): void {
+    if (this.#state !== "serving") return;
+    this.#state = "draining";
+    // The GOAWAY goes first, so that no client reopens its stream on the same connection.
+    this.#connections.drain();
+    for (const call of this.#calls())
+      if (!call.isFinite) call.abortForStop(this.#options.stopStatus);
+  }
+
+  /**
+   * Drains a server whose handlers cannot complete calls anymore. New calls and waiting reads get REFUSED_STREAM, which
+   * gRPC clients retry on another connection (gRPC proposal A6).
+   */
+  refuseCalls(): void {
+    this.drain();
+    this.#state = "refusing";
+    for (const call of this.#calls()) {
+      if (findMethod(call.path)?.options.idempotency === "no-side-effects")
+        call.refuse(this.#options.stopStatus);
+    }
+  }
+
+  /**
+   * Drains, stops accepting connections, gives the calls `graceMs` to finish, and then aborts the rest. Resolves when
+   * every connection is closed.
    */
   stop(graceMs: number): Promise<void> {
     this.#stopped ??= this.#shutDown(graceMs);
@@ -138,9 +170,9 @@ export class RpcServer {
   }
 
   async #shutDown(graceMs: number): Promise<void> {
-    for (const call of this.#calls()) if (call.isOpenEnded) call.abort(this.#options.stopStatus);
+    this.drain();
     const timer = this.#options.clock.setTimer(graceMs, () => this.#forceStop());
-    await this.#connections.drain();
+    await this.#connections.close();
     timer.cancel();
     this.#context.deadlines.stop();
   }
@@ -157,22 +189,30 @@ export class RpcServer {
   #openCall(stream: Http2Stream, head: RequestHead, connection: Http2Connection): StreamOwner {
     const request = this.#methods.prepare(head);
     const { registration } = request;
-    if (registration === undefined || this.#stopped !== undefined) {
+    if (registration === undefined) {
       const { client } = connection;
       // Without TLS, clients use HTTP/2 only for gRPC; over TLS they use it for any request.
       const isForHttp1 = client.isSecure && !isGrpc(head) && !head.isTruncated;
-      if (isForHttp1 && this.#connections.hasHttp1 && this.#stopped === undefined) {
+      if (isForHttp1 && this.#connections.hasHttp1) {
         connection.load.addStreamBytes(stream, FORWARDED_BYTES);
         return forward(stream, head, {
           clock: this.#context.clock,
           connect: () => this.#connections.connectHttp1(client),
         });
       }
-      stream.host.sendTrailers(stream, request.rejection ?? this.#stopResponse);
+      stream.host.sendTrailers(stream, request.rejection!);
+      return NOOP_OWNER;
+    }
+    const mustAbort = this.#state === "draining" && !isFiniteMethod(registration);
+    // A single renewal is served, because a proxy does not repeat a refused call.
+    if (this.#state === "refusing" || (mustAbort && head.path !== Lease.leaseKeepAlive.path)) {
+      stream.host.reset(stream, Http2Code.REFUSED_STREAM);
       return NOOP_OWNER;
     }
     const parts: ServerCallOptions = { stream, connection, request, context: this.#context };
     if (registration.kind === "unary") return new UnaryCall(registration, parts);
-    return new StreamingCall(registration, parts);
+    const call = new StreamingCall(registration, parts);
+    if (mustAbort) call.abortForStop(this.#options.stopStatus);
+    return call;
   }
 }

@@ -70,10 +70,7 @@ export interface Call extends ReadMemory {
   readonly path: string;
   /** True if the call streams requests or responses. */
   readonly isStream: boolean;
-  /**
-   * True for a stream, or for a unary call that waits for other clients, such as Lock. Such calls are aborted when the
-   * server stops.
-   */
+  /** True for a stream, or for a unary call that waits for other clients, such as Lock. */
   readonly isOpenEnded: boolean;
   /** Address of the client, as `host:port`, or `unknown`. */
   readonly peer: string;
@@ -183,6 +180,8 @@ export interface ServerStreamRegistration<Request = unknown, Response = unknown>
   readonly kind: "server-stream";
   readonly method: RpcMethod<Request, Response>;
   readonly handler: ServerStreamHandler<Request, Response>;
+  /** True if only the client ends the stream. */
+  readonly isOpenEnded?: true;
 }
 
 export interface BidiRegistration<Request = unknown, Response = unknown> {
@@ -209,7 +208,12 @@ export function unary<Request, Response>(
   return registration as UnaryRegistration;
 }
 
-/** Marks a unary method whose calls block on other clients. */
+/** Reports whether the method's calls end without action by any client, so that a stopping server can wait for them. */
+export function isFiniteMethod(registration: MethodRegistration): boolean {
+  return registration.kind !== "bidi" && registration.isOpenEnded !== true;
+}
+
+/** Marks a unary method whose calls block on other clients, or a server stream that only its client ends. */
 export function openEnded(registration: MethodRegistration): MethodRegistration {
   return { ...registration, isOpenEnded: true } as MethodRegistration;
 }

@@ -34,6 +34,8 @@ export class MemberRunner {
   #admission: Admission | undefined;
   #undoing: Promise<void> | undefined;
   #isStopping = false;
+  /** The stop of the daemon that a restart replaces, which may still be serving its last requests. */
+  #previousStop: Promise<void> | undefined;
 
   constructor(options: MemberRunnerOptions) {
     assert(!options.config.flags["dry-run"], "a dry run starts no member");
@@ -60,7 +62,7 @@ export class MemberRunner {
     this.#isStopping = true;
     // A join that the cluster has reached is left alone, so that a restart resumes catching up.
     const shouldUndo = this.#isUnreached;
-    await this.#daemon?.stop();
+    await Promise.all([this.#daemon?.stop(), this.#previousStop]);
     if (shouldUndo) await this.#undo();
   }
 
@@ -165,7 +167,8 @@ export class MemberRunner {
   async #stopDaemon(): Promise<void> {
     const daemon = this.#daemon;
     this.#daemon = undefined;
-    await daemon?.stop();
+    if (daemon !== undefined) this.#previousStop = daemon.stop();
+    await this.#previousStop;
   }
 
   /** A failed first start undoes the join. Later calls queue behind the first, which has the original cause. */

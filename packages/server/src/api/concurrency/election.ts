@@ -44,8 +44,10 @@ export function electionMethods(member: MemberInterface): MethodRegistration[] {
         return toLeaderResponse(headers, leader);
       }),
     ),
-    scopedServerStream(member, Election.observe, (scoped, { name }, stream) =>
-      observe(observeLeader(scoped, Buffer.from(name), stream.call.signal), headers, stream),
+    openEnded(
+      scopedServerStream(member, Election.observe, (scoped, { name }, stream) =>
+        observe(observeLeader(scoped, Buffer.from(name), stream.call.signal), headers, stream),
+      ),
     ),
     handle(
       Election.resign,

@@ -91,6 +91,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   #state: "open" | "draining" | "closing" | "closed" = "open";
   /** The timer for the preface, drain or close timeout. Only one of these runs at a time. */
   #timer: Timer | undefined;
+  #isDrainStarted = false;
   #stallTimer: Timer | undefined;
   readonly #usage: ConnectionUsage;
   readonly #wideWindow: WideWindow;
@@ -186,6 +187,13 @@ export class Http2Connection implements StreamHost, FrameEvents {
     return streams.flatMap(({ owner }) => (owner === undefined ? [] : [owner]));
   }
 
+  /** True if a complete request waits for its handler, and not for its client to read. */
+  get isHandling(): boolean {
+    const { table, writer } = this.#parts;
+    if (writer.isBlocked) return false;
+    return table.open.all().some((stream) => stream.isRemoteClosed && stream.queuedBytes === 0);
+  }
+
   /** Accounts for buffered request bytes. `bytes` is negative when they are freed. */
   hold(bytes: number): void {
     this.#parts.flow.hold(bytes);
@@ -215,14 +223,25 @@ export class Http2Connection implements StreamHost, FrameEvents {
    * id, because the client may be opening a stream concurrently. The final GOAWAY follows one round trip later.
    */
   drain(): void {
-    if (this.#state !== "open" || this.#timer !== undefined) {
-      if (this.#state === "open") this.destroy();
-      return;
-    }
+    if (this.#state !== "open" || this.#isDrainStarted) return;
+    // The client has not sent its SETTINGS yet.
+    if (this.#timer !== undefined) return this.destroy();
+    this.#isDrainStarted = true;
     const { writer } = this.#parts;
     writer.sendControl(encodeGoaway(STREAM_ID_MAX, Http2Code.NO_ERROR, "graceful_stop"));
     writer.sendControl(encodePing(DRAIN_PING, false));
-    this.#timer = this.#server.clock.setTimer(CLOSE_TIMEOUT_MS, () => this.#finishDrain());
+    this.#whenIdle(() => this.#finishDrain());
+  }
+
+  /** Waits for traffic to cease, because the client's reply may be queued behind a large request or response. */
+  #whenIdle(action: () => void): void {
+    const socket = this.#socket;
+    const [read, unsent] = [socket.bytesRead, socket.writableLength];
+    this.#timer = this.#server.clock.setTimer(CLOSE_TIMEOUT_MS, () => {
+      const isSending = socket.writableLength > 0 && socket.writableLength !== unsent;
+      if (socket.bytesRead > read || isSending) this.#whenIdle(action);
+      else action();
+    });
   }
 
   /** Like `drain`, but ends the streams that would keep the connection open, so that their client reopens them. */
@@ -490,7 +509,9 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#socket.end();
     this.#socket.resume();
     this.load.updateMemoryUsage();
-    this.#timer = this.#server.clock.setTimer(CLOSE_TIMEOUT_MS, () => this.destroy());
+    // The caller of `drain` limits its duration.
+    if (this.#isDrainStarted) this.#whenIdle(() => this.destroy());
+    else this.#timer = this.#server.clock.setTimer(CLOSE_TIMEOUT_MS, () => this.destroy());
   }
 
   #cancelTimer(): void {
