@@ -26,6 +26,7 @@ const PACKAGES = {
   badrequests: "./cmd/badrequests",
   contender: "./cmd/contender",
   recipes: "./cmd/recipes",
+  resend: "./cmd/resend",
   services: "./cmd/services",
   load: "./cmd/load",
   noisy: "./cmd/noisy",
