@@ -5,12 +5,13 @@ import { cliBenchmark } from "./rows/cli.ts";
 import { distanceBenchmark } from "./rows/distance.ts";
 import { disturbancesBenchmark } from "./rows/disturbances.ts";
 import { failedMemberBenchmark } from "./rows/failed-member.ts";
-import { failoverBenchmark } from "./rows/failover.ts";
+import { clientFailoverBenchmark, failoverBenchmark } from "./rows/failover.ts";
 import { fleetBenchmark } from "./rows/fleet.ts";
 import { migrationBenchmark } from "./rows/migration.ts";
 import { storeSizeBenchmark } from "./rows/growth.ts";
 import { historyDayBenchmark } from "./rows/history-day.ts";
 import { kubeApiserverBenchmark } from "./rows/kube-apiserver.ts";
+import { libraryPutBenchmark } from "./rows/library-put.ts";
 import { lightLoadBenchmarks } from "./rows/light-load.ts";
 import { kubernetesBenchmark, listBenchmarks, secureListBenchmark } from "./rows/lists.ts";
 import { manyKeysBenchmark } from "./rows/many-keys.ts";
@@ -28,6 +29,7 @@ import type { Benchmark } from "./benchmark.ts";
 export const benchmarks: readonly Benchmark[] = [
   ...lightLoadBenchmarks,
   failoverBenchmark,
+  clientFailoverBenchmark,
   failedMemberBenchmark,
   migrationBenchmark,
   distanceBenchmark,
@@ -38,6 +40,7 @@ export const benchmarks: readonly Benchmark[] = [
   secureListBenchmark,
   ...listBenchmarks,
   ...requestBenchmarks,
+  libraryPutBenchmark,
   kubernetesBenchmark,
   watchersBenchmark,
   putAmongWatchersBenchmark,

@@ -19,7 +19,7 @@ export interface Sample {
   readonly writeAmplification?: number;
   /** `value` divided by its value without a noisy client. */
   readonly timesQuiet?: number | undefined;
-  /** Failed requests, lost leases and Raft terms that a noisy client caused. */
+  /** Failed requests, lost leases and Raft terms that a noisy client or a fault caused. */
   readonly errors?: number;
   readonly leasesLost?: number;
   readonly elections?: number;
@@ -89,6 +89,8 @@ export interface Benchmark {
   readonly needsEtcd?: boolean;
   /** Replaces the default number and duration of runs in full mode. */
   readonly fullConfig?: RunConfig | undefined;
+  /** Replaces the default number of runs with `--quick`. */
+  readonly quickRuns?: number;
   /** Resolves to the reason why this host cannot run the benchmark, or to undefined if it can. */
   readonly skipReason?: () => Promise<string | undefined>;
   /** Measures both servers, alternating between them. */

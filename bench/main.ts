@@ -1,7 +1,7 @@
 /**
  * Benchmarks Kvorum against etcd on this host: `pnpm bench [options]`.
  *
- *   --quick   three short runs of each fast benchmark
+ *   --quick   up to three short runs of each fast benchmark, or of those of `--row`
  *   --row     run only this benchmark, even if it has a saved result (repeatable)
  *   --runs    the number of runs per server, instead of each benchmark's default
  *   --seconds the duration of a run, instead of each benchmark's default
@@ -12,7 +12,7 @@
  *   --against run that commit or release of Kvorum in etcd's place; the results are only printed
  *   --archive measure the release archive on its own Node.js, as every run that publishes does
  *   --fresh   discard the saved results of this mode (quick or full)
- *   --publish publish the benchmarks of `--row` after measuring them, if the other published results are from this release
+ *   --publish publish the benchmarks of `--row` after measuring them, unless a table or the chart would then mix releases
  *   --report  publish the saved full-length results without measuring; with `--row`, only those
  *   --list    list the benchmarks
  *
@@ -20,11 +20,12 @@
  * bench/results/*.json, and a complete full run also publishes them (see publish.ts).
  */
 import { spawnSync } from "node:child_process";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { parseArgs } from "node:util";
 import { unpackArchive } from "../test/harness/unpacked-archive.ts";
 import { replaceEtcd } from "../test/harness/server-kind.ts";
 import { buildBaseline } from "./baseline.ts";
+import { setBaselineCheckout } from "./library/library-command.ts";
 import { parseCount } from "./parse-count.ts";
 import { publish } from "./publish.ts";
 import { terminalTable } from "./report.ts";
@@ -70,7 +71,9 @@ const keys = parseCount("keys", options.keys);
 const valueBytes = parseCount("bytes", options.bytes);
 
 function configOf(benchmark: Benchmark): RunConfig {
-  const defaults = options.quick ? QUICK : (benchmark.fullConfig ?? FULL);
+  const defaults = options.quick
+    ? { ...QUICK, runs: benchmark.quickRuns ?? QUICK.runs }
+    : (benchmark.fullConfig ?? FULL);
   return {
     runs: runs ?? defaults.runs,
     seconds: seconds ?? defaults.seconds,
@@ -136,7 +139,9 @@ async function measureAll(selected: readonly Benchmark[]): Promise<void> {
 }
 
 async function compareWith(commit: string, selected: readonly Benchmark[]): Promise<void> {
-  replaceEtcd(await buildBaseline(commit));
+  const launchers = await buildBaseline(commit);
+  replaceEtcd(launchers);
+  setBaselineCheckout(dirname(launchers));
   const results = [];
   for (const benchmark of selected) {
     const skipReason = benchmark.needsEtcd ? "it needs etcd" : await benchmark.skipReason?.();

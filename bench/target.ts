@@ -2,6 +2,7 @@
 import { Cluster } from "../test/harness/cluster.ts";
 import type { Member } from "../test/harness/member.ts";
 import type { ServerKind } from "../test/harness/server-kind.ts";
+import { PeerNetwork } from "../test/migration/peer-network.ts";
 import { deploy, type Deployment } from "../test/soak/deployment.ts";
 import { SERVER_KINDS } from "./benchmark.ts";
 import { type Load, type LoadReport, runLoad } from "./load.ts";
@@ -21,7 +22,11 @@ export interface SecureTarget extends Target {
   readonly deployment: Deployment;
 }
 
-type Role = "leader" | "follower";
+export interface RelayedTarget extends Target {
+  readonly network: PeerNetwork;
+}
+
+export type Role = "leader" | "follower";
 
 interface EndpointStatus {
   readonly Endpoint: string;
@@ -30,6 +35,15 @@ interface EndpointStatus {
 
 export async function startPlain(kind: ServerKind, size = 1): Promise<Target> {
   return { cluster: await Cluster.start({ size, kind, flags: FLAGS }) };
+}
+
+/** Starts three members whose peer links can be cut. The relay reads each sender's ID, so they use no TLS. */
+export async function startRelayed(kind: ServerKind): Promise<RelayedTarget> {
+  const cluster = await Cluster.create({ size: 3, kind });
+  const network = new PeerNetwork();
+  await network.attach(cluster);
+  await cluster.startAll();
+  return { cluster, network, close: () => Promise.resolve(network.close()) };
 }
 
 /** Starts three members with mTLS and auth. Loads run as a user without the root role. */

@@ -1,11 +1,10 @@
 /** Each product's own CLI, with default timeouts and all endpoints, while one follower has failed. */
 import { setTimeout as pause } from "node:timers/promises";
 import { runInBackground } from "../../test/ctl/background.ts";
-import { Cluster } from "../../test/harness/cluster.ts";
+import type { Cluster } from "../../test/harness/cluster.ts";
 import { type Ctl, openCtl } from "../../test/harness/ctl.ts";
 import type { Member } from "../../test/harness/member.ts";
 import { waitFor } from "../../test/harness/wait-for.ts";
-import { PeerNetwork } from "../../test/migration/peer-network.ts";
 import {
   type Benchmark,
   emptySamples,
@@ -13,6 +12,7 @@ import {
   type RunConfig,
   SERVER_KINDS,
 } from "../benchmark.ts";
+import { disposeTarget, startRelayed } from "../target.ts";
 
 const COMMANDS = ["put k v", "get --prefix k", "lease grant 60", "member list"];
 const WATCH_LIMIT_MS = 90_000;
@@ -59,11 +59,9 @@ async function measure({ runs }: RunConfig): Promise<Metric[]> {
   const [success, watch] = [emptySamples(), emptySamples()];
   for (let round = 0; round < runs; round++) {
     for (const kind of SERVER_KINDS) {
-      const cluster = await Cluster.create({ size: 3, kind });
-      const network = new PeerNetwork();
+      const target = await startRelayed(kind);
+      const { cluster, network } = target;
       try {
-        await network.attach(cluster);
-        await cluster.startAll();
         const opened = await openCtl(kind === "etcd" ? "etcdctl" : "kvorumctl", cluster.endpoints);
         if (opened.skip !== false) throw new Error(opened.skip);
         watch[kind].push({
@@ -75,8 +73,7 @@ async function measure({ runs }: RunConfig): Promise<Metric[]> {
         await pause(1000);
         success[kind].push({ value: await measureSuccess(opened.ctl, cluster) });
       } finally {
-        network.close();
-        await cluster.dispose();
+        await disposeTarget(target);
       }
     }
   }
@@ -99,6 +96,7 @@ async function measure({ runs }: RunConfig): Promise<Metric[]> {
 export const failedMemberBenchmark: Benchmark = {
   name: "failed-member",
   isSlow: true,
+  quickRuns: 1,
   needsEtcd: true,
   run: measure,
 };

@@ -49,7 +49,7 @@ const LINK_OFFSET = 12;
 const USER_OFFSET = 16;
 const REVISION_OFFSET = 20;
 const LENGTH_OFFSET = 28;
-const RECORD_BYTES = 30;
+export const RECORD_BYTES = 30;
 const BUCKET_BITS = 16;
 const TABLE_KEY = Buffer.from("writeResults");
 

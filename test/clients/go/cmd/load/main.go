@@ -11,6 +11,7 @@
 //	load overwrite   overwrites them under watch, and compacts regularly; with --rate, at a fixed rate
 //	load sorted      reads the first ten of them in some order
 //	load stall       puts at a fixed rate until its standard input ends, and reports the longest stall
+//	load writers     puts with etcd's client until its standard input ends, and reports errors and the longest stall
 //	load scatter     puts new keys in no order, a hundred a transaction
 //	load connect     connects all clients at once, and reads a key with each
 //	load watch       creates watchers of many keys, and puts the keys until all have had their events
@@ -41,7 +42,7 @@ import (
 
 func main() {
 	if len(os.Args) < 2 {
-		fatal(fmt.Errorf("usage: load grant|first-read|steady|fan-out|hold|fill|list|mix|overwrite|sorted|stall|scatter|connect|watch|leases|mutex|lock"))
+		fatal(fmt.Errorf("usage: load grant|first-read|steady|fan-out|hold|fill|list|mix|overwrite|sorted|stall|writers|scatter|connect|watch|leases|mutex|lock"))
 	}
 	flags := flag.NewFlagSet("load", flag.ExitOnError)
 	endpoints := flags.String("endpoints", "", "of the cluster, separated by commas")
@@ -99,6 +100,8 @@ func main() {
 		fatal(sorted(targets[0], *sortBy, *total))
 	case "stall":
 		fatal(stall(targets, *rate))
+	case "writers":
+		fatal(writers(targets, *clients, flags.Arg(0)))
 	case "scatter":
 		fatal(scatter(targets[0], *clients, *keys))
 	case "connect":
