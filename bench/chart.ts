@@ -38,6 +38,8 @@ const SELECTED: readonly Selection[] = [
   ["million-keys", 6],
 ];
 
+export const CHART_BENCHMARKS: readonly string[] = SELECTED.map(([name]) => name);
+
 const WIDTH = 900;
 const MARGIN = 16;
 const HEADER_HEIGHT = 44;

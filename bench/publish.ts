@@ -4,7 +4,7 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { renderChart } from "./chart.ts";
+import { CHART_BENCHMARKS, renderChart } from "./chart.ts";
 import { markdownTable, overviewTable } from "./report.ts";
 import type { BenchmarkResult } from "./results.ts";
 import { summarize, type Summary } from "./summary.ts";
@@ -106,13 +106,26 @@ export function requireOneRelease(
   );
 }
 
+/** Returns the benchmarks of each table, and those of the overview together with the chart's. */
+export function listComparedRows(): string[][] {
+  const tables = PAGES.flatMap((page) => [
+    ...readFileSync(join(import.meta.dirname, "..", page), "utf8").matchAll(TABLE),
+  ]);
+  const overview = [...Object.keys(OVERVIEW_METRICS), ...CHART_BENCHMARKS];
+  return [overview, ...tables.map(([, , names]) => names!.split(" "))];
+}
+
 /** Replaces the published summaries of these benchmarks, then rewrites the pages and the chart. */
 export function publish(results: readonly BenchmarkResult[]): void {
   const published = readPublished();
   for (const { name, setup, metrics } of results) {
     published[name] = { setup, metrics: metrics.map(summarize) };
   }
-  if (results.length > 0) requireOneRelease(published, results[0]!.setup);
+  for (const names of listComparedRows()) {
+    const measured = results.find(({ name }) => names.includes(name));
+    const compared = Object.entries(published).filter(([name]) => names.includes(name));
+    if (measured !== undefined) requireOneRelease(Object.fromEntries(compared), measured.setup);
+  }
   const round = (_: string, value: unknown): unknown =>
     typeof value === "number" ? Number(value.toPrecision(6)) : value;
   // One metric per line keeps diffs readable.

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { operationsPerRun } from "../bench/alternate-runs.ts";
 import { formatDevice } from "../bench/disk-writes.ts";
-import { renderPublished, requireOneRelease } from "../bench/publish.ts";
+import { listComparedRows, renderPublished, requireOneRelease } from "../bench/publish.ts";
 import { markdownTable } from "../bench/report.ts";
 import { summarize } from "../bench/summary.ts";
 
@@ -21,6 +21,16 @@ test("publishing refuses to mix releases", () => {
   requireOneRelease(rows, rows.put.setup);
   const mixed = { ...rows, list: { setup: "Kvorum 0.4.0 on one host" } };
   assert.throws(() => requireOneRelease(mixed, rows.put.setup), /not from Kvorum 0\.5\.0: list;/);
+});
+
+test("a row must share its release with its table, and with the overview and the chart if it is in one", () => {
+  const comparedWith = (name: string) =>
+    listComparedRows()
+      .filter((names) => names.includes(name))
+      .flat();
+  assert.deepEqual(comparedWith("client-failover"), ["client-failover"]);
+  assert(comparedWith("idle").includes("moderate"));
+  assert(comparedWith("failover").includes("secure-put-4k"));
 });
 
 test("a benchmark table shows medians, ranges and the ratio, and omits empty columns", () => {
