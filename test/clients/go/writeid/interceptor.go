@@ -2,7 +2,7 @@
 //
 //	clientv3.Config{DialOptions: []grpc.DialOption{writeid.DialOption(time.Second)}}
 //
-// It is an example: it covers three methods, does not hedge, and never forgets a connection.
+// It is an example: it covers three methods, does not hedge, and does not refresh or forget idle connections.
 package writeid
 
 import (
@@ -78,7 +78,7 @@ func (in *interceptor) intercept(ctx context.Context, method string, request, re
 		case code == codes.Unavailable:
 		case w.sent > 1:
 			return fmt.Errorf("%w: %v", ErrOutcomeUnknown, err)
-		case code == codes.Aborted && strings.Contains(err.Error(), "the write ID has expired"):
+		case strings.Contains(err.Error(), "the write ID has expired"), strings.Contains(err.Error(), "cluster ID mismatch"):
 			in.positions.Delete(w.connection)
 			w = &write{positions: &in.positions}
 		default:
@@ -132,7 +132,7 @@ func (w *write) GetRequestMetadata(ctx context.Context, _ ...string) (map[string
 		return nil, nil
 	case w.sent == 0:
 		w.id, w.sent = position+"."+rand.Text(), 1
-		return map[string]string{"kvorum-write-id": w.id}, nil
+		return map[string]string{"kvorum-write-id": w.id, "kvorum-cluster-id": "first"}, nil
 	default:
 		w.sent++
 		return map[string]string{"kvorum-write-id": w.id, "kvorum-cluster-id": "resend"}, nil
