@@ -103,7 +103,8 @@ export async function startLinkRelay(
     }
     const connectedMs = performance.now() + outbound.shape.roundTripMs;
     forward(client, upstream, outbound, connectedMs);
-    forward(upstream, client, inbound, connectedMs);
+    // The server accepts the connection when the handshake's last packet arrives.
+    forward(upstream, client, inbound, connectedMs + outbound.shape.roundTripMs / 2);
   });
   await once(server.listen({ ...listen, backlog: 4096 }), "listening");
   return {
