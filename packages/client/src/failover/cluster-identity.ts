@@ -54,13 +54,14 @@ export class ClusterIdentity {
   }
 
   /**
-   * Takes the connections that are open at one time, and remembers the other clusters among them. Members that are
+   * Takes the connections that are open at one time, and returns the foreign clusters that are new. Members that are
    * restored one by one also run beside the old cluster, so a cluster is exempt if it shows two signs of a restore.
    */
-  observe(observations: readonly Observation[]): void {
+  observe(observations: readonly Observation[]): bigint[] {
     for (const { id, raftTerm } of observations) if (raftTerm > 0) this.#terms.set(id, raftTerm);
     const own = observations.filter(({ id }) => id === this.#id);
-    if (own.length === 0) return;
+    if (own.length === 0) return [];
+    const knownCount = this.#foreignIds.size;
     for (const { endpoint, id } of observations) {
       if (id === this.#id) continue;
       const signs = [
@@ -70,6 +71,7 @@ export class ClusterIdentity {
       ];
       if (signs.filter(Boolean).length < 2) this.#foreignIds.add(id);
     }
+    return [...this.#foreignIds].slice(knownCount);
   }
 
   /**

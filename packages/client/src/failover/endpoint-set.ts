@@ -1,5 +1,5 @@
 /** The health of a client's endpoints, and the cluster that they belong to. */
-import { EtcdError, EtcdErrors, type ResponseHeader } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, quorumSize, type ResponseHeader } from "@kvorum/proto";
 import { type EndpointFault, NO_RESPONSE } from "../diagnostics/errors.ts";
 import { shortAddress } from "../net/endpoint.ts";
 import type { Connection } from "../transport/connection.ts";
@@ -180,8 +180,14 @@ export class EndpointSet {
 
   /** Lets the endpoints decide on the cluster. Throws if a client without one finds them evenly split. */
   vote(isComplete: boolean): void {
+    const reported = this.#reportedIds();
+    for (const foreignId of this.#options.foreignClusterIds ?? []) {
+      const names = this.names.filter((name) => reported.get(name) === foreignId);
+      if (foreignId === this.clusterId || names.length >= quorumSize(reported.size)) continue;
+      for (const name of names) reported.set(name, 0n);
+    }
     const result = this.#identity.vote(
-      this.#reportedIds(),
+      reported,
       isComplete,
       (id) => this.#mayFollow(id) && (this.#options.isRestored?.(id, this.#definiteIds()) ?? true),
     );
@@ -200,6 +206,9 @@ export class EndpointSet {
       if (clusterId && (isSplit || this.isForeign(health))) {
         const own = isSplit ? "" : `, not to ${this.clusterId?.toString(16)}`;
         return toFault(connection, `belongs to cluster ${clusterId.toString(16)}${own}`);
+      }
+      if (clusterId && !this.clusterId && this.#options.foreignClusterIds?.includes(clusterId)) {
+        return toFault(connection, `belongs to another cluster, ${clusterId.toString(16)}`);
       }
       if (connection.hasFailed) return toFault(connection, "cannot connect");
       if (fault !== undefined) return toFault(connection, describeFailure(fault.error));
@@ -225,12 +234,13 @@ export class EndpointSet {
     const known = open.filter(
       (health) => health.rank !== Rank.unresponsive && !health.isIdentifying,
     );
-    this.#identity.observe(
+    const foreignIds = this.#identity.observe(
       known.flatMap(({ connection, clusterId: id, raftTerm, latencyMs, probedAt }) => {
         const hasQuorum = latencyMs < Infinity && performance.now() - probedAt < QUORUM_VALID_MS;
         return id ? { endpoint: connection.endpoint.text, id, raftTerm, hasQuorum } : [];
       }),
     );
+    for (const id of foreignIds) this.#options.onForeignCluster?.(id);
   }
 
   #reportedIds(): Map<string, bigint | undefined> {

@@ -47,6 +47,21 @@ export class HealthMonitor {
     return () => activities.delete(activity);
   }
 
+  /** Waits for a step that depends on the endpoint. Rejects with the endpoint's fault once a better one is known. */
+  race<T>(health: EndpointHealth | undefined, step: Promise<T>): Promise<T> {
+    if (health === undefined) return step;
+    const startedAt = performance.now();
+    return new Promise((resolve, reject) => {
+      const untrack = this.track(health, {
+        isStream: false,
+        waitingSince: () => startedAt,
+        // The step reports another cluster by itself, with more detail.
+        move: () => health.fault && reject(health.fault.error),
+      });
+      Promise.resolve(step).finally(untrack).then(resolve, reject);
+    });
+  }
+
   /** Runs the monitor until no endpoint is in use. */
   start(): void {
     if (this.#timer !== undefined || this.#closed.aborted) return;

@@ -159,8 +159,9 @@ export class Invoker {
   }
 
   /** Runs an exchange that changes nothing, with the retries of a unary read. @internal */
-  read<Result>(path: string, options: CallOptions, send: Send<Result>): Promise<Result> {
-    const spec = { path, isWrite: false, isRepeatable: true, isOpenEnded: false, options, send };
+  read<Result>(path: string, options: WriteOptions, send: Send<Result>): Promise<Result> {
+    const isRepeatable = options.retry !== "nonRepeatable";
+    const spec = { path, isWrite: false, isRepeatable, isOpenEnded: false, options, send };
     return new RetryingCall(this.#router, spec).run(this.scope(options, this.commandTimeoutMs));
   }
 

@@ -229,12 +229,12 @@ export class RetryingCall<Result> {
     const hasChoice = this.#router.hasChoice(this.#spec.options);
     try {
       const passed = await scope.pauseDeadlineDuring(() =>
-        check(connection.endpoint.text, hasChoice),
+        this.#router.monitor.race(route.health, check(connection.endpoint.text, hasChoice)),
       );
       // A check in JavaScript may resolve to anything.
       return passed && passed.pending instanceof Promise ? passed : undefined;
     } catch (error) {
-      const canMove = hasChoice && count < ATTEMPTS_MAX;
+      const canMove = (hasChoice || route.health?.isRetired === true) && count < ATTEMPTS_MAX;
       if (!canMove || !(error instanceof EtcdError && isEndpointFailure(error))) throw error;
       this.#avoid(route, error);
       return false;

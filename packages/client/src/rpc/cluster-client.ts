@@ -24,7 +24,7 @@ import {
   Watch,
 } from "@kvorum/proto";
 import type { Invoker } from "../failover/invoker.ts";
-import type { CallOptions } from "../transport/options.ts";
+import type { CallOptions, RetryPolicy } from "../transport/options.ts";
 import { readClusterId, readHeaderAnonymously } from "../failover/member-probe.ts";
 
 export interface Identity extends ResponseHeader {
@@ -56,7 +56,7 @@ export class ClusterClient {
   readClusterId({
     expectsEtcd,
     ...options
-  }: CallOptions & { readonly expectsEtcd?: boolean } = {}): Promise<{
+  }: CallOptions & { readonly expectsEtcd?: boolean; readonly retry?: RetryPolicy } = {}): Promise<{
     readonly clusterId: bigint;
     readonly isChecked: boolean;
   }> {

@@ -19,7 +19,7 @@ export interface TransportOptions {
    * endpoint, and "ordered" with the first; both stay with an endpoint until it fails.
    */
   readonly balancing?: Balancing | undefined;
-  /** With several endpoints, the interval between probes of those in use. Default: 2.5 s. */
+  /** The interval between probes of the endpoints in use. Default: 2.5 s. */
   readonly probeIntervalMs?: number | undefined;
   /**
    * Which cluster to use if the endpoints lead to several: the one with this ID, or with "majority" the one of most
@@ -29,7 +29,14 @@ export interface TransportOptions {
   readonly clusterId?: bigint | "majority" | undefined;
   /** Called with the ID of the cluster in use and the ID of each endpoint that has reported one, when either changes. */
   readonly onClusterId?: ((id: bigint, reported: ReadonlyMap<string, bigint>) => void) | undefined;
-  /** Called before the client follows its endpoints to another cluster ID. If it returns false, the client does not. */
+  /** Called with the ID of another cluster that runs beside the client's own, and so is not its restored successor. */
+  readonly onForeignCluster?: ((id: bigint) => void) | undefined;
+  /** IDs from an earlier client's `onForeignCluster`. One wins a vote only with a majority of all endpoints. */
+  readonly foreignClusterIds?: readonly bigint[] | undefined;
+  /**
+   * Called before the client follows its endpoints to another cluster ID. If it returns false, the client does not.
+   * With this option, the client assumes that all endpoints once belonged to the cluster `clusterId`.
+   */
   readonly isRestored?:
     | ((id: bigint, reported: ReadonlyMap<string, bigint>) => boolean)
     | undefined;

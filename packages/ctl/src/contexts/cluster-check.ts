@@ -38,6 +38,8 @@ export interface CheckOptions {
   readonly options: ClientOptions;
   readonly timeoutMs: number;
   readonly warn: (text: string) => void;
+  /** The clusters that earlier commands have found running beside the context's own. */
+  readonly foreignIds?: readonly bigint[] | undefined;
   /** True for a command that reports a second cluster by itself. */
   readonly isDiagnostic?: boolean | undefined;
 }
@@ -132,7 +134,7 @@ export class ClusterCheck {
   async #verifyId(client: Client, endpoint: string, call: CallKind): Promise<void> {
     if (!this.#reported.has(endpoint)) {
       if (this.#canPresume(client, endpoint, call)) return;
-      await this.#identify(client, endpoint);
+      await this.#identify(client, endpoint, call);
     }
     const id = this.#reported.get(endpoint) ?? 0n;
     if (id === 0n || id === this.#id) return;
@@ -145,8 +147,11 @@ export class ClusterCheck {
   /** Reports whether `id` is the context's cluster, and adopts it after a restore. */
   follow(id: bigint, reported: ReportedIds): boolean {
     if (id === this.#id) return true;
-    const { given, warn } = this.#settings;
+    const { given, warn, foreignIds = [] } = this.#settings;
     const clusterId = this.#id.toString(16);
+    const { endpoints } = this.record;
+    const reporters = endpoints.filter((endpoint) => reported.get(endpoint) === id);
+    if (foreignIds.includes(id) && reporters.length < quorumSize(endpoints.length)) return false;
     if (!isRestored(given, { ...this.record, clusterId }, id, reported)) {
       this.#warnIfReplaced(id, reported);
       return false;
@@ -169,9 +174,10 @@ export class ClusterCheck {
     return checksClusterId === true && (isOwn || isRecent);
   }
 
-  #identify(client: Client, endpoint: string): Promise<void> {
+  #identify(client: Client, endpoint: string, { hasChoice }: CallKind): Promise<void> {
     const pending = this.#pending.get(client) ?? new Map<string, Promise<void>>();
-    const options = { endpoint, timeoutMs: this.#settings.timeoutMs };
+    const retry = hasChoice ? "nonRepeatable" : "repeatable";
+    const options = { endpoint, retry, timeoutMs: this.#settings.timeoutMs } as const;
     const result =
       pending.get(endpoint) ??
       client.cluster

@@ -1,6 +1,6 @@
 /**
  * Caches the cluster IDs last seen at the endpoints of read-only contexts, for use when those endpoints do not respond,
- * and those that all endpoints of a context have reported.
+ * those that all endpoints of a context have reported, and those of other clusters that ran beside the context's own.
  *
  * The IDs are stored in a separate file next to the contexts, for two reasons: release 0.2.0 rejects unknown fields in
  * a context, and a command that rewrote the contexts file to update an ID could undo a concurrent `context add`. The
@@ -17,6 +17,7 @@ type Ids = Readonly<Record<string, unknown>>;
 type Reporters = "any" | "all";
 
 const OWNER_ONLY = 0o600;
+const FOREIGN_IDS_MAX = 8;
 
 function cachePath(env: NodeJS.ProcessEnv): string | undefined {
   const path = contextsPath(env);
@@ -26,11 +27,11 @@ function cachePath(env: NodeJS.ProcessEnv): string | undefined {
 /**
  * The cache is keyed by endpoints rather than by name, so a context that is pointed at another cluster loses its ID.
  */
-function cacheKey({ flags }: Context, reporters: Reporters): string {
+function cacheKey({ flags }: Context, reporters: Reporters | "foreign"): string {
   const endpoints = ENDPOINT_FLAGS.map((name) => String(flags.get(name) ?? ""))
     .join(" ")
     .trimEnd();
-  return reporters === "any" ? endpoints : `all of ${endpoints}`;
+  return reporters === "any" ? endpoints : `${reporters} of ${endpoints}`;
 }
 
 function read(path: string | undefined): Ids {
@@ -55,7 +56,10 @@ export function readCachedId(
   context: Context,
   reporters: Reporters = "any",
 ): bigint | undefined {
-  const id = read(cachePath(env))[cacheKey(context, reporters)];
+  return parseId(read(cachePath(env))[cacheKey(context, reporters)]);
+}
+
+function parseId(id: unknown): bigint | undefined {
   return typeof id === "string" && /^[0-9a-f]{1,16}$/.test(id) ? BigInt(`0x${id}`) : undefined;
 }
 
@@ -71,11 +75,31 @@ export function cacheClusterId(
   write(path, { ...read(path), [cacheKey(context, reporters)]: id?.toString(16) });
 }
 
+export function readForeignIds(env: NodeJS.ProcessEnv, context: Context): bigint[] {
+  const ids = read(cachePath(env))[cacheKey(context, "foreign")];
+  return Array.isArray(ids) ? ids.flatMap((id) => parseId(id) ?? []) : [];
+}
+
+export function updateForeignIds(
+  env: NodeJS.ProcessEnv,
+  context: Context,
+  update: (ids: readonly bigint[]) => readonly bigint[],
+): void {
+  const path = cachePath(env);
+  const before = readForeignIds(env, context);
+  const after = [...new Set(update(before))].slice(-FOREIGN_IDS_MAX);
+  if (path === undefined || before.join() === after.join()) return;
+  const ids = after.map((id) => id.toString(16));
+  write(path, { ...read(path), [cacheKey(context, "foreign")]: ids });
+}
+
 /** Evicts the IDs of all contexts except the given ones. */
 export function pruneCachedIds(env: NodeJS.ProcessEnv, contexts: Iterable<Context>): void {
   const path = cachePath(env);
   const retainedKeys = new Set(
-    [...contexts].flatMap((context) => [cacheKey(context, "any"), cacheKey(context, "all")]),
+    [...contexts].flatMap((context) =>
+      (["any", "all", "foreign"] as const).map((kind) => cacheKey(context, kind)),
+    ),
   );
   const all = Object.entries(read(path));
   const retained = all.filter(([key]) => retainedKeys.has(key));

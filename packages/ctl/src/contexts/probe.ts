@@ -27,7 +27,9 @@ export class Probe {
 
   /** Sends no password or token. */
   async readClusterId(timeoutMs: number): Promise<bigint> {
-    return (await this.#client.cluster.readClusterId({ timeoutMs })).clusterId;
+    // A proxy without a backend is not waited for either.
+    const options = { timeoutMs, retry: "nonRepeatable" } as const;
+    return (await this.#client.cluster.readClusterId(options)).clusterId;
   }
 
   /**

@@ -85,7 +85,7 @@ export async function createAuthenticatedClient(
     const cluster =
       overrides?.endpoints === undefined
         ? { clusterId, onClusterId, endpoints: getCandidates?.() ?? options.endpoints }
-        : { clusterId: undefined, onClusterId: undefined };
+        : { clusterId: undefined, onClusterId: undefined, onForeignCluster: undefined };
     const own = { ...options, ...cluster, authToken, ...overrides };
     if (tokenSource === undefined) return createVerifiedClient(own, verify);
     return createVerifiedClient(own, async (extra, endpoint, call) => {

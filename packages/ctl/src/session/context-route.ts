@@ -2,6 +2,7 @@
 import type { Client, ClientOptions } from "@kvorum/client";
 import { MILLISECOND } from "@kvorum/proto/go";
 import type { Context } from "../contexts/context-file.ts";
+import { foreignClusters } from "../contexts/expected-cluster.ts";
 import type { MemberChoice } from "../contexts/member-choice.ts";
 import { MemberFollower } from "../contexts/member-follower.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
@@ -74,7 +75,14 @@ export function routeContext(request: RouteRequest, io: Io): ContextRoute {
     warned.add(text);
   };
   const timeoutMs = flags.number("command-timeout") / MILLISECOND;
-  const follower = new MemberFollower(context, io.env, { options, timeoutMs, warn, isDiagnostic });
+  const foreign = foreignClusters(context, io.env);
+  const follower = new MemberFollower(context, io.env, {
+    foreignIds: foreign.foreignClusterIds,
+    options,
+    timeoutMs,
+    warn,
+    isDiagnostic,
+  });
   const follows = choice === "any";
   const former = options.endpoints.filter((endpoint) => !follower.endpoints.includes(endpoint));
   if (choice === "given" && former.length > 0) {
@@ -92,7 +100,9 @@ export function routeContext(request: RouteRequest, io: Io): ContextRoute {
     getCandidates: () => (follows ? follower.candidates : endpoints),
     options: {
       endpoints,
-      ...(endpoints.length > 1 && !isExplicit && follower.check?.clientOptions),
+      ...(endpoints.length > 1 &&
+        !isExplicit &&
+        follower.check && { ...follower.check.clientOptions, ...foreign }),
       ...(!isExplicit && { onMembers: follower.onMembers }),
       isRestored: (id, reported) => follower.check?.follow(id, reported) ?? true,
     },

@@ -15,7 +15,7 @@ import {
 import { chooseContexts, contextEndpoints } from "../../contexts/choose-context.ts";
 import { hasAddress } from "../../contexts/address.ts";
 import { credentialsFromVariables } from "../../contexts/credentials.ts";
-import { pruneCachedIds } from "../../contexts/cluster-id-cache.ts";
+import { pruneCachedIds, updateForeignIds } from "../../contexts/cluster-id-cache.ts";
 import { readRecord, recordKey, removeRecord } from "../../contexts/member-record.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -96,6 +96,7 @@ async function recordClusterId({ flags, io }: CommandContext, context: Context):
 function forgetMembers(env: NodeJS.ProcessEnv, context: Context, others: Contexts["all"]): void {
   const isShared = [...others.values()].some((other) => recordKey(other) === recordKey(context));
   if (!isShared) removeRecord(env, context);
+  updateForeignIds(env, context, () => []);
 }
 
 function formatAdded(name: string, previous: Context | undefined, flags: FlagValues): string {
