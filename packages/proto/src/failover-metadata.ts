@@ -17,3 +17,6 @@ export const CLUSTER_ID_METADATA = "kvorum-cluster-id";
  * with `CLUSTER_ID_METADATA` in its headers. Other servers respond with NotFound.
  */
 export const PROBE_SERVICE = "kvorum.probe";
+
+/** The hexadecimal ID of the member in its response to a probe. It shows a client that an endpoint leads to several. */
+export const MEMBER_ID_METADATA = "kvorum-member-id";

@@ -11,6 +11,12 @@ export class EndpointBackends {
   #addresses = new Map<string, readonly bigint[]>();
   #clusterId: bigint | undefined;
   #isAdvertised = false;
+  #hasSwitched = false;
+
+  /** True if one connection has led to several members, as with an HTTP/2 proxy. */
+  get balancesRequests(): boolean {
+    return this.#hasSwitched && this.isShared;
+  }
 
   /** True if the endpoint has led to several members of one cluster. */
   get isShared(): boolean {
@@ -22,7 +28,12 @@ export class EndpointBackends {
     return this.#isAdvertised && !this.isShared;
   }
 
-  record({ endpoint, remoteAddress }: Connection, report: MemberReport): void {
+  record(
+    { endpoint, remoteAddress }: Connection,
+    report: MemberReport,
+    isAnotherMember: boolean,
+  ): void {
+    this.#hasSwitched ||= isAnotherMember;
     const { clusterId, memberId, members = [] } = report;
     if (remoteAddress !== undefined) {
       const [last = clusterId, earlier = last] = this.#addresses.get(remoteAddress) ?? [];

@@ -30,7 +30,8 @@ export interface HealthOptions {
   /** How long a probe may take before the endpoint counts as unresponsive. */
   readonly probeLimitMs: () => number;
   readonly expectedId: () => bigint | undefined;
-  readonly onReport: (report: MemberReport) => void;
+  /** `isAnotherMember` means that a different member has responded on this connection before. */
+  readonly onReport: (report: MemberReport, isAnotherMember: boolean) => void;
   readonly onChange: () => void;
   readonly closed: AbortSignal;
 }
@@ -139,14 +140,21 @@ export class EndpointHealth {
     this.#retired.abort();
   }
 
+  /** Sends one more request. A round-robin proxy could otherwise give every probe to one member, and every call to another. */
+  shiftRotation(): void {
+    const scope = new CallScope(PROBE_TIMEOUT_MS, this.#options.closed, this.#retired.signal);
+    this.#probe.identify(scope, undefined).catch(() => undefined);
+  }
+
   record(report: MemberReport | undefined): void {
-    if (report === undefined) return;
+    if (report === undefined || (report.clusterId === 0n && this.clusterId)) return;
     const { clusterId, memberId, raftTerm } = report;
     const isSameCluster = clusterId === this.clusterId;
+    const isAnotherMember = isSameCluster && !!memberId && memberId !== (this.memberId ?? memberId);
     this.clusterId = clusterId;
     this.memberId = memberId || (isSameCluster ? this.memberId : undefined);
     this.raftTerm = raftTerm || (isSameCluster ? this.raftTerm : 0);
-    if (clusterId !== 0n) this.#options.onReport(report);
+    if (clusterId !== 0n) this.#options.onReport(report, isAnotherMember);
   }
 
   /** Records a failed call or stream. */
@@ -199,8 +207,7 @@ export class EndpointHealth {
       const now = performance.now();
       this.#latencyMs = now - startedAt;
       if (this.#isLate(startedAt, now)) throw EtcdError.from(EtcdErrors.contextDeadlineExceeded);
-      // A proxy that alternates between two members could send every probe to one, and every call to the other.
-      if (this.failures > 0 && this.failures % 2 === 0) await this.#identify(scope);
+      if (this.failures > 0 && this.failures % 2 === 0) this.shiftRotation();
       this.#fault = undefined;
       this.#backoff.reset();
     } catch (error) {

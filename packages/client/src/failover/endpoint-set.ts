@@ -163,6 +163,10 @@ export class EndpointSet {
     return this.#slots.get(endpoint.text)?.backends.isShared === true;
   }
 
+  balancesRequests({ endpoint }: Connection): boolean {
+    return this.#slots.get(endpoint.text)?.backends.balancesRequests === true;
+  }
+
   isForeign({ clusterId }: EndpointHealth): boolean {
     const { id } = this.#identity;
     return id !== undefined && clusterId !== undefined && clusterId !== 0n && clusterId !== id;

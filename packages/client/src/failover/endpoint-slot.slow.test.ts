@@ -6,9 +6,12 @@ import { createServer as createHttp2Server, type ServerHttp2Stream } from "node:
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { describe, test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
+import { Cluster, type EtcdError, EtcdErrors, GrpcCode, KV, ResponseHeader } from "@kvorum/proto";
 import { type ClientOptions, createClient } from "../client.ts";
 import { FakeMember } from "../testing/fake-member.ts";
+import { ScriptedServer } from "../testing/scripted-server.ts";
+
+const never = () => new Promise<never>(() => undefined);
 
 async function startMembers(t: TestContext) {
   const start = async (id: number) => {
@@ -63,7 +66,24 @@ function open(t: TestContext, targets: { endpoint: string }[], options?: Partial
   return client;
 }
 
-describe("an endpoint without a member", () => {
+describe("an endpoint without a member", { concurrency: true }, () => {
+  test("a grpc-proxy without a backend gets no write, and blocks no read or check", async (t) => {
+    const [member] = await startMembers(t);
+    const proxy = new ScriptedServer()
+      .unary(Cluster.memberList, () => Cluster.memberList.responseType.create({}))
+      .unary(KV.range, never)
+      .unary(KV.put, never);
+    t.after(() => proxy.stop());
+    const targets = [await proxy.start(), member];
+    const check = (endpoint: string) => (endpoint === proxy.endpoint ? never() : Promise.resolve());
+    await Promise.all([
+      open(t, targets).kv.put({}),
+      open(t, targets).kv.range({}, { timeoutMs: 0 }),
+      open(t, targets, { guard: () => check }).kv.range({}),
+    ]);
+    assert.equal(member.puts, 1);
+  });
+
   for (const status of [404, 500, 502, 503, 504]) {
     test(`HTTP ${status} blocks neither calls nor the vote`, async (t) => {
       const [member] = await startMembers(t);
@@ -114,6 +134,22 @@ describe("a balancer", { concurrency: true }, () => {
       while (!good.watchStarts.includes(6)) await sleep(10);
       watcher.cancel();
       await next;
+    });
+  }
+
+  for (const size of [3, 5]) {
+    test(`a read succeeds if every request goes to the next of ${size} members, and one is frozen`, async (t) => {
+      let count = 0;
+      const next = () => {
+        const memberId = BigInt(count++ % size);
+        const header = ResponseHeader.create({ clusterId: 7n, memberId });
+        return memberId === 0n ? never() : Promise.resolve({ header });
+      };
+      const proxy = new ScriptedServer()
+        .unary(Cluster.memberList, async () => Cluster.memberList.responseType.create(await next()))
+        .unary(KV.range, async () => KV.range.responseType.create(await next()));
+      t.after(() => proxy.stop());
+      assert.equal((await open(t, [await proxy.start()]).kv.range({})).header?.clusterId, 7n);
     });
   }
 
@@ -192,4 +228,24 @@ test("`clusterId` does not move to the other endpoints when its own is down", as
     others.map(({ puts }) => puts),
     [0, 0],
   );
+});
+
+test("a cluster that was seen beside the client's own is never chosen during an outage", async (t) => {
+  const [own, other] = await startMembers(t);
+  other.clusterId = 9n;
+  const foreignClusterIds: bigint[] = [];
+  const client = open(t, [own, other], {
+    balancing: "roundRobin",
+    clusterId: 7n,
+    probeIntervalMs: 50,
+    isRestored: () => true,
+    onForeignCluster: (id) => foreignClusterIds.push(id),
+  });
+  while (foreignClusterIds.length === 0) await client.kv.range({});
+  own.server.stop();
+  const later = open(t, [own, other], { clusterId: "majority", foreignClusterIds });
+  await Promise.all(
+    [client, later].map(({ kv }) => assert.rejects(kv.range({}, { timeoutMs: 400 }))),
+  );
+  assert.deepEqual(foreignClusterIds, [9n]);
 });

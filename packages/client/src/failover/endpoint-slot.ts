@@ -89,7 +89,7 @@ export class EndpointSlot {
   #track(connection: Connection): EndpointHealth {
     return new EndpointHealth(connection, {
       ...this.#options,
-      onReport: (report) => this.backends.record(connection, report),
+      onReport: (...report) => this.backends.record(connection, ...report),
       onChange: () => {
         this.#options.onChange();
         this.#advance();
@@ -110,7 +110,8 @@ export class EndpointSlot {
     if (now - search.wantedAt > UNWANTED_MS) return this.#closeSpare();
     const spare = this.#spare;
     if (spare !== undefined) {
-      const isProbed = spare.probedAt > -Infinity && !spare.isIdentifying;
+      const isOwn = spare.clusterId !== undefined && !this.#options.isForeign(spare);
+      const isProbed = spare.probedAt > -Infinity && (isOwn || !spare.isIdentifying);
       if (isProbed && this.#isBetter(spare)) return this.#promote(spare);
       if (isProbed || spare.connection.hasFailed) this.#closeSpare();
       // A spare whose probe is overdue may still pass it, until the next one is due.
@@ -162,6 +163,7 @@ export class EndpointSlot {
     this.#spare = undefined;
     if (!this.#isFaulty()) this.#search = undefined;
     spare.usedAt = old.usedAt;
+    if (Math.random() < 0.5) spare.shiftRotation();
     old.retire();
     this.#options.pool.replace(spare.connection);
     this.#options.onChange();

@@ -4,6 +4,7 @@
  */
 import { type EndpointHealth, Rank } from "./endpoint-health.ts";
 import type { EndpointSet } from "./endpoint-set.ts";
+import { HedgeBudget } from "./hedge-policy.ts";
 
 /** A call or a stream in flight. */
 export interface Activity {
@@ -12,6 +13,8 @@ export interface Activity {
   readonly waitingSince: () => number;
   /** When to move even if the endpoint passes its probes. */
   readonly hedgeAt?: number | undefined;
+  /** The number of earlier moves that got no response. Undefined if the activity times its own hedges. */
+  readonly moves?: number | undefined;
   /** Called at most once. A write that must not be repeated has none. */
   readonly move?: (() => void) | undefined;
 }
@@ -29,6 +32,7 @@ export class HealthMonitor {
   readonly #intervalMs: number;
   readonly #closed: AbortSignal;
   readonly #activities = new Map<EndpointHealth, Set<Activity>>();
+  readonly #budget = new HedgeBudget();
   #timer: NodeJS.Timeout | undefined;
   #startedAt = 0;
 
@@ -97,18 +101,34 @@ export class HealthMonitor {
       for (const other of this.#endpoints.inOrder()) other.probe(SLOW_RESPONSE_MS);
     }
     const isTransferring = now - health.transferAt < SLOW_RESPONSE_MS;
+    // Hedges come first there, so that a round-robin proxy gives each of them to another member.
+    const slowMs = SLOW_RESPONSE_MS * (this.#endpoints.balancesRequests(health.connection) ? 3 : 1);
     const mayHedge = this.#endpoints.hasChoice && !isTransferring;
     for (const activity of activities) {
-      if (now - activity.waitingSince() >= SLOW_RESPONSE_MS) health.probe(SLOW_RESPONSE_MS);
-      if (now >= (activity.hedgeAt ?? Infinity) && mayHedge) move(activity, activities);
+      if (mayHedge && this.#isHedgeDue(health, activity, now)) move(activity, activities);
+      else if (now - activity.waitingSince() >= slowMs) health.probe(SLOW_RESPONSE_MS);
     }
+  }
+
+  /** Behind a proxy that balances requests, a probe says nothing about the member that has the activity. */
+  #isHedgeDue({ connection }: EndpointHealth, activity: Activity, now: number): boolean {
+    const { hedgeAt = Infinity, moves, waitingSince } = activity;
+    if (activity.move === undefined) return false;
+    if (now >= hedgeAt) return true;
+    if (moves === undefined || !this.#endpoints.balancesRequests(connection)) return false;
+    const delayMs =
+      Math.max(SLOW_RESPONSE_MS, 4 * connection.handshakeMs) * 2 ** Math.max(0, moves - 2);
+    return now - waitingSince() >= delayMs && this.#budget.take(now);
   }
 
   #moveOffFaults(): void {
     const endpoints = this.#endpoints;
     for (const [health, activities] of this.#activities) {
       if (activities.size === 0) continue;
-      const others = [...endpoints.known].filter((other) => endpoints.belongs(other));
+      // A client whose first endpoint never responded has no cluster yet. The router then holds a vote.
+      const others = [...endpoints.known].filter(
+        (other) => endpoints.belongs(other) || endpoints.clusterId === undefined,
+      );
       if (!health.isRetired && !others.some((other) => this.#isBetter(other, health))) {
         if (health.fault !== undefined) endpoints.redial();
         continue;

@@ -5,7 +5,11 @@ import {
   EtcdError,
   GrpcCode,
   Health,
+  KV,
+  Lease,
   type Member,
+  MEMBER_ID_METADATA,
+  type MethodDefinition,
   PROBE_SERVICE,
   type ResponseHeader,
   Watch,
@@ -33,20 +37,27 @@ export async function readHeaderAnonymously(
   return (await connection.exchange(Watch.watch, request, metadata, scope)).header;
 }
 
-/** Resolves to the cluster ID, which only Kvorum reports here. */
+function parseId(values: readonly unknown[]): bigint {
+  return /^[0-9a-f]{1,16}$/.test(values.join()) ? BigInt(`0x${values.join()}`) : 0n;
+}
+
+/** Resolves to the IDs, which only Kvorum reports here. */
 async function checkHealth(
   connection: Connection,
   metadata: RequestMetadata,
   scope: CallScope,
-): Promise<bigint | undefined> {
-  let id = "";
+): Promise<MemberReport | undefined> {
+  const report = { clusterId: 0n, memberId: 0n };
   await connection
     .unary(Health.check, { service: PROBE_SERVICE }, metadata, {
       scope,
-      onHeaders: (headers) => (id = headers.get(CLUSTER_ID_METADATA).join()),
+      onHeaders: (headers) => {
+        report.clusterId = parseId(headers.get(CLUSTER_ID_METADATA));
+        report.memberId = parseId(headers.get(MEMBER_ID_METADATA));
+      },
     })
     .catch(throwIfEndpointFailure);
-  return /^[0-9a-f]{1,16}$/.test(id) ? BigInt(`0x${id}`) : undefined;
+  return report.clusterId === 0n ? undefined : report;
 }
 
 /** An endpoint that refuses the request has responded, and so reports no ID. */
@@ -69,10 +80,19 @@ export async function readClusterId(
   scope: CallScope,
   expectsEtcd = false,
 ): Promise<ReportedId> {
+  const { clusterId, isChecked } = await readIds(connection, scope, expectsEtcd);
+  return { clusterId, isChecked };
+}
+
+async function readIds(
+  connection: Connection,
+  scope: CallScope,
+  expectsEtcd = false,
+): Promise<MemberReport & ReportedId> {
   try {
-    const id = expectsEtcd ? undefined : await checkHealth(connection, {}, scope);
-    const clusterId = id ?? (await readHeaderAnonymously(connection, {}, scope))?.clusterId ?? 0n;
-    return { clusterId, isChecked: id !== undefined };
+    const checked = expectsEtcd ? undefined : await checkHealth(connection, {}, scope);
+    const report = checked ?? (await readHeaderAnonymously(connection, {}, scope));
+    return { clusterId: 0n, ...report, isChecked: checked !== undefined };
   } catch (error) {
     scope.throwIfDone();
     return { clusterId: toNoId(error), isChecked: false };
@@ -94,6 +114,7 @@ export class MemberProbe {
   readonly #tokens: TokenCache;
   /** A token with which the member list was denied. Sending it again would fill the audit log. */
   #deniedToken: Token | undefined;
+  #isRangeDenied = false;
 
   constructor(connection: Connection, tokens: TokenCache, guard?: TransportOptions["guard"]) {
     this.#guard = guard;
@@ -107,10 +128,13 @@ export class MemberProbe {
    */
   async check(scope: CallScope, canFailOver: boolean): Promise<MemberReport | undefined> {
     const report = await this.#listMembers(true, { hasLeader: true, canFailOver }, scope);
+    if (report?.clusterId === 0n) return (await this.#readThroughProxy(scope)) ?? report;
     if (report !== undefined) return report;
     const metadata = { hasLeader: true, canFailOver: true };
-    const clusterId = await checkHealth(this.#connection, metadata, scope);
-    return clusterId === undefined ? undefined : { clusterId };
+    const checked = await checkHealth(this.#connection, metadata, scope);
+    if (checked !== undefined || this.#tokens.current !== undefined) return checked;
+    if (this.#connection.isProxy) return this.#readThroughProxy(scope);
+    return readIds(this.#connection, scope, true);
   }
 
   /**
@@ -122,9 +146,33 @@ export class MemberProbe {
       clusterId: toNoId(error),
     }));
     if (listed !== undefined) return listed;
-    const { clusterId, isChecked } = await readClusterId(this.#connection, scope);
-    if (!isChecked || clusterId === (expectedId ?? clusterId)) return { clusterId };
-    return (await readHeaderAnonymously(this.#connection, {}, scope)) ?? { clusterId };
+    const report = await readIds(this.#connection, scope);
+    if (!report.isChecked || expectedId === undefined || report.clusterId === expectedId)
+      return report;
+    return (await readHeaderAnonymously(this.#connection, {}, scope)) ?? report;
+  }
+
+  /**
+   * grpc-proxy lists the members by itself, even without a backend, but forwards these reads. The second needs no
+   * permission, so that the probes of a restricted user do not fill the audit log.
+   */
+  async #readThroughProxy(scope: CallScope): Promise<MemberReport | undefined> {
+    const token = this.#tokens.current;
+    const metadata = { hasLeader: true, token: token?.value };
+    const call = <Request, Response>(
+      method: MethodDefinition<Request, Response>,
+      request: Partial<Request>,
+    ) => this.#connection.unary(method, method.requestType.create(request), metadata, { scope });
+    try {
+      const { header } = await (this.#isRangeDenied || token === undefined
+        ? call(Lease.leaseTimeToLive, { ID: 1n })
+        : call(KV.range, { key: Uint8Array.of(0), countOnly: true }));
+      return header;
+    } catch (error) {
+      throwIfEndpointFailure(error);
+      this.#isRangeDenied ||= token !== undefined;
+      return undefined;
+    }
   }
 
   /** The guard may know that the endpoint belongs to another cluster. */

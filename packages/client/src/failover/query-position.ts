@@ -69,6 +69,6 @@ async function check(connection: Connection, scope: CallScope): Promise<EtcdErro
 /** Returns true once another endpoint has responded to a query, even if it is waiting for an election. */
 function probeOthers(endpoints: EndpointSet, own: Connection): boolean {
   const others = [...endpoints.inOrder()].filter(({ connection }) => connection !== own);
-  for (const other of others) other.probe(SLOW_RESPONSE_MS);
+  for (const health of endpoints.inOrder()) health.probe(SLOW_RESPONSE_MS);
   return others.some(({ connection }) => connection.position.updatedAt > -Infinity);
 }

@@ -58,6 +58,7 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
   #failedAt: number | undefined;
   #wasOpen = false;
   #tokenRetries = 0;
+  #silentOpens = 0;
 
   constructor(
     router: Router,
@@ -133,7 +134,13 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
       stream.cancel();
     };
     const untrack =
-      health && monitor.track(health, { isStream: true, waitingSince, move: abandon });
+      health &&
+      monitor.track(health, {
+        isStream: true,
+        waitingSince,
+        moves: this.#silentOpens++,
+        move: abandon,
+      });
     try {
       const write = (request: Request): void => {
         if (!stream.writableEnded) stream.write(request);
@@ -161,6 +168,7 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
   #onProgress(): void {
     this.#wasOpen = true;
     this.#tokenRetries = 0;
+    this.#silentOpens = 0;
     this.#failure = undefined;
     if (this.#failedAt !== undefined) this.#tried.clear();
     this.#failedAt = undefined;

@@ -276,6 +276,7 @@ export class RetryingCall<Result> {
         isStream: false,
         waitingSince: () => (isOpenEnded && isWrite ? Infinity : sentAt),
         hedgeAt: hedgesOnTime ? sentAt + scope.remainingMs / 2 : undefined,
+        moves: timer || (isWrite && !this.#isRepeatable) ? undefined : this.#series.length - 1,
         move: hedging && move,
       });
     this.#busy.add(connection);

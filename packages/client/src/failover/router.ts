@@ -61,6 +61,11 @@ function isOnlySlow({ rank, fault }: EndpointHealth): boolean {
   return rank === Rank.noQuorum && fault?.error.is(EtcdErrors.noLeader) === false;
 }
 
+/** grpc-proxy accepts a write even without a backend, and drops the ID with which the client could resend it. */
+function needsProbe(health: EndpointHealth, { isWrite = false }: Demand): boolean {
+  return isWrite && health.isPresumedHealthy && health.connection.isProxy;
+}
+
 export class Router {
   readonly endpoints: EndpointSet;
   readonly monitor: HealthMonitor;
@@ -185,6 +190,10 @@ export class Router {
         connection.connect();
         if (connection.connectingMs < HEAD_START_MS) return undefined;
       }
+      if (needsProbe(health, demand)) {
+        health.probe(0);
+        if (waitedMs < HEAD_START_MS) return undefined;
+      }
       all.push(health);
     }
     return this.#search(all, demand, waitedMs, connectWaitMs);
@@ -256,14 +265,18 @@ export class Router {
     throw best.rank === Rank.noQuorum ? EtcdError.from(EtcdErrors.noLeader) : error;
   }
 
-  #isEligible(health: EndpointHealth, { busy }: Demand): boolean {
+  #isEligible(health: EndpointHealth, { busy, canFallBack }: Demand): boolean {
     const { connection } = health;
-    return connection.isReady && busy?.has(connection) !== true && this.endpoints.belongs(health);
+    const isBusy =
+      busy?.has(connection) === true &&
+      !(canFallBack && this.endpoints.balancesRequests(connection));
+    return connection.isReady && !isBusy && this.endpoints.belongs(health);
   }
 
   #isUsable(health: EndpointHealth, demand: Demand): boolean {
     if (health.fault !== undefined || !this.#isEligible(health, demand)) return false;
-    if (health.isPresumedHealthy) return demand.failedAt === undefined;
+    if (health.isPresumedHealthy)
+      return demand.failedAt === undefined && !needsProbe(health, demand);
     return health.probedAt > this.#validAfter(demand);
   }
 

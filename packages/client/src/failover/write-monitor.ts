@@ -169,7 +169,10 @@ export class AttemptTimer {
     }
     if (isSilent && (this.#hasFault() || this.#latency.stalledAt > this.#sentAt)) return true;
     const now = performance.now();
-    const isDue = isTimed && now - this.#sentAt >= this.#delayMs * 2 ** hedges - 1;
+    // A proxy that balances requests may give a hedge to the same failed member.
+    const isBalanced = monitor.router.endpoints.balancesRequests(route.connection);
+    const doublings = isBalanced ? Math.max(0, hedges - 3) : hedges;
+    const isDue = isTimed && now - this.#sentAt >= this.#delayMs * 2 ** doublings - 1;
     return (this.#hasToken = isDue && monitor.budget.take(now));
   }
 

@@ -57,6 +57,7 @@ export class WriteRouter {
   /** The only endpoint also gets the hedge, since it may be a proxy that balances requests. */
   onSend(connection: Connection): void {
     if (!this.#router.hasChoice(this.#write.options)) return;
+    if (this.#router.endpoints.balancesRequests(connection)) return;
     if (this.#latest !== undefined) this.#excluded.delete(this.#latest);
     this.#excluded.add((this.#latest = connection));
   }
@@ -91,7 +92,9 @@ export class WriteRouter {
       const route = await this.#router.route(scope, options, demand(scope));
       const { position } = route.connection;
       if (left === 0 || !position.needsQuery(route.metadata.clusterId)) return route;
-      if (await this.#query(route, scope, position.updatedAt)) return route;
+      const isUsable = await this.#query(route, scope, position.updatedAt);
+      // The router probes a proxy before its first write.
+      if (isUsable && !route.connection.isProxy) return route;
     }
   }
 

@@ -35,6 +35,9 @@ export class FakeMember {
         if (apply && this.lostResponse) throw toStatus(this.lostResponse);
         return method.responseType.create({ header: header() } as unknown as Response);
       });
+    this.server.unary(rpc.Health.check, () => {
+      throw toStatus({ code: rpc.GrpcCode.NotFound, message: "unknown service" });
+    });
     serve(rpc.Cluster.memberList, { isLocal: ({ linearizable }) => !linearizable });
     serve(rpc.KV.range, { isLocal: ({ serializable }) => serializable });
     serve(rpc.KV.put, { apply: () => this.puts++ });

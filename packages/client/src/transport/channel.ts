@@ -5,7 +5,7 @@
 import { isIP, type Socket } from "node:net";
 import { type ConnectionOptions, createSecureContext } from "node:tls";
 import type { ChannelCredentials, ChannelOptions, Client } from "@grpc/grpc-js";
-import { CLUSTER_ID_METADATA, LOG_POSITION_METADATA } from "@kvorum/proto";
+import { CLUSTER_ID_METADATA, GrpcCode, LOG_POSITION_METADATA } from "@kvorum/proto";
 import { parseAddress, type Endpoint } from "../net/endpoint.ts";
 import { proxyFor } from "../net/proxy.ts";
 import { type TlsOptions, verifyHost } from "../net/verify-host.ts";
@@ -41,6 +41,7 @@ export class Channel {
   readonly position: LogPosition = new LogPosition();
   /** The duration of the TLS and HTTP/2 handshakes, which take at least one round trip. */
   handshakeMs = 0;
+  lacksHealthService = false;
   /** The ping interval for later channels, if the server has ended this one because of too many pings. */
   nextKeepaliveMs: number | undefined;
   readonly #options: TransportOptions;
@@ -152,6 +153,7 @@ export class Channel {
     }
     this.#query = first.query;
     const query = first.query?.response.then((headers) => {
+      this.lacksHealthService ||= Number(headers?.["grpc-status"]) === GrpcCode.Unimplemented;
       if (headers)
         this.position.update(headers[LOG_POSITION_METADATA], headers[CLUSTER_ID_METADATA]);
       return undefined;

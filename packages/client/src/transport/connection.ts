@@ -103,6 +103,11 @@ export class Connection {
     return this.#channel.position;
   }
 
+  /** True if the server has no health service. Every member has one, but etcd's grpc-proxy does not. */
+  get isProxy(): boolean {
+    return this.#channel.lacksHealthService;
+  }
+
   get handshakeMs(): number {
     return this.#channel.handshakeMs;
   }
@@ -180,6 +185,8 @@ export class Connection {
           clearTimeout(timer);
           unsubscribe();
           const failure = error && toEtcdError(error);
+          channel.lacksHealthService ||=
+            failure?.code === GrpcCode.Unimplemented && method.path === Health.check.path;
           headers ??= error?.metadata;
           const [value] = headers?.get(LOG_POSITION_METADATA) ?? [];
           const isAnswered = isQuery && (failure === null || hasReachedHandler(failure));

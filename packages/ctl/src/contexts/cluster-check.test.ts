@@ -41,3 +41,10 @@ test("a new cluster at the learned addresses is refused with a remedy", () => {
   assert.ok(!check.follow(2n, new Map([A, B].map((endpoint) => [endpoint, 2n]))));
   assert.match(warnings.join(), /add the context again/);
 });
+
+test("a cluster that ran beside the context's own is followed only at most of its members' addresses", () => {
+  const settings = { ...SETTINGS, given: [A, B], foreignIds: [2n], warn: () => undefined };
+  const check = new ClusterCheck(RECORD, settings);
+  assert.ok(!check.follow(2n, new Map([[A, 2n]])));
+  assert.ok(check.follow(2n, new Map([A, B].map((endpoint) => [endpoint, 2n]))));
+});

@@ -5,6 +5,7 @@ import {
   Health,
   HealthCheckResponse,
   HealthCheckResponse_ServingStatus as ServingStatus,
+  MEMBER_ID_METADATA,
   PROBE_SERVICE,
 } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
@@ -33,6 +34,7 @@ export function healthMethods(member: MemberInterface, clock: Clock): MethodRegi
     unary(Health.check, ({ service }, call) => {
       if (service === PROBE_SERVICE) {
         call.setHeader(CLUSTER_ID_METADATA, member.headerFields().clusterId.toString(16));
+        call.setHeader(MEMBER_ID_METADATA, member.headerFields().memberId.toString(16));
         return HealthCheckResponse.create({ status: ServingStatus.SERVING });
       }
       if (service !== OVERALL_HEALTH) throw new EtcdError(GrpcCode.NotFound, "unknown service");

@@ -95,7 +95,8 @@ async function recordClusterId({ flags, io }: CommandContext, context: Context):
 /** Discards what the context has learned, unless one of `others` shares that. */
 function forgetMembers(env: NodeJS.ProcessEnv, context: Context, others: Contexts["all"]): void {
   const isShared = [...others.values()].some((other) => recordKey(other) === recordKey(context));
-  if (!isShared) removeRecord(env, context);
+  if (isShared) return;
+  removeRecord(env, context);
   updateForeignIds(env, context, () => []);
 }
 

@@ -3,7 +3,7 @@
  * revisions that arrive meanwhile form the next one.
  */
 import { EventEmitter, once } from "node:events";
-import { EtcdError, GrpcCode, type WatchResponse } from "@kvorum/proto";
+import { canonicalCode, EtcdError, GrpcCode, type WatchResponse } from "@kvorum/proto";
 import { isTooLarge } from "../../bulk/txn-size.ts";
 import { type Change, RevisionBacklog } from "./revision-backlog.ts";
 
@@ -17,7 +17,7 @@ export interface RevisionSource extends AsyncIterable<Pick<WatchResponse, "event
 /** Such a request had no effect, and the destination may accept some or all of its revisions separately. */
 function isRejection(error: unknown): boolean {
   if (isTooLarge(error)) return true;
-  const code = error instanceof EtcdError ? error.code : undefined;
+  const code = error instanceof EtcdError ? canonicalCode(error) : undefined;
   // A protected prefix limits the deletions in one request.
   return code === GrpcCode.FailedPrecondition || code === GrpcCode.PermissionDenied;
 }
