@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { constants, createServer, type ServerHttp2Stream } from "node:http2";
-import type { AddressInfo, Socket } from "node:net";
+import { type AddressInfo, createServer as createTcpServer, type Socket } from "node:net";
 import { test, type TestContext } from "node:test";
-import { KV } from "@kvorum/proto";
+import { KV, PROBE_SERVICE } from "@kvorum/proto";
 import { isNotSent } from "../failover/classify-failure.ts";
 import { Invoker } from "../failover/invoker.ts";
 import { CallScope } from "./call-scope.ts";
@@ -81,3 +81,20 @@ for (const isNamed of [false, true]) {
     assert.equal(sessions.length, 5);
   });
 }
+
+test("a write queries the position before the server has sent its settings", async (t) => {
+  const server = createTcpServer();
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const invoker = new Invoker({
+    endpoints: [`127.0.0.1:${(server.address() as AddressInfo).port}`],
+  });
+  t.after(() => server.close());
+  const put = invoker.unary(KV.put, {}, "nonRepeatable", { timeoutMs: 10_000 });
+  const ended = put.catch(() => invoker.close());
+  const [socket] = (await once(server, "connection")) as [Socket];
+  let received = "";
+  for await (const chunk of socket) if ((received += String(chunk)).includes(PROBE_SERVICE)) break;
+  invoker.close();
+  await ended;
+  assert.ok(received.includes(PROBE_SERVICE));
+});

@@ -12,11 +12,11 @@ const CONCLUSIVE_CODES: readonly number[] = [
   GrpcCode.Unimplemented,
 ];
 
-/** grpc-js does not expose its session, but Node.js binds it to the socket. Other runtimes may not. */
+/** grpc-js does not expose its session, but Node.js binds it to the socket, under a key that varies. Other runtimes may not. */
 export function findSession(socket: Socket): ClientHttp2Session | undefined {
-  const properties = socket as unknown as Record<symbol, ClientHttp2Session | undefined>;
-  return Object.getOwnPropertySymbols(socket)
-    .map((symbol) => properties[symbol])
+  const properties = socket as unknown as Record<PropertyKey, ClientHttp2Session | undefined>;
+  return Reflect.ownKeys(socket)
+    .map((key) => properties[key])
     .find((value) => value?.constructor?.name === "ClientHttp2Session");
 }
 
