@@ -126,7 +126,7 @@ test("a resend crosses no restore and no rescue", async (t) => {
     await cluster.startAll();
   };
   for (const replace of [
-    () => ctl.out("snapshot", "restore", "--live", "--yes", file),
+    () => ctl.out("snapshot", "restore", "--live", "--yes", "--no-save-previous", file),
     restoreOffline,
     () => second.kill().then(force),
     force,
