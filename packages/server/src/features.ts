@@ -5,7 +5,7 @@ import { historyFeature, type RunningHistory } from "./history-service/feature.t
 import { type JoinDeps, joinFeature, type RunningJoin } from "./lifecycle/join/feature.ts";
 import type { RunningFeature } from "./member/feature.ts";
 import type { MemberDeps, MemberSettings } from "./member/member-options.ts";
-import { Member } from "./member/member.ts";
+import { Member, type Unattached } from "./member/member.ts";
 import { readReplicaFeature } from "./read-replica/feature.ts";
 import { type RescueDeps, rescueFeature, type RunningRescue } from "./lifecycle/rescue/feature.ts";
 import { rehearsalFeature } from "./rehearsal/feature.ts";
@@ -36,7 +36,14 @@ export type KvorumMember = Member<{
 
 /** See `Member.start`. */
 export function startMember(settings: MemberSettings, deps: KvorumDeps): Promise<KvorumMember> {
-  return Member.start(settings, deps, {
+  return Member.start(settings, deps, createFeatures(settings, deps));
+}
+
+export function createFeatures(
+  settings: MemberSettings,
+  deps: KvorumDeps,
+): Unattached<KvorumMember["features"]> {
+  return {
     migration: migrationFeature(deps),
     traffic: trafficFeature(deps),
     settings: settingsFeature(deps),
@@ -47,5 +54,5 @@ export function startMember(settings: MemberSettings, deps: KvorumDeps): Promise
     backup: backupFeature(deps),
     rescue: rescueFeature(settings, deps),
     rehearsal: rehearsalFeature(),
-  });
+  };
 }

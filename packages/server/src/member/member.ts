@@ -71,7 +71,7 @@ import type { LeaderTransfer } from "./leader-transfer/leader-transfer.ts";
 import type { ClusterRules } from "./cluster-rules.ts";
 
 type Features = Readonly<Record<string, RunningFeature>>;
-type Unattached<F extends Features> = { readonly [Name in keyof F]: Feature<F[Name]> };
+export type Unattached<F extends Features> = { readonly [Name in keyof F]: Feature<F[Name]> };
 
 export class Member<F extends Features = Features> {
   readonly identity: Identity;
