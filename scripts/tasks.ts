@@ -87,13 +87,14 @@ const test: Tasks = {
     programs: [["test/unit.ts"]],
   },
   sim: {
-    usage: "[--seeds N] [--from N] [--seed N] [--backup] [--links] [--plant]",
+    usage: "[--seeds N] [--from N] [--seed N] [--backup] [--links] [--write-ids] [--plant]",
     summary: "deterministic cluster simulation",
     programs: [["test/sim/main.ts"]],
   },
   "sim-mutations": {
     usage: "[PART-OF-A-NAME ...]",
-    summary: "bugs planted in reads, renewals and catch-up, which the simulations must find",
+    summary:
+      "bugs planted in reads, renewals, catch-up and deduplication, which the simulations must find",
     needs: "compile",
     programs: [["test/sim/mutations/main.ts"]],
   },

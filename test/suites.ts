@@ -46,7 +46,13 @@ const SIMULATIONS: readonly TieredSuite[] = [
   {
     name: "simulation, more seeds",
     tier: "extended",
-    script: ["test/sim/main.ts", "--from", "2", "--seeds", "11"],
+    script: ["test/sim/main.ts", "--from", "2", "--seeds", "10"],
+    isScript: true,
+  },
+  {
+    name: "simulation, write IDs",
+    tier: "extended",
+    script: ["test/sim/main.ts", "--write-ids", "--seeds", "4"],
     isScript: true,
   },
   {

@@ -1,11 +1,12 @@
 /**
  * Runs cluster simulations, one per seed.
  *
- *   pnpm test sim --seeds 500     run seeds 1 to 500 and print only the failures
+ *   pnpm test sim --seeds 500     run seeds 1 to 500 and print the failures and the cases of writes with IDs
  *   pnpm test sim --seed 17       run one seed and print every event
  *   pnpm test sim --plant         inject bugs, which the checks must detect
  *   pnpm test sim --backup        give every seed continuous backup and live restores
  *   pnpm test sim --links         give every seed slow links, and check progress under load
+ *   pnpm test sim --write-ids     send only writes with IDs, and add authentication and rescues
  *
  * The last line is `N passed, N failed`.
  */
@@ -16,6 +17,7 @@ import {
   runSeed,
   type SeedResult,
 } from "../../packages/server/src/testing/sim/run-seed.ts";
+import { runWriteIdSeed } from "../../packages/server/src/testing/sim/write-ids/run-write-id-seed.ts";
 
 const { values } = parseArgs({
   options: {
@@ -24,11 +26,14 @@ const { values } = parseArgs({
     seed: { type: "string" },
     plant: { type: "boolean", default: false },
     links: { type: "boolean", default: false },
+    "write-ids": { type: "boolean", default: false },
     backup: { type: "boolean", default: false },
   },
 });
 
 const forced = { forcesBackup: values.backup, forcesLinks: values.links };
+const simulate = values["write-ids"] ? runWriteIdSeed : runSeed;
+const totals = new Map<string, number>();
 
 /** Every twentieth seed runs twice, and both runs must be identical. */
 const REPEAT_EVERY = 20;
@@ -41,18 +46,20 @@ function formatResult(result: SeedResult): string {
 
 async function runOne(seed: number): Promise<boolean> {
   const plant = values.plant ? PLANTED_BUGS[0] : undefined;
-  const result = await runSeed({ seed, plant, ...forced, print: console.log });
-  console.log(formatResult(result));
+  const options = { seed, plant, ...forced, print: console.log };
+  const result = await simulate(options);
+  console.log("members" in result ? formatResult(result as SeedResult) : result.digest);
   if (result.violation !== undefined) console.log(result.violation.stack);
   return result.violation === undefined;
 }
 
 /** Returns the first violation for a seed, or undefined. */
 async function findViolation(seed: number): Promise<string | undefined> {
-  const result = await runSeed({ seed, ...forced });
+  const result = await simulate({ seed, ...forced });
+  for (const [name, times] of result.counts) totals.set(name, (totals.get(name) ?? 0) + times);
   if (result.violation !== undefined) return result.violation.message;
   if (seed % REPEAT_EVERY !== 0) return undefined;
-  const rerun = await runSeed({ seed, ...forced });
+  const rerun = await simulate({ seed, ...forced });
   return rerun.digest === result.digest ? undefined : "two runs of this seed differ";
 }
 
@@ -64,6 +71,8 @@ async function runMany(first: number, count: number): Promise<number> {
     failed++;
     console.log(`seed ${seed}: ${problem}`);
   }
+  const covered = [...totals].map(([name, total]) => `${name}: ${total}`);
+  if (covered.length > 0) console.log(covered.sort().join(", "));
   return failed;
 }
 

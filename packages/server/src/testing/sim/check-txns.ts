@@ -22,8 +22,8 @@ export function checkTxns(history: History, model: ReferenceModel): void {
   }
 }
 
-function checkTxn(
-  { request, response }: CompletedTxn,
+export function checkTxn(
+  { request, response }: Omit<CompletedTxn, "startMs">,
   revision: number,
   model: ReferenceModel,
 ): void {

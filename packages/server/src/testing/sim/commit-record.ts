@@ -43,6 +43,11 @@ export class CommitRecorder {
     this.#entries.push({ entry, firstAppliedMs: nowMs });
   }
 
+  /** Forgets the entries after `index`, because a rescue continues from one member's log. */
+  truncate(index: number): void {
+    this.#entries.length = index;
+  }
+
   recordLeader(member: bigint, term: number): void {
     const existing = this.#leaders.get(term);
     if (existing !== undefined && existing !== member) {

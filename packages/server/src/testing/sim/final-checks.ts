@@ -13,12 +13,15 @@ import {
   checkWatches,
   checkWrites,
 } from "./checkers.ts";
-import { type CommitRecorder, Violation } from "./commit-record.ts";
+import { type CommitRecorder, type CommittedEntry, Violation } from "./commit-record.ts";
 import type { ContinuousBackup } from "./continuous-backup.ts";
 import type { History } from "./history.ts";
 import { ReferenceModel } from "./reference-model.ts";
 import { type SimClock, SimTime } from "./sim-clock.ts";
 import type { SimMember } from "./sim-member.ts";
+import { checkWriteIds } from "./write-ids/check-write-ids.ts";
+import { LogFacts } from "./write-ids/log-facts.ts";
+import type { WriteLedger } from "./write-ids/write-ledger.ts";
 
 export const SETTLE_MS = 60_000;
 /** A check may read hundreds of times from a disk that takes a quarter of a second for each read. */
@@ -38,6 +41,20 @@ export interface FinalChecksParts {
 interface Features {
   readonly backup: ContinuousBackup | undefined;
   readonly hasRestores: boolean;
+  readonly writeIds?: WriteLedger | undefined;
+}
+
+/** Builds the reference model on a clock of its own, and checks the writes with IDs against it. */
+export async function replayLog(
+  entries: readonly CommittedEntry[],
+  writeIds: WriteLedger | undefined,
+): Promise<ReferenceModel> {
+  const time = new SimTime();
+  const log = new LogFacts();
+  const built = ReferenceModel.build(entries, time.createClock(), writeIds && log.add.bind(log));
+  const model = await time.settle(built, CHECK_MS);
+  if (writeIds !== undefined) checkWriteIds(writeIds, log, model);
+  return model;
 }
 
 export class FinalChecks {
@@ -48,12 +65,14 @@ export class FinalChecks {
   }
 
   /** Throws the first violation. `status` is that of the archive once it has caught up. */
-  async run(status: BackupStatus | undefined, { backup, hasRestores }: Features): Promise<void> {
+  async run(
+    status: BackupStatus | undefined,
+    { backup, hasRestores, writeIds }: Features,
+  ): Promise<void> {
     const { history } = this.#parts;
     const entries = [...this.#parts.record.entries];
     // The cluster must not advance beyond the model before the archive is checked.
-    const time = new SimTime();
-    const model = await time.settle(ReferenceModel.build(entries, time.createClock()), CHECK_MS);
+    const model = await replayLog(entries, writeIds);
     checkWrites(history, model);
     checkUnappliedWrites(history, model);
     checkReads(history, model);

@@ -10,6 +10,7 @@ import {
   Setting,
   TxnRequest,
 } from "@kvorum/proto";
+import { encodeAuth } from "../../auth/auth-records.ts";
 import { isMember } from "../../auth/caller.ts";
 import { deriveTimelineId } from "../../backup/format/layout.ts";
 import type { Clock } from "../../env/env.ts";
@@ -17,6 +18,7 @@ import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import { rangeSync } from "../../mvcc/testing/range-sync.ts";
 import { TxnModel } from "../../mvcc/testing/txn-model.ts";
+import type { Entry } from "../../raft/messages.ts";
 import { encodeApplied } from "../../state/applied.ts";
 import { applyRequest } from "../../state/entry-kinds.ts";
 import { AcceptedCommit } from "../../state/restore-store.ts";
@@ -26,6 +28,7 @@ import { decodeRaftRequest, type RaftRequest } from "../../state/raft-request.ts
 import { bumpRevision } from "../../mvcc/compaction/compact-marks.ts";
 import { LongWrite } from "../../mvcc/txn/long-write.ts";
 import type { Backend } from "../../storage/backend.ts";
+import { buckets } from "../../storage/buckets.ts";
 import { MemoryEngines } from "../../storage/testing/memory-engine.ts";
 import { openStoreDir } from "../../storage/store-dir.ts";
 import { type CommittedEntry, Violation } from "./commit-record.ts";
@@ -69,10 +72,16 @@ export class ReferenceModel {
     this.#clock = clock;
   }
 
-  static async build(entries: readonly CommittedEntry[], clock: Clock): Promise<ReferenceModel> {
+  /** Calls `onEntry` with each entry and the state before it. */
+  static async build(
+    entries: readonly CommittedEntry[],
+    clock: Clock,
+    onEntry?: (entry: Entry, state: StateMachine) => void,
+  ): Promise<ReferenceModel> {
     const model = new ReferenceModel(clock);
     await model.#load(await emptyBackend(clock));
     for (const committed of entries) {
+      onEntry?.(committed.entry, model.state);
       const restoring = model.#apply(committed);
       if (restoring !== undefined) await restoring;
       model.#entryRevisions.push(model.state.store.currentRevision);
@@ -175,6 +184,7 @@ export class ReferenceModel {
     const previousRevision = store.currentRevision;
     const revision = Math.max(previousRevision, commit.revisionMin) + commit.bump;
     bumpRevision(backend, revision);
+    if (this.state.auth.isEnabled) keepAuth(this.state, backend, commit.keepUsers);
     await backend.checkpoint(() => applied);
     await this.#load(backend);
     const next = this.state;
@@ -212,6 +222,16 @@ export class ReferenceModel {
         });
       }
     });
+  }
+}
+
+/** Assumes that every snapshot of the run has the same user names and roles. */
+function keepAuth({ auth, backend }: StateMachine, restored: Backend, keepsUsers: boolean): void {
+  for (const { key, value } of encodeAuth({ enabled: true, revision: auth.revision + 1 })) {
+    restored.put(buckets.auth, key, value);
+  }
+  for (const key of keepsUsers ? auth.userNames.map((name) => Buffer.from(name)) : []) {
+    restored.put(buckets.authUsers, key, backend.get(buckets.authUsers, key)!);
   }
 }
 

@@ -11,7 +11,6 @@ import { BusyLeases } from "./busy-leases.ts";
 import {
   CLUSTER_TOKEN,
   initialMember,
-  initialMemberId,
   randomSettings,
   SLICED_KEYS_MIN,
   TICK_MS,
@@ -19,6 +18,7 @@ import {
 import { CommitRecorder, Violation } from "./commit-record.ts";
 import { ContinuousBackup } from "./continuous-backup.ts";
 import { EventLog } from "./event-log.ts";
+import { failMinority } from "./fail-minority.ts";
 import { CHECK_MS, FinalChecks, POLL_MS, SETTLE_MS } from "./final-checks.ts";
 import { History } from "./history.ts";
 import { FAULT_INTERVAL_MS_MAX, Nemesis } from "./nemesis.ts";
@@ -33,6 +33,7 @@ import { SimNetwork } from "./sim-network.ts";
 import { StalledLeader } from "./stalled-leader.ts";
 import { SteadyLoad } from "./steady-load.ts";
 import { Workload } from "./workload.ts";
+import { WriteIdLoad } from "./write-ids/write-id-load.ts";
 
 /**
  * Bugs that the checks must detect: writes are acknowledged before they are durable, the archive drops some log
@@ -61,6 +62,8 @@ export interface SeedResult {
   readonly reads: number;
   readonly txns: number;
   readonly events: number;
+  /** The number of times that each case of writes with IDs occurred. */
+  readonly counts: ReadonlyMap<string, number>;
   /** The violated guarantee, or undefined for a clean run. */
   readonly violation: Error | undefined;
 }
@@ -73,6 +76,7 @@ const BUSY_SHARE = 0.3;
 const REPLICA_SHARE = 0.4;
 const RESTORE_SHARE = 0.25;
 const LINKS_SHARE = 0.15;
+const WRITE_ID_SHARE = 0.5;
 /** Enough for the members that join during a run. Further links reuse them. */
 const LINK_PROFILES = 6;
 /** In a run with link profiles, the links are the bottleneck. */
@@ -95,9 +99,10 @@ class Simulation {
   readonly #log: EventLog;
   readonly #members: SimMember[] = [];
   /** Members that stay partitioned after all other faults have stopped. */
-  readonly #partitioned = new Set<SimMember>();
+  #partitioned = new Set<SimMember>();
   readonly #backup: ContinuousBackup | undefined;
   readonly #restores: RestoreOperator | undefined;
+  readonly #writeIds: WriteIdLoad | undefined;
   readonly #checks: FinalChecks;
   readonly #hasReplicas: boolean;
   readonly #profiles: readonly LinkProfile[] | undefined;
@@ -143,6 +148,21 @@ class Simulation {
         return profile;
       };
     }
+    this.#writeIds = this.#drawWriteIds();
+  }
+
+  #drawWriteIds(): WriteIdLoad | undefined {
+    const prng = new Prng(this.#options.seed + 2 ** 28);
+    // The planted bugs that need slow links name their seeds, which further load would change.
+    if (!prng.chance(WRITE_ID_SHARE) || this.#options.forcesLinks === true) return undefined;
+    const parts = {
+      clock: this.#clock,
+      record: this.#record,
+      members: () => this.#liveMembers(),
+      report: (event: string) => this.#report(event),
+      onViolation: (error: Error) => this.#recordViolation(error),
+    };
+    return new WriteIdLoad({ ...parts, prng, users: [""] }, this.#network);
   }
 
   /** Follows etcd's advice: the heartbeat interval is about the longest round trip, and the election timeout ten of them. */
@@ -162,6 +182,7 @@ class Simulation {
     for (const member of this.#members) member.start();
     await this.#runWithFaults(settings, size);
     await this.#waitForConvergence();
+    await this.#checkDeduplication();
     if (this.#profiles === undefined) {
       await (this.#prng.chance(BUSY_SHARE) ? this.#keepBusy() : this.#stallLeader());
       await this.#waitForConvergence();
@@ -178,6 +199,7 @@ class Simulation {
       reads: reads.length,
       txns: txns.length,
       events: watches.reduce((sum, watch) => sum + watch.events.length, 0),
+      counts: this.#writeIds?.ledger.counts ?? new Map(),
       violation: this.#violation,
     };
   }
@@ -212,7 +234,12 @@ class Simulation {
     });
     const replaced = this.#replacement?.run() ?? Promise.resolve();
     const isNoisy = prng.chance(settings.longDeleteKeysMin === SLICED_KEYS_MIN ? 0.9 : 0.2);
-    const all = [workload.run(CLIENTS, isNoisy), nemesis.run(), replaced];
+    const all = [
+      workload.run(CLIENTS - (this.#writeIds ? 1 : 0), isNoisy),
+      nemesis.run(),
+      replaced,
+    ];
+    if (this.#writeIds !== undefined) all.push(this.#writeIds.run(1));
     const replicas = new ReplicaOperator({ members, clock, prng, report, join });
     if (this.#hasReplicas) all.push(replicas.run());
     if (this.#backup !== undefined) all.push(this.#backup.injectFaults());
@@ -225,38 +252,16 @@ class Simulation {
     nemesis.stop();
     workload.stop();
     replicas.stop();
+    this.#writeIds?.stop();
     this.#backup?.stop();
     this.#restores?.stop();
     this.#report("peace");
     const keepsMembers = changesMembership || this.#profiles !== undefined;
-    if (!keepsMembers && prng.chance(0.5)) this.#failMinority(this.#members.slice(0, size));
-    void done;
-  }
-
-  /**
-   * Permanently kills or partitions a minority, in one direction or both. The remaining members must make
-   * progress without it.
-   */
-  #failMinority(candidates: SimMember[]): void {
-    const prng = this.#prng;
-    for (let count = prng.nextInt(Math.ceil(candidates.length / 2)); count > 0; count--) {
-      const [broken] = candidates.splice(prng.nextInt(candidates.length), 1);
-      if (broken === undefined) return;
-      if (prng.chance(0.3)) {
-        broken.retire();
-        continue;
-      }
-      this.#partitioned.add(broken);
-      const direction = prng.nextInt(3);
-      this.#report(
-        `${broken.name} stays ${["fully partitioned", "unable to receive", "unable to send"][direction]}`,
-      );
-      const id = initialMemberId(broken.name);
-      for (const { name } of this.#members.filter((member) => member !== broken)) {
-        if (direction !== 1) this.#network.disconnect(id, initialMemberId(name));
-        if (direction !== 2) this.#network.disconnect(initialMemberId(name), id);
-      }
+    if (!keepsMembers && prng.chance(0.5)) {
+      const parts = { members: () => this.#members, network: this.#network, prng, report };
+      this.#partitioned = failMinority(this.#members.slice(0, size), parts);
     }
+    void done;
   }
 
   /**
@@ -285,6 +290,13 @@ class Simulation {
         (served && this.#areOperatorsDone() && this.#isConverged()),
     );
     if (!settled) this.#recordViolation(new Violation(`no convergence: ${this.#describe()}`));
+  }
+
+  async #checkDeduplication(): Promise<void> {
+    if (this.#writeIds === undefined || this.#violation !== undefined) return;
+    const recovered = this.#writeIds.checkRecovery(() => this.#healthyMembers());
+    await this.#runUntilSettled(recovered).catch((error: Error) => this.#recordViolation(error));
+    await this.#waitForConvergence();
   }
 
   #areOperatorsDone(): boolean {
@@ -406,6 +418,7 @@ class Simulation {
       await this.#checks.run(status, {
         backup: this.#backup,
         hasRestores: this.#restores !== undefined,
+        writeIds: this.#writeIds?.ledger,
       });
     } catch (error) {
       this.#recordViolation(error as Error);
@@ -433,7 +446,13 @@ class Simulation {
       network: this.#network,
       record: this.#record,
       prng: this.#prng,
-      settings: { ...settings, name, leaderPriority, clientURLs: [`http://${name}:2379`] },
+      settings: {
+        ...settings,
+        ...this.#writeIds?.configure(name),
+        name,
+        leaderPriority,
+        clientURLs: [`http://${name}:2379`],
+      },
       bootstrap: {
         name,
         initialCluster,

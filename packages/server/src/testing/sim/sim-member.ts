@@ -17,6 +17,7 @@ import { withBlobFiles } from "../../storage/blobs/blob-engine.ts";
 import { MemoryEngines } from "../../storage/testing/memory-engine.ts";
 import { openStoreDir } from "../../storage/store-dir.ts";
 import type { CommitRecorder } from "./commit-record.ts";
+import { startWithoutWriteIds } from "./older-release.ts";
 import type { SimClock, SimTime } from "./sim-clock.ts";
 import { NoWalSyncFileSystem, SimDisk } from "./sim-disk.ts";
 import { withReadDelay } from "./sim-engines.ts";
@@ -50,6 +51,8 @@ export interface SimMemberOptions {
   readonly files?: MemoryFileSystem;
   /** Called at each start, to replace some of the dependencies of the new process. */
   readonly deps?: (clock: SimClock, defaults: KvorumDeps) => Partial<KvorumDeps>;
+  /** Gives `api` all permissions, for a cluster with authentication. */
+  readonly isTrusted?: boolean;
   /** Replaces `startMember`, as `--auto-join` wraps it. */
   readonly start?: typeof startMember;
   /** Called when the member retires by itself: it was removed, or refuses to start with this error. */
@@ -65,6 +68,7 @@ interface Incarnation {
   member: KvorumMember | undefined;
   store?: MemberStore;
   isStopping: boolean;
+  isReady?: boolean;
 }
 
 /** The time within which a member must stop after a shutdown request or a disk failure. */
@@ -85,6 +89,8 @@ export class SimMember {
   wasDiskFull = false;
   /** Added to the time that applying each entry takes. */
   extraApplyMs = 0;
+  /** True if the member starts as the last release without write IDs. Change it only while the member is stopped. */
+  isRolledBack = false;
   readonly #options: SimMemberOptions;
   readonly #disk: MemoryFileSystem;
   #incarnation: Incarnation | undefined;
@@ -105,9 +111,10 @@ export class SimMember {
   /** The member's client API, or undefined while it is not running. */
   get api(): SimApi | undefined {
     const member = this.#incarnation?.member;
-    return member === undefined
-      ? undefined
-      : Object.assign(MemberApi.forClients(member), { features: member.features });
+    if (member === undefined) return undefined;
+    const api =
+      this.#options.isTrusted === true ? MemberApi.internal(member) : MemberApi.forClients(member);
+    return Object.assign(api, { features: member.features });
   }
 
   get member(): KvorumMember | undefined {
@@ -125,6 +132,11 @@ export class SimMember {
 
   get isRunning(): boolean {
     return this.#incarnation !== undefined;
+  }
+
+  /** True once the member has published itself. A daemon serves no RPC before that. */
+  get isReady(): boolean {
+    return this.#incarnation?.isReady === true;
   }
 
   /** True during a graceful shutdown. */
@@ -153,9 +165,14 @@ export class SimMember {
     report(`${this.name} starts`);
     const defaults = this.#createDeps(incarnation);
     const deps = { ...defaults, ...this.#options.deps?.(clock, defaults) };
-    (this.#options.start ?? startMember)(this.#options.settings, deps).then(
+    const start = this.isRolledBack ? startWithoutWriteIds : (this.#options.start ?? startMember);
+    start(this.#options.settings, deps).then(
       (member) => {
         incarnation.member = member;
+        member.ready.then(
+          () => (incarnation.isReady = true),
+          () => undefined,
+        );
       },
       (error: unknown) => {
         if (this.#incarnation !== incarnation) return;

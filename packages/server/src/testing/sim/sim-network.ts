@@ -15,6 +15,7 @@ import type { LinkFault, PeerHandler, PeerRequests, Transport } from "../../memb
 import { isBulk } from "../../peer/message-lanes.ts";
 import { decodeMessage, encodeMessage } from "../../raft/codec.ts";
 import type { Message, NodeId } from "../../raft/messages.ts";
+import { toBuild } from "./older-release.ts";
 import type { SimClock } from "./sim-clock.ts";
 import { type Connection, type LinkProfile, SimLink } from "./sim-link.ts";
 import { StreamLosses } from "./stream-losses.ts";
@@ -325,7 +326,7 @@ export class SimTransport implements Transport {
   build(id: NodeId): Build | undefined {
     if (this.activeSince(id) === undefined) return undefined;
     const release = this.#network.releases.get(id);
-    return release === undefined ? LOCAL_BUILD : { release };
+    return release === undefined ? LOCAL_BUILD : toBuild(release);
   }
 
   /** Call this for everything received from a peer. A peer that has dialed this member becomes reachable from it. */
