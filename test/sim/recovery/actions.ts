@@ -16,6 +16,7 @@ const REPLICAS_MAX = 2;
 
 /** Holds the command to its word. After any other failure, it may still take effect. */
 function settle(world: World, rollback: Rollback, { code, stderr }: CommandResult): void {
+  if (code === 0 && rollback.kind === "restore") world.replacedMs = rollback.startMs;
   if (code === 0) rollback.endMs = world.time.nowMs;
   else if (stderr.includes("nothing was changed")) world.trace.cancelRollback(rollback);
 }

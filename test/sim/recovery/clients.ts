@@ -1,4 +1,4 @@
-/** The clients of the production cluster: register writers, lock holders, lagging watchers and slow readers. */
+/** The clients of the production cluster: register writers, lock holders, a resending writer, lagging watchers and slow readers. */
 import {
   ChangesRequest,
   Compare,
@@ -16,6 +16,7 @@ import {
 import { receiveEvents } from "../../../packages/server/src/testing/sim/receive-events.ts";
 import { WaitQueue } from "../../../packages/server/src/api/concurrency/wait-queue.ts";
 import { ALL_KEYS } from "../../../packages/server/src/testing/sim/reference-model.ts";
+import { ResentWrites } from "./resent-writes.ts";
 import { toText } from "./trace.ts";
 import type { World } from "./world.ts";
 import type { SimApi } from "../../../packages/server/src/testing/sim/sim-member.ts";
@@ -52,6 +53,8 @@ export class Clients {
       });
     }
     this.#repeat(300, () => this.#changeData());
+    const resent = new ResentWrites(this.#world);
+    this.#repeat(600, () => resent.step());
     this.#repeat(1_000, () => this.#readSlowly());
     if (this.#world.prng.chance(0.5)) this.#repeat(2_000, () => this.#changeManyKeys());
     for (let i = 0; i < 2; i++) this.#repeat(500, () => this.#holdLock());

@@ -52,6 +52,7 @@ function revertDisks(world: World): void {
     world.count("reverted disk");
     world.needsRepair = true;
     world.trace.beginRollback("truncation", image.revision);
+    world.revertedMs = Infinity;
     machine.revert(image);
     startLater(world, machine);
   }

@@ -113,6 +113,7 @@ export class Operator {
     world.production = [rescued];
     // The command does nothing to a member that is alone already.
     if (members.length + lost.length > 1) {
+      world.replacedMs = world.time.nowMs;
       this.#obsoleteInvitations.push(...this.#invitations.splice(0));
     }
   }
@@ -197,6 +198,7 @@ export class Operator {
       return world.fail(`the reported revision ${revision} of ${timeline} cannot be restored`);
     }
     world.trace.beginRollback("restore", revision);
+    world.replacedMs = world.time.nowMs;
     world.network = machine.network;
     world.production = [machine];
     this.#invitations = [];

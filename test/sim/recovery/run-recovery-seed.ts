@@ -19,6 +19,7 @@ import { Clients } from "./clients.ts";
 import { FAULTS, type Fault } from "./faults.ts";
 import { startProcess } from "./kvorumctl.ts";
 import { Operator } from "./operator.ts";
+import { checkDeduplication } from "./resent-writes.ts";
 import { World } from "./world.ts";
 
 export interface RecoveryResult {
@@ -206,6 +207,8 @@ class RecoveryRun {
     }
     await this.#operator.repair();
     await checkAgreement(world, world.production);
+    world.revertedMs = Math.min(world.revertedMs, world.time.nowMs);
+    await checkDeduplication(world);
     world.trace.endRollbacks();
     world.needsRepair = false;
   }

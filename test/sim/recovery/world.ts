@@ -33,6 +33,10 @@ export class World {
   network: SimNetwork;
   /** True if members may be unable to serve until an operator steps in. */
   needsRepair = false;
+  /** The start of the latest restore or rescue that has succeeded. */
+  replacedMs = 0;
+  /** Writes before this time may be lost to a reverted disk. It is infinite until the cluster is repaired. */
+  revertedMs = 0;
   violation: Error | undefined;
 
   constructor(seed: number, print?: (line: string) => void) {
@@ -51,6 +55,7 @@ export class World {
       ...unchecked,
       ...timing,
       quotaBytes: 2 ** 31,
+      writeResultBytes: 2_000,
       requestBytesMax: 32 * 1024,
     };
     this.archives = new Archives(this.time, this.prng);
