@@ -1,12 +1,20 @@
 /** Sends random requests through the client library, and records each with its outcome. */
 import { setTimeout as pause } from "node:timers/promises";
-import { type Client, compare, getOp, isOutcomeUnknown, putOp } from "@kvorum/client";
+import {
+  type Client,
+  compare,
+  type createClient,
+  getOp,
+  type isOutcomeUnknown,
+  putOp,
+} from "@kvorum/client";
 import type { KeyValue, ResponseHeader } from "@kvorum/proto";
 import type { Prng } from "../../packages/server/src/lib/testing/prng.ts";
 import { text } from "../client/connect.ts";
 
 export const PREFIX = "/linearizable/";
 const KEYS = 4;
+const UNKNOWN_PER_ROUND_MAX = 12;
 const PAUSE_MS_MAX = 40;
 /** Some requests wait through an election, and others time out during it. */
 const TIMEOUTS_MS = [500, 5000];
@@ -32,7 +40,15 @@ export interface Operation {
 
 type Request = Pick<Operation, "key" | "value" | "expected" | "isDelete">;
 
-const nowMicros = (): number => Math.round(performance.now() * 1000);
+/** The client library, or a build of it with a planted bug. */
+export interface Library {
+  readonly createClient: typeof createClient;
+  readonly isOutcomeUnknown: typeof isOutcomeUnknown;
+}
+
+let values = 0;
+
+export const nowMicros = (): number => Math.round(performance.now() * 1000);
 
 export class Workload {
   readonly history: Operation[] = [];
@@ -41,8 +57,13 @@ export class Workload {
   round = 0;
   readonly #lastSeen = new Map<string, string>();
   readonly #workers: Promise<void>[] = [];
-  #values = 0;
+  readonly #library: Library;
+  #unknown = 0;
   #isStopped = false;
+
+  constructor(library: Library) {
+    this.#library = library;
+  }
 
   addWorker(client: Client, prng: Prng): void {
     this.#workers.push(this.#run(client, prng));
@@ -69,7 +90,7 @@ export class Workload {
     const share = prng.nextFloat();
     if (share < 0.35) return { ...request, isDelete: share < 0.1 };
     const expected = share < 0.55 ? (this.#lastSeen.get(key) ?? "") : "";
-    return { ...request, value: `v${++this.#values}`, expected };
+    return { ...request, value: `v${++values}`, expected };
   }
 
   async #attempt(
@@ -85,7 +106,8 @@ export class Workload {
       return { outcome: "ok", previous, revision: header!.revision };
     } catch (error) {
       const isWrite = request.isDelete || request.value !== "";
-      const outcome = isWrite && isOutcomeUnknown(error) ? "unknown" : "failed";
+      const outcome = isWrite && this.#library.isOutcomeUnknown(error) ? "unknown" : "failed";
+      if (outcome === "unknown" && ++this.#unknown % UNKNOWN_PER_ROUND_MAX === 0) this.round++;
       return { outcome, previous: "", revision: 0, error: String(error) };
     }
   }
