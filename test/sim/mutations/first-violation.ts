@@ -1,13 +1,16 @@
 /** The entry point of a mutated bundle. */
 import { RandomCluster } from "../../../packages/server/src/raft/testing/random-cluster.ts";
 import { runSeed } from "../../../packages/server/src/testing/sim/run-seed.ts";
+import { runWriteIdSeed } from "../../../packages/server/src/testing/sim/write-ids/run-write-id-seed.ts";
 import type { Mutation } from "./mutations.ts";
 
-const SEEDS_MAX = { raft: 5_000, links: 60 };
+const SEEDS_MAX = { raft: 5_000, links: 60, "write-ids": 150 };
+type Simulation = keyof typeof SEEDS_MAX;
 const RAFT_STEPS = 2_500;
 
-async function findViolation(kind: Mutation["simulation"], seed: number): Promise<unknown> {
+async function findViolation(kind: Simulation, seed: number): Promise<unknown> {
   if (kind === "links") return (await runSeed({ seed, forcesLinks: true })).violation;
+  if (kind === "write-ids") return (await runWriteIdSeed({ seed })).violation;
   try {
     new RandomCluster(seed).run(RAFT_STEPS);
     return undefined;
@@ -17,11 +20,10 @@ async function findViolation(kind: Mutation["simulation"], seed: number): Promis
 }
 
 /** Resolves to the first violation that has the mutation's symptom, or to undefined if no seed has one. */
-export async function firstViolation({
-  simulation,
-  symptom,
-  firstSeed = 1,
-}: Mutation): Promise<string | undefined> {
+export async function firstViolation(
+  simulation: Simulation,
+  { symptom, firstSeed = 1 }: Mutation,
+): Promise<string | undefined> {
   const seeds = SEEDS_MAX[simulation];
   for (let tried = 0; tried < seeds; tried++) {
     const seed = 1 + ((firstSeed - 1 + tried) % seeds);

@@ -3,21 +3,21 @@
  *
  * Usage: `pnpm test sim-mutations [PART-OF-A-NAME …]`
  */
-import { mkdirSync, readFileSync, rmSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build, type Plugin } from "esbuild";
+import { findClientViolation } from "../../linearizability/find-client-violation.ts";
+import type { Library } from "../../linearizability/workload.ts";
 import type * as Bundle from "./first-violation.ts";
 import { type Edit, type Mutation, MUTATIONS } from "./mutations.ts";
 
-const server = join(import.meta.dirname, "../../../packages/server");
-/** The bundles find the server's dependencies from here. */
-const outdir = join(server, "node_modules/.cache", `mutations-${process.pid}`);
+const PACKAGES = join(import.meta.dirname, "../../../packages");
 
-function applyEdits(edits: readonly Edit[]): Plugin {
+function applyEdits(root: string, edits: readonly Edit[]): Plugin {
   const sources = new Map<string, string>();
   for (const { file, find, replace } of edits) {
-    const path = join(server, "src", file);
+    const path = join(root, "src", file);
     const parts = (sources.get(path) ?? readFileSync(path, "utf8")).split(find);
     if (parts.length !== 2) throw new Error(`${file} must contain this exactly once: ${find}`);
     sources.set(path, parts.join(replace));
@@ -32,19 +32,35 @@ function applyEdits(edits: readonly Edit[]): Plugin {
   };
 }
 
-async function findBug(mutation: Mutation): Promise<string | undefined> {
-  const outfile = join(outdir, `${mutation.name}.mjs`);
+async function loadMutated(
+  root: string,
+  entryPoint: string,
+  { name, edits }: Mutation,
+): Promise<unknown> {
+  // The bundle finds the package's dependencies from here.
+  const outfile = join(root, "node_modules/.cache", `mutation-${process.pid}-${name}.mjs`);
   await build({
-    entryPoints: [join(import.meta.dirname, "first-violation.ts")],
+    entryPoints: [entryPoint],
     outfile,
     bundle: true,
     packages: "external",
     platform: "node",
     format: "esm",
-    plugins: [applyEdits(mutation.edits)],
+    plugins: [applyEdits(root, edits)],
   });
-  const { firstViolation } = (await import(pathToFileURL(outfile).href)) as typeof Bundle;
-  return firstViolation(mutation);
+  return import(pathToFileURL(outfile).href).finally(() => rmSync(outfile));
+}
+
+async function findBug(mutation: Mutation): Promise<string | undefined> {
+  const { simulation, symptom } = mutation;
+  if (simulation === "client") {
+    const root = join(PACKAGES, "client");
+    const library = await loadMutated(root, join(root, "src/index.ts"), mutation);
+    return findClientViolation(library as Library, symptom);
+  }
+  const entryPoint = join(import.meta.dirname, "first-violation.ts");
+  const bundle = await loadMutated(join(PACKAGES, "server"), entryPoint, mutation);
+  return (bundle as typeof Bundle).firstViolation(simulation, mutation);
 }
 
 const filters = process.argv.slice(2);
@@ -52,15 +68,10 @@ const selected = MUTATIONS.filter(
   ({ name }) => filters.length === 0 || filters.some((part) => name.includes(part)),
 );
 let failed = 0;
-mkdirSync(outdir, { recursive: true });
-try {
-  for (const mutation of selected) {
-    const found = await findBug(mutation);
-    if (found === undefined) failed++;
-    console.log(`${mutation.name}: ${found ?? "not found"}`);
-  }
-} finally {
-  rmSync(outdir, { recursive: true });
+for (const mutation of selected) {
+  const found = await findBug(mutation);
+  if (found === undefined) failed++;
+  console.log(`${mutation.name}: ${found ?? "not found"}`);
 }
 console.log(`${selected.length - failed} passed, ${failed} failed`);
 process.exitCode = failed > 0 || selected.length === 0 ? 1 : 0;

@@ -1,7 +1,8 @@
-/** Bugs that the simulations must find. Each is an edit of the server's source, so that the server needs no hook for it. */
+/** Bugs that the simulations must find. Each is an edit of the source, so that the product needs no hook for it. */
+import { WRITE_ID_MUTATIONS } from "./write-id-mutations.ts";
 
 export interface Edit {
-  /** Relative to `packages/server/src`. */
+  /** Relative to `packages/server/src`, or to `packages/client/src` for a bug in the client. */
   readonly file: string;
   readonly find: string;
   readonly replace: string;
@@ -9,8 +10,11 @@ export interface Edit {
 
 export interface Mutation {
   readonly name: string;
-  /** `raft` runs the core alone, including joint configurations. `links` runs whole members on slow links. */
-  readonly simulation: "raft" | "links";
+  /**
+   * `raft` runs the core alone, including joint configurations. `links` runs whole members on slow links, and `write-ids`
+   * under resent writes. `client` runs the client library against a real member, behind an unreliable proxy.
+   */
+  readonly simulation: "raft" | "links" | "write-ids" | "client";
   readonly edits: readonly Edit[];
   /** Matches the violation that the simulation must report. */
   readonly symptom: RegExp;
@@ -133,4 +137,5 @@ export const MUTATIONS: readonly Mutation[] = [
     ],
     symptom: /serves no linearizable read/,
   },
+  ...WRITE_ID_MUTATIONS,
 ];

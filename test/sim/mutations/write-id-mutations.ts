@@ -1,0 +1,220 @@
+/** One or more bugs for each rule in `docs/internals/deduplication.md`. */
+import type { Edit, Mutation } from "./mutations.ts";
+
+const inFile =
+  (file: string) =>
+  (find: string, replace = ""): Edit => ({ file, find, replace });
+const filter = inFile("member/log/duplicate-filter.ts");
+const applier = inFile("member/log/entry-applier.ts");
+const table = inFile("state/write-results/result-table.ts");
+const results = inFile("state/write-results/record-result.ts");
+const machine = inFile("state/state-machine.ts");
+const attempts = inFile("failover/write-attempts.ts");
+
+const TWICE = /applied twice/;
+const RESET = "this.endEpoch();\n    this.#stored = stored;";
+
+function inServer(name: string, firstSeed: number, symptom: RegExp, ...edits: Edit[]): Mutation {
+  return { name: `id-${name}`, simulation: "write-ids", firstSeed, symptom, edits };
+}
+
+function inClient(name: string, ...edits: Edit[]): Mutation {
+  return { name: `id-client-${name}`, simulation: "client", symptom: TWICE, edits };
+}
+
+export const WRITE_ID_MUTATIONS: readonly Mutation[] = [
+  inServer("table-ignored", 1, TWICE, filter("writeResults.find(data) !== undefined", "false")),
+  inServer("unapplied-ignored", 1, TWICE, filter("this.#unapplied.set(key, { index, data });")),
+  inServer(
+    "rejection-not-recorded",
+    1,
+    TWICE,
+    results("detail = encodeRejection(outcome);", "return true;"),
+  ),
+  inServer("floor-ignored", 1, TWICE, table(" && index >= this.#floor")),
+  inServer(
+    "floor-off-by-one",
+    11,
+    TWICE,
+    table("view.setFloat64(0, index);", "view.setFloat64(0, index - 1);"),
+  ),
+  inServer("floor-not-stored", 11, TWICE, table("floor: this.#floor,", "floor: 0,")),
+  inServer("future-position-accepted", 1, TWICE, filter(" || position.index >= index")),
+  inServer("epoch-ignored", 13, /crosses the/, table(" && isSameEpoch", " && epochHigh !== 0")),
+  inServer("earlier-terms-not-awaited", 2, TWICE, filter("term < node.term || ")),
+  inServer("epoch-end-not-awaited", 9, /crosses the/, filter("canEndEpoch(data)", "false")),
+  inServer(
+    "forwarded-to-older-leader",
+    1,
+    TWICE,
+    filter('build && supports(build, "write-ids")', "true"),
+  ),
+  inServer(
+    "forwarded-for-any-term",
+    20,
+    TWICE,
+    filter(
+      "node.propose(forwarded, true)",
+      "node.propose(forwarded, !forwarded.every(hasWriteMark))",
+    ),
+  ),
+  inServer(
+    "stale-table-loaded",
+    5,
+    /keeps its epoch after the rollback|applied twice/,
+    table("stored?.index !== appliedIndex", "stored === undefined"),
+  ),
+  inServer(
+    "table-not-stored",
+    4,
+    /lost its result table/,
+    machine("this.writeResults.save(backend, applied.index);"),
+  ),
+  inServer(
+    "raft-snapshot-keeps-table",
+    2,
+    TWICE,
+    table(RESET, `if (stored?.epoch === String(this.#epoch)) return; ${RESET}`),
+  ),
+  inServer(
+    "user-ignored",
+    4,
+    /of \w+ leaks to/,
+    results("result?.userHash !== hashUser(request)", "result === undefined"),
+  ),
+  inServer(
+    "revocation-ignored",
+    4,
+    /after a revocation/,
+    results("if (auth.isEnabled) authorize(state, request);"),
+  ),
+  inServer(
+    "purge-ignored",
+    2,
+    /leaks a purged value/,
+    results("mayBePurged(state, plan)", "false"),
+  ),
+  inServer(
+    "read-at-later-revision",
+    1,
+    /two different results/,
+    inFile("mvcc/txn/repeated-response.ts")("this.#revision, true)", "this.#revision + 1, true)"),
+  ),
+  inServer(
+    "records-expire-by-time",
+    1,
+    TWICE,
+    applier(
+      "let { confState } = state.applied;",
+      `let { confState } = state.applied;
+    const [table, nowMs] = [state.writeResults, state.clock.wallMs()];
+    if (table.epoch && nowMs - this.lastMs > 300_000) table.startEpoch(table.epoch, 0);
+    this.lastMs = nowMs;`,
+    ),
+  ),
+  inServer(
+    "request-not-in-key",
+    2,
+    /has a result, but is not in the log/,
+    inFile("state/write-results/marked-request.ts")(
+      "hashRequest(request, data, id.hash2 >>> 0)",
+      "0",
+    ),
+  ),
+  inServer(
+    "restore-keeps-epoch",
+    7,
+    /crosses the restore/,
+    table(RESET, `if (!stored && this.#epoch) return; ${RESET}`),
+  ),
+  inServer(
+    "rescue-keeps-epoch",
+    1,
+    /crosses the rescue/,
+    applier("state.writeResults.endEpoch();"),
+  ),
+  inServer(
+    "sole-rescue-keeps-epoch",
+    27,
+    /crosses the rescue/,
+    inFile("member/routines/publisher.ts")("this.#options.isForced === true", "false"),
+  ),
+  inServer(
+    "rollback-keeps-epoch",
+    5,
+    /crosses the rollback/,
+    inFile("state/write-results/epochs.ts")("writeResults.endEpoch();", "return;"),
+  ),
+  inServer(
+    "epoch-never-proposed",
+    1,
+    /has no epoch/,
+    inFile("member/routines/write-epoch.ts")("startsWriteEpoch: true"),
+  ),
+  inServer(
+    "rollback-refused",
+    1,
+    /cannot be rolled back/,
+    applier(
+      "const isLocal =",
+      'if (hasWriteMark(entry.data)) state.cluster.requireCapability("write-ids"); const isLocal =',
+    ),
+  ),
+  inServer(
+    "table-unbounded",
+    3,
+    /the table of \w+ has/,
+    table("this.#bytes + pageBytesMax > this.bytesMax", "false"),
+  ),
+  inServer(
+    "full-table-rejects",
+    4,
+    /a first attempt fails/,
+    filter(
+      "!writeResults.covers(position)",
+      "!writeResults.covers(position) || writeResults.bytes > writeResults.bytesMax * 0.8",
+    ),
+  ),
+  inServer(
+    "archive-skips-marked-entries",
+    4,
+    /replaying timeline|the archive restores/,
+    inFile("backup/archiver/archived-entries.ts")(
+      "kind === undefined ||",
+      "kind === undefined || data[0] === 0xca ||",
+    ),
+  ),
+  inServer(
+    "table-in-snapshot-file",
+    1,
+    /snapshot file contains/,
+    inFile("snapshot-file/etcd-buckets.ts")(
+      "metaEntries(view, storageVersion))",
+      `[...metaEntries(view, storageVersion), ...[Buffer.from("writeResults")]
+        .map((key) => ({ key, value: view.get(buckets.meta, key) })).filter(({ value }) => value)])`,
+    ),
+  ),
+  inClient(
+    "assumes-proof",
+    inFile("transport/log-position.ts")(
+      "POSITION.exec(header) : null) ??",
+      'POSITION.exec(header) : null) ?? POSITION.exec("0000000000000001.1") ??',
+    ),
+  ),
+  inClient("resends-over-any-connection", attempts(" && this.epoch === position?.epoch")),
+  inClient(
+    "resends-with-new-id",
+    attempts(
+      "{ ...first, isResend: true }",
+      "{ ...first, id: first.id + createNonce(), isResend: true }",
+    ),
+  ),
+  inClient("starts-over-after-expiry", attempts("this.reject(attempt);", "this.discard(attempt);")),
+  inClient(
+    "omits-cluster-id",
+    inFile("transport/connection.ts")(
+      "encoded.set(CLUSTER_ID_METADATA, isResend ? RESEND_CLUSTER_ID : FIRST_ATTEMPT_CLUSTER_ID);",
+      ";",
+    ),
+  ),
+];
