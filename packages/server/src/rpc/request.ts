@@ -118,7 +118,8 @@ export class MethodTable {
 
 /** Reports whether the request has a gRPC content type. */
 export function isGrpc(head: RequestHead): boolean {
-  return CONTENT_TYPE.test((head.get("content-type") ?? "").toLowerCase());
+  const type = head.get("content-type") ?? "";
+  return type === "application/grpc" || CONTENT_TYPE.test(type.toLowerCase());
 }
 
 const CONTENT_TYPE = /^application\/grpc(?:$|[+;])/;

@@ -5,32 +5,18 @@
  * same head, so a few blocks are cached with their heads.
  */
 import { enhanceYourCalm } from "./error-codes.ts";
+import { DecodeCache } from "./hpack/decode-cache.ts";
 import { HeaderList } from "./hpack/header-list.ts";
 import { HpackDecoder } from "./hpack/decoder.ts";
 import { CONTINUATIONS_MAX, HEADER_BLOCK_BYTES_MAX, HEADER_TABLE_BYTES_MAX } from "./limits.ts";
 import { areTrailersValid, parseRequestHead, type RequestHead } from "./request-head.ts";
 
-const CACHE_ENTRIES_MAX = 8;
 const CACHED_BLOCK_BYTES_MAX = 512;
-
-interface CacheEntry {
-  readonly block: Buffer;
-  readonly head: RequestHead;
-}
-
-function equalsRange(block: Buffer, bytes: Buffer, start: number, end: number): boolean {
-  if (block.length !== end - start) return false;
-  for (let index = 0; index < block.length; index++) {
-    if (block[index] !== bytes[start + index]) return false;
-  }
-  return true;
-}
 
 export class HeaderReader {
   readonly #decoder = new HpackDecoder(HEADER_TABLE_BYTES_MAX);
-  #cache: CacheEntry[] = [];
+  readonly #cache = new DecodeCache<RequestHead>(CACHED_BLOCK_BYTES_MAX);
   #tableVersion = 0;
-  #nextCacheSlot = 0;
   #fragments: Buffer[] = [];
   #fragmentBytes = 0;
 
@@ -79,11 +65,7 @@ export class HeaderReader {
 
   #lookUp(bytes: Buffer, start: number, end: number): RequestHead | undefined {
     if (this.#tableVersion !== this.#decoder.version) return undefined;
-    for (let index = 0; index < this.#cache.length; index++) {
-      const { block, head } = this.#cache[index]!;
-      if (equalsRange(block, bytes, start, end)) return head;
-    }
-    return undefined;
+    return this.#cache.get(bytes, start, end);
   }
 
   #addToCache(bytes: Buffer, start: number, end: number, head: RequestHead): void {
@@ -92,12 +74,9 @@ export class HeaderReader {
       // The table has changed, so clear the cache. Do not cache this block either: it may have made the change itself,
       // and then the same bytes may decode differently next time.
       this.#tableVersion = version;
-      if (this.#cache.length > 0) this.#cache = [];
-      this.#nextCacheSlot = 0;
+      this.#cache.clear();
       return;
     }
-    if (end - start > CACHED_BLOCK_BYTES_MAX) return;
-    this.#cache[this.#nextCacheSlot] = { block: Buffer.from(bytes.subarray(start, end)), head };
-    this.#nextCacheSlot = (this.#nextCacheSlot + 1) % CACHE_ENTRIES_MAX;
+    this.#cache.add(bytes, start, end, head);
   }
 }

@@ -1,7 +1,8 @@
 /** Decodes header blocks (RFC 7541). Each direction of a connection needs its own decoder. */
 import { RingBuffer } from "../../../lib/ring-buffer.ts";
 import { ConnectionError, Http2Code } from "../error-codes.ts";
-import { HeaderField } from "./header-field.ts";
+import { DecodeCache } from "./decode-cache.ts";
+import { FieldKind, HeaderField } from "./header-field.ts";
 import { STATIC_LENGTH, STATIC_TABLE } from "./static-table.ts";
 import { decodeHuffman } from "./huffman.ts";
 
@@ -12,6 +13,7 @@ export interface FieldSink {
 
 /** No valid length or index is larger. */
 const INTEGER_MAX = 0x1fff_ffff;
+const CACHED_PATH_BYTES_MAX = 64;
 
 function compressionError(message: string): ConnectionError {
   return new ConnectionError(Http2Code.COMPRESSION_ERROR, message);
@@ -21,6 +23,7 @@ export class HpackDecoder {
   readonly #table: DynamicTable;
   /** The limit set by our SETTINGS_HEADER_TABLE_SIZE. */
   readonly #tableBytesMax: number;
+  readonly #paths = new DecodeCache<HeaderField>(CACHED_PATH_BYTES_MAX);
   #bytes: Buffer = Buffer.alloc(0);
   #offset = 0;
   #end = 0;
@@ -59,17 +62,31 @@ export class HpackDecoder {
     const first = this.#bytes[this.#offset]!;
     if ((first & 0x80) !== 0) return this.#lookUpEntry(this.#readInteger(7));
     if ((first & 0x40) !== 0) {
-      const field = this.#readLiteral(this.#readInteger(6));
+      const field = this.#readLiteral(this.#readInteger(6), true);
       this.#table.add(field);
       return field;
     }
     if ((first & 0x20) !== 0) throw compressionError("table size update in the middle of a block");
-    return this.#readLiteral(this.#readInteger(4));
+    return this.#readLiteral(this.#readInteger(4), false);
   }
 
-  #readLiteral(nameIndex: number): HeaderField {
-    const name = nameIndex === 0 ? this.#readString() : this.#lookUpEntry(nameIndex).name;
-    return new HeaderField(name, this.#readString());
+  #readLiteral(nameIndex: number, isIndexed: boolean): HeaderField {
+    if (nameIndex === 0) return new HeaderField(this.#readString(), this.#readString());
+    const named = this.#lookUpEntry(nameIndex);
+    if (named.kind === FieldKind.Path && !isIndexed) return this.#readPath(named);
+    return named.withValue(this.#readString());
+  }
+
+  /** nghttp2 never indexes the path, so Node.js clients spell it out in every request. */
+  #readPath(named: HeaderField): HeaderField {
+    const start = this.#offset;
+    this.#skipString();
+    const cached = this.#paths.get(this.#bytes, start, this.#offset);
+    if (cached !== undefined) return cached;
+    this.#offset = start;
+    const field = named.withValue(this.#readString());
+    this.#paths.add(this.#bytes, start, this.#offset, field);
+    return field;
   }
 
   #lookUpEntry(index: number): HeaderField {
@@ -96,14 +113,21 @@ export class HpackDecoder {
     }
   }
 
-  #readString(): string {
+  /** Returns the offset of the string's content, which follows its length. */
+  #skipString(): number {
     if (this.#offset >= this.#end) throw compressionError("truncated string");
-    const isHuffman = (this.#bytes[this.#offset]! & 0x80) !== 0;
     const length = this.#readInteger(7);
     const start = this.#offset;
-    const end = start + length;
-    if (end > this.#end) throw compressionError("truncated string");
-    this.#offset = end;
+    if (start + length > this.#end) throw compressionError("truncated string");
+    this.#offset += length;
+    return start;
+  }
+
+  #readString(): string {
+    const first = this.#offset;
+    const start = this.#skipString();
+    const end = this.#offset;
+    const isHuffman = (this.#bytes[first]! & 0x80) !== 0;
     if (!isHuffman) return this.#bytes.toString("latin1", start, end);
     const text = decodeHuffman(this.#bytes, start, end);
     if (text === undefined) throw compressionError("malformed Huffman code");

@@ -36,8 +36,7 @@ const BAD_VALUE = /[\0\r\n]|^[ \t]|[ \t]$/;
 /** RFC 7541, section 4.1. */
 const ENTRY_OVERHEAD_BYTES = 32;
 
-function classifyField(name: string, value: string): number {
-  if (BAD_VALUE.test(value)) return FieldKind.Malformed;
+function classifyName(name: string): number {
   const kind = KINDS.get(name);
   if (kind !== undefined) return kind;
   return NAME.test(name) ? FieldKind.Regular : FieldKind.Malformed;
@@ -51,10 +50,16 @@ export class HeaderField {
   /** The size as defined by HPACK, which the limits also use. */
   readonly size: number;
 
-  constructor(name: string, value: string) {
+  constructor(name: string, value: string, nameKind: number = classifyName(name)) {
     this.name = name;
     this.value = value;
-    this.kind = classifyField(name, value);
+    this.kind = BAD_VALUE.test(value) ? FieldKind.Malformed : nameKind;
     this.size = name.length + value.length + ENTRY_OVERHEAD_BYTES;
+  }
+
+  /** Returns a field of the same name. A name that is known to be valid is not checked again. */
+  withValue(value: string): HeaderField {
+    const { name, kind } = this;
+    return new HeaderField(name, value, kind === FieldKind.Malformed ? undefined : kind);
   }
 }

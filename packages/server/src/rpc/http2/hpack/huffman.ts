@@ -25,7 +25,8 @@ const PADDING_BITS_MAX = 7;
 
 /** Layout of a table entry: the next node in the low bits, then flags, then the symbol. */
 const NODE_MASK = 0x1ff;
-const EMITS = 0x200;
+const EMITS_SHIFT = 9;
+const EMITS = 1 << EMITS_SHIFT;
 const FAILS = 0x400;
 const SYMBOL_SHIFT = 16;
 
@@ -110,15 +111,18 @@ const scratch = Buffer.allocUnsafeSlow(2 * SHORT_BYTES_MAX);
 /** Decodes `bytes[start, end)` to a Latin-1 string. Returns `undefined` if it is malformed. */
 export function decodeHuffman(bytes: Uint8Array, start: number, end: number): string | undefined {
   const isShort = end - start <= SHORT_BYTES_MAX;
-  const output = isShort ? scratch : Buffer.allocUnsafe(Math.ceil(((end - start) * 8) / 5));
+  const output = isShort ? scratch : Buffer.allocUnsafe(Math.ceil(((end - start) * 8) / 5) + 1);
   let length = 0;
   let node = 0;
   for (let index = start; index < end; index++) {
     const byte = bytes[index]!;
     const high = TABLE[node * 16 + (byte >>> 4)]!;
-    if ((high & EMITS) !== 0) output[length++] = high >>> SYMBOL_SHIFT;
+    // A branch on `EMITS` would be mispredicted in random text, so a step without a symbol writes a byte that does not count.
+    output[length] = high >>> SYMBOL_SHIFT;
+    length += (high >>> EMITS_SHIFT) & 1;
     const low = TABLE[(high & NODE_MASK) * 16 + (byte & 15)]!;
-    if ((low & EMITS) !== 0) output[length++] = low >>> SYMBOL_SHIFT;
+    output[length] = low >>> SYMBOL_SHIFT;
+    length += (low >>> EMITS_SHIFT) & 1;
     if (((high | low) & FAILS) !== 0) return undefined;
     node = low & NODE_MASK;
   }
