@@ -36,9 +36,11 @@ export function parseWriteId(text: string): WriteId {
       `kvorum: malformed ${WRITE_ID_METADATA}: send the log position, a dot, and 16 to 64 letters, digits, "-" or "_"`,
     );
   }
-  let [hash0, hash1, hash2] = [0, 0, 0];
-  for (let offset = 0; offset < text.length; offset++) {
-    hash0 = mix32(hash0 + hash2, text.charCodeAt(offset));
+  let hash0 = 0;
+  let hash1 = 0;
+  let hash2 = 0;
+  for (let offset = 0; offset < text.length; offset += 4) {
+    hash0 = mix32(hash0 + hash2, readWord(text, offset));
     hash1 = mix32(hash1, hash0);
     hash2 = mix32(hash2, hash1);
   }
@@ -52,6 +54,14 @@ export function parseWriteId(text: string): WriteId {
 export function mix32(hash: number, value: number): number {
   const product = Math.imul(hash ^ value, 0x9e3779b1);
   return product ^ (product >>> 15);
+}
+
+/** Packs up to four ASCII characters. */
+function readWord(text: string, start: number): number {
+  const end = Math.min(start + 4, text.length);
+  let word = 0;
+  for (let offset = start; offset < end; offset++) word = (word << 7) | text.charCodeAt(offset);
+  return word;
 }
 
 function parseHex(text: string, start: number, end: number): number {

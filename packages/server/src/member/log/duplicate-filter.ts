@@ -44,8 +44,13 @@ export class DuplicateFilter {
   /** The number of attempts that this member has declined as the leader. */
   readonly declined = { duplicate: 0, expired: 0 };
   readonly #options: DuplicateFilterOptions;
-  /** The writes that this member has appended in `#term`, by short key and in log order. */
-  readonly #unapplied = new Map<number, UnappliedWrite>();
+  /**
+   * The writes that this member has appended in `#term`, by short key: those after `#olderEndIndex`, and those up to it.
+   * Each map is dropped as a whole, because the deleted entries of a long-lived `Map` survive minor garbage collections.
+   */
+  #unapplied = new Map<number, UnappliedWrite>();
+  #older = new Map<number, UnappliedWrite>();
+  #olderEndIndex = 0;
   #term = 0;
   /** Writes with an ID wait until this index is applied. */
   #barrierIndex = 0;
@@ -88,12 +93,14 @@ export class DuplicateFilter {
     if (this.#term !== node.term) {
       this.#term = node.term;
       this.#barrierIndex = 0;
+      this.#olderEndIndex = 0;
       this.#unapplied.clear();
     }
-    for (const { index, data } of this.#unapplied.values()) {
-      if (index > state.applied.index) break;
-      this.#unapplied.delete(toShortKey(data));
-    }
+    if (state.applied.index < this.#olderEndIndex) return;
+    if (this.#older.size === 0 && this.#unapplied.size === 0) return;
+    this.#older = this.#unapplied;
+    this.#olderEndIndex = node.raft.log.lastIndex();
+    this.#unapplied = new Map();
   }
 
   #append<T extends Proposal>(proposals: readonly T[]): T[] {
@@ -127,11 +134,11 @@ export class DuplicateFilter {
       return data;
     }
     if (this.isWaiting) return undefined;
-    const { writeResults } = this.#options.state;
+    const { writeResults, applied } = this.#options.state;
     if (writeResults.find(data) !== undefined) return this.#decline(data, "duplicate");
     const key = toShortKey(data);
-    const earlier = this.#unapplied.get(key);
-    if (earlier !== undefined) {
+    const earlier = this.#unapplied.get(key) ?? this.#older.get(key);
+    if (earlier !== undefined && earlier.index > applied.index) {
       // A different write with the same short key is rare enough to wait for.
       return isSameWrite(earlier.data, data) ? this.#decline(data, "duplicate") : undefined;
     }

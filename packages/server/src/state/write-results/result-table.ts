@@ -12,7 +12,7 @@ import { EMPTY_BYTES } from "../../raft/messages.ts";
 import { formatPosition, mix32 } from "../../lib/write-id.ts";
 import type { Backend } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
-import { type MarkPosition, readKeyWord } from "./write-mark.ts";
+import { type MarkPosition, readKeyWord, readMarkPosition } from "./write-mark.ts";
 
 export interface WriteResult {
   readonly userHash: number;
@@ -26,6 +26,8 @@ interface Page {
   readonly bytes: Uint8Array;
   readonly view: DataView;
   length: number;
+  /** A copy of the page's header. */
+  lastIndex: number;
 }
 
 interface StoredTable {
@@ -127,10 +129,15 @@ export class ResultTable {
 
   /** `data` is an entry with a write mark. */
   find(data: Uint8Array): WriteResult | undefined {
-    const [key0, key1, key2] = [readKeyWord(data, 0), readKeyWord(data, 1), readKeyWord(data, 2)];
+    const key0 = readKeyWord(data, 0);
+    const key1 = readKeyWord(data, 1);
+    const key2 = readKeyWord(data, 2);
+    const { index } = readMarkPosition(data);
     const head = this.#heads?.[this.#bucketOf(key0, key1, key2)] ?? 0;
     for (let offset = head - this.#firstPage * PAGE_BYTES; offset > 0; ) {
-      const { view, bytes } = this.#pages[Math.floor(offset / PAGE_BYTES)]!;
+      const { view, bytes, lastIndex } = this.#pages[Math.floor(offset / PAGE_BYTES)]!;
+      // Every attempt follows its position, and each older record would cost a miss in the CPU's cache.
+      if (lastIndex < index) break;
       const at = offset & (PAGE_BYTES - 1);
       if (
         view.getInt32(at) === key0 &&
@@ -160,6 +167,7 @@ export class ResultTable {
     }
     const { view, length: at } = page;
     view.setFloat64(0, index);
+    page.lastIndex = index;
     view.setInt32(at, readKeyWord(data, 0));
     view.setInt32(at + 4, readKeyWord(data, 1));
     view.setInt32(at + 8, readKeyWord(data, 2));
@@ -218,7 +226,8 @@ export class ResultTable {
   #addPage(content: Uint8Array): Page {
     const bytes = new Uint8Array(PAGE_BYTES);
     bytes.set(content);
-    const page = { bytes, view: new DataView(bytes.buffer), length: PAGE_HEADER_BYTES };
+    const view = new DataView(bytes.buffer);
+    const page = { bytes, view, length: PAGE_HEADER_BYTES, lastIndex: view.getFloat64(0) };
     this.#pages.push(page);
     this.#bytes += page.length;
     return page;
