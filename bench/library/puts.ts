@@ -1,6 +1,6 @@
 /**
- * `puts.ts CHECKOUT ENDPOINTS CONCURRENCY [CA CERT KEY]` puts through one client of the library. For each line of its
- * standard input, it makes that many puts and prints "done". An error ends the process.
+ * `puts.ts CHECKOUT ENDPOINTS [CA CERT KEY]` puts through one client of the library. For each line `PUTS IN_FLIGHT`
+ * of its standard input, it makes the puts and prints "done". An error ends the process.
  */
 import { randomBytes, randomInt } from "node:crypto";
 import { readFileSync } from "node:fs";
@@ -11,7 +11,7 @@ const KEY_SPACE = 100_000;
 const KEY_BYTES = 16;
 const VALUE = randomBytes(256);
 
-const [checkout = "", list = "", concurrency = "", ...files] = process.argv.slice(2);
+const [checkout = "", list = "", ...files] = process.argv.slice(2);
 const { createClient } = await importLibrary(checkout);
 const [ca, cert, key] = files.map((file) => readFileSync(file));
 const client = createClient({
@@ -20,7 +20,8 @@ const client = createClient({
 });
 
 for await (const line of createInterface({ input: process.stdin })) {
-  let remaining = Number(line);
+  const [puts = 0, inFlight = 0] = line.split(" ").map(Number);
+  let remaining = puts;
   const run = async (): Promise<void> => {
     while (remaining-- > 0) {
       await client.kv.put({
@@ -29,7 +30,7 @@ for await (const line of createInterface({ input: process.stdin })) {
       });
     }
   };
-  await Promise.all(Array.from({ length: Number(concurrency) }, run));
+  await Promise.all(Array.from({ length: inFlight }, run));
   console.log("done");
 }
 client.close();

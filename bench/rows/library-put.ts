@@ -19,25 +19,38 @@ import { libraryCommand } from "../library/library-command.ts";
 import { LoadProcess } from "../load-process.ts";
 import { settle } from "../measure.ts";
 import { cpuSeconds } from "../process-usage.ts";
-import { type SecureTarget, startPlain, startSecure, type Target, withTargets } from "../target.ts";
+import {
+  findMember,
+  type SecureTarget,
+  startPlain,
+  startSecure,
+  type Target,
+  withTargets,
+} from "../target.ts";
 
-const CONCURRENCY = 100;
-const SLICE_PUTS = 2000;
-const WARM_UP_SLICES = 20;
-
-function startPuts(target: Target | SecureTarget): LoadProcess {
-  const command = libraryCommand(target.cluster.kind, "puts");
-  if (!("deployment" in target)) {
-    return new LoadProcess([...command, target.cluster.endpoints, String(CONCURRENCY)]);
-  }
-  const { endpoints, caFile, appFiles } = target.deployment;
-  const files = [caFile, appFiles.certFile, appFiles.keyFile];
-  return new LoadProcess([...command, endpoints.join(), String(CONCURRENCY), ...files]);
+interface Slice {
+  readonly puts: number;
+  readonly inFlight: number;
 }
 
-async function runSlice(loads: readonly LoadProcess[]): Promise<void> {
+/** Batching makes the rest of a put cheap, so a cost per request has its largest share here. */
+const CONCURRENT: Slice = { puts: 2000, inFlight: 100 };
+const SEQUENTIAL: Slice = { puts: 100, inFlight: 1 };
+const WARM_UP_SLICES = 20;
+
+async function startPuts(target: Target | SecureTarget): Promise<LoadProcess> {
+  const command = libraryCommand(target.cluster.kind, "puts");
+  if (!("deployment" in target)) return new LoadProcess([...command, target.cluster.endpoints]);
+  const { endpoints, caFile, appFiles } = target.deployment;
+  // The client uses its first endpoint, and a put costs more through a follower.
+  const leader = await findMember("leader", target);
+  const list = [...new Set([`https://${leader.endpoint}`, ...endpoints])].join();
+  return new LoadProcess([...command, list, caFile, appFiles.certFile, appFiles.keyFile]);
+}
+
+async function runSlice(loads: readonly LoadProcess[], { puts, inFlight }: Slice): Promise<void> {
   for (const load of loads) {
-    load.writeLine(String(SLICE_PUTS));
+    load.writeLine(`${puts} ${inFlight}`);
     await load.readLine();
   }
 }
@@ -59,33 +72,35 @@ async function readRecordedBytes(target: Target | SecureTarget): Promise<number>
 /** Throws if this build's puts have no IDs, because the result would then omit their cost. */
 async function warmUp(targets: readonly Target[], loads: readonly LoadProcess[]): Promise<void> {
   const current = targets.find(({ cluster }) => cluster.kind === "kvorum")!;
-  for (let slice = 0; slice < WARM_UP_SLICES; slice++) await runSlice(loads);
-  const [bytes, puts] = [await readRecordedBytes(current), WARM_UP_SLICES * SLICE_PUTS];
+  for (let slice = 0; slice < WARM_UP_SLICES; slice++) await runSlice(loads, CONCURRENT);
+  const [bytes, puts] = [await readRecordedBytes(current), WARM_UP_SLICES * CONCURRENT.puts];
   if (bytes < puts * RECORD_BYTES) {
     throw new Error(`some of ${puts} puts had no write ID: kvorum_write_results_bytes is ${bytes}`);
   }
 }
 
-async function measure(targets: readonly Target[], { runs, seconds }: RunConfig) {
-  const loads = targets.map(startPuts);
+async function measure(
+  targets: readonly Target[],
+  loads: readonly LoadProcess[],
+  slice: Slice,
+  { runs, seconds }: RunConfig,
+) {
   const readCpuWhenIdle = async (): Promise<number[]> => {
     await Promise.all(targets.map(({ cluster }) => settle(cluster)));
     return targets.map(({ cluster }) => cpuSeconds(cluster.members.map(({ pid }) => pid)));
   };
-  await warmUp(targets, loads);
   const samples = emptySamples();
   let before = await readCpuWhenIdle();
   for (let round = 0; round < runs; round++) {
     const endMs = performance.now() + loads.length * seconds * 1000;
     let puts = 0;
-    for (; performance.now() < endMs; puts += SLICE_PUTS) await runSlice(loads);
+    for (; performance.now() < endMs; puts += slice.puts) await runSlice(loads, slice);
     const after = await readCpuWhenIdle();
     for (const [i, { cluster }] of targets.entries()) {
       samples[cluster.kind].push({ value: ((after[i]! - before[i]!) * 1e6) / puts });
     }
     before = after;
   }
-  for (const load of loads) await load.stop();
   return samples;
 }
 
@@ -96,14 +111,21 @@ function mean(samples: readonly Sample[]): number {
 
 async function run(config: RunConfig): Promise<Metric[]> {
   const metrics: Metric[] = [];
-  for (const [setup, start] of [
-    ["1 member", startPlain],
-    ["3 members, mTLS", startSecure],
+  for (const [setup, start, slices] of [
+    ["1 member", startPlain, [CONCURRENT]],
+    ["3 members, mTLS", startSecure, [CONCURRENT, SEQUENTIAL]],
   ] as const) {
-    const samples = await withTargets(start, (targets) => measure(targets, config));
-    const pooled = { etcd: mean(samples.etcd), kvorum: mean(samples.kvorum) };
-    const title = `server CPU per put from the client library, ${setup}`;
-    metrics.push({ title, unit: "µs", goals: [], samples, pooled });
+    await withTargets(start, async (targets) => {
+      const loads = await Promise.all(targets.map(startPuts));
+      await warmUp(targets, loads);
+      for (const slice of slices) {
+        const samples = await measure(targets, loads, slice, config);
+        const pooled = { etcd: mean(samples.etcd), kvorum: mean(samples.kvorum) };
+        const title = `server CPU per put from the library, ${setup}, ${slice.inFlight} in flight`;
+        metrics.push({ title, unit: "µs", goals: [], samples, pooled });
+      }
+      for (const load of loads) await load.stop();
+    });
   }
   return metrics;
 }
