@@ -190,7 +190,7 @@ const test: Tasks = {
   },
   hosts: {
     usage:
-      "lifecycle | progress | faults [--seed N] [--rounds N] [--minutes N] [--leases N] [--link MS,MBITS[,JITTER_MS[,LOSS_PERCENT]]]",
+      "lifecycle | progress | failover | faults [--seed N] [--rounds N] [--minutes N] [--leases N] [--link MS,MBITS[,JITTER_MS[,LOSS_PERCENT]]]",
     summary: "secure clusters in network namespaces; needs root, iproute2, nftables, libfaketime",
     needs: "bundle",
     programs: [["test/hosts/main.ts"]],

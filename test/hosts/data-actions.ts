@@ -114,6 +114,7 @@ async function liveRestore(round: Round): Promise<Action> {
   return {
     attempt: async () => {
       workload.excuseLocks();
+      workload.counters.excuseLosses();
       trace.beginRestore(mistake.revision, mistake.revision);
       isDone = (await tryCommand(round, args)) !== undefined;
     },

@@ -1,7 +1,7 @@
 /** Three members made by `kvorum init` and joins, with continuous backup and disks that can fill up, and the users who query them. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Client, createClient } from "@kvorum/client";
+import { type Client, type ClientOptions, createClient } from "@kvorum/client";
 import { SmallDisk } from "../harness/small-disk.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { Host, LONG_WAIT, type Workstation } from "./network.ts";
@@ -130,9 +130,14 @@ export class FaultCluster {
     return { ca: read("ca"), cert: read(user), key: read(`${user}-key`) };
   }
 
-  connect(hosts: readonly Host[], user = "root"): Client {
+  connect(hosts: readonly Host[], user = "root", options: Partial<ClientOptions> = {}): Client {
     const endpoints = hosts.map(({ clientUrl }) => clientUrl);
-    return createClient({ endpoints, tls: this.readTlsFiles(user), commandTimeoutMs: 10_000 });
+    return createClient({
+      endpoints,
+      tls: this.readTlsFiles(user),
+      commandTimeoutMs: 10_000,
+      ...options,
+    });
   }
 
   async withClient<T>(

@@ -2,7 +2,7 @@
  * Combines random operator actions with random faults under load, and checks these invariants:
  *
  * - No member exits unexpectedly.
- * - No acknowledged write is lost unless a command said so.
+ * - No acknowledged write is lost unless a command said so, and no resent write is applied twice.
  * - Whatever is reported restorable restores, and matches the trace.
  * - `status` names each fault, and exits 0 only if all members agree and serve.
  * - A read replica never returns a stale linearizable read, and is never promoted.
@@ -53,10 +53,14 @@ interface Deployment {
   readonly archiveChecks: ArchiveChecks;
 }
 
-async function deploy(machines: Machines, daemon: readonly string[]): Promise<Deployment> {
+async function deploy(
+  machines: Machines,
+  daemon: readonly string[],
+  seed: number,
+): Promise<Deployment> {
   const cluster = await FaultCluster.create(machines, daemon);
   const trace = new Trace();
-  const workload = new Workload(cluster, trace);
+  const workload = new Workload(cluster, trace, new Random(seed * 4 + 3));
   await workload.writeBulk();
   await workload.start();
   await waitUntilArchived(cluster, await cluster.catchUp());
@@ -161,6 +165,7 @@ async function runRound(deployment: Deployment, draw: Draw, isVerbose: boolean, 
   await Promise.all([
     workload.waitForWrites(1),
     workload.waitForLockTurn(),
+    workload.counters.check(),
     checkMembers(round),
     archiveChecks.checkAll(round),
   ]);
@@ -183,6 +188,8 @@ function summarize(passed: readonly Draw[], deployments: readonly Deployment[]):
   const missing = Object.keys({ ...ACTIONS, ...FAULTS }).filter((name) => !drawn.includes(name));
   const checked = [
     `${sum(({ trace }) => trace.acknowledged)} writes`,
+    `${sum(({ workload }) => workload.counters.acknowledged)} counted writes`,
+    `${sum(({ workload }) => workload.counters.unknown)} unknown outcomes`,
     `${sum(({ workload }) => workload.counts.reads)} long reads`,
     `${sum(({ workload }) => workload.counts.replicaReads)} reads from replicas`,
     `${sum(({ workload }) => workload.counts.watchEvents)} watch events`,
@@ -216,7 +223,9 @@ export async function runFaults(options: FaultOptions, log: Log): Promise<void> 
       const isUpgrade = draw.action === "upgrade";
       if (isUpgrade || deployments.length === 0) {
         await deployments.at(-1)?.workload.stop();
-        deployments.push(await deploy(machines, isUpgrade ? released! : launcher("kvorum")));
+        deployments.push(
+          await deploy(machines, isUpgrade ? released! : launcher("kvorum"), draw.seed),
+        );
       }
       const deployment = deployments.at(-1)!;
       await monitor(deployment, runRound(deployment, draw, isVerbose, log));

@@ -1,11 +1,12 @@
 /**
- * Runs a scenario on hosts in network namespaces. Needs Linux, root and iproute2. `faults` also needs nftables, and
- * libfaketime for clock jumps. `faults` and `progress` need /dev/net/tun.
+ * Runs a scenario on hosts in network namespaces. Needs Linux, root and iproute2. `failover` and `faults` also need
+ * nftables, and `faults` libfaketime for clock jumps. `faults` and `progress` need /dev/net/tun.
  *
- * Usage: `pnpm test hosts lifecycle`, `pnpm test hosts progress [--seed N] [--rounds N] [--leases N]`, or
+ * Usage: `pnpm test hosts lifecycle`, `pnpm test hosts progress [--seed N] [--rounds N] [--leases N]`,
+ * `pnpm test hosts failover [--seed N] [--rounds N]`, which has 100 rounds of one fault by default, or
  * `pnpm test hosts faults [--seed N] [--rounds N] [--minutes N] [--action NAME,...] [--fault NAME,...] [--verbose]`
  *
- * By default there are enough rounds to draw every selected action and fault. No round starts after
+ * By default, `faults` has enough rounds to draw every selected action and fault. No round starts after
  * `--minutes`, and `--dry-run` only prints the rounds.
  *
  * In `faults` and `progress`, the seed draws each link between two hosts. `--link MS,MBITS[,JITTER_MS[,LOSS_PERCENT]]`
@@ -18,6 +19,7 @@ import { netnsSkipReason, UNSHARE_FLAGS } from "../harness/netns.ts";
 import { releasedBuild } from "../upgrade/released-build.ts";
 import { LAST_RELEASE } from "../upgrade/releases.ts";
 import { CLOCK_JUMPS, findFaketime } from "./clock-jumps.ts";
+import { runFailover } from "./failover.ts";
 import { runFaults } from "./faults.ts";
 import { runLifecycle } from "./lifecycle.ts";
 import { type LinkProfile, parseProfile } from "./link-profile.ts";
@@ -93,6 +95,18 @@ async function progress(): Promise<void> {
   await runProgress({ ...options, leases }, log);
 }
 
+function requireNftables(): void {
+  if (spawnSync("nft", ["--version"]).status !== 0) fail("skipped: nftables is not installed");
+}
+
+async function failover(): Promise<void> {
+  const { seed, rounds, link } = readRun(100);
+  if (link !== undefined) fail("failover takes no --link");
+  requireNftables();
+  await isolate();
+  await runFailover(seed, rounds, log);
+}
+
 async function faults(): Promise<void> {
   const [actions, faults] = [select("action", ACTIONS), select("fault", FAULTS)];
   const { seed, rounds, link } = readRun(Math.max(actions.length, faults.length));
@@ -100,7 +114,7 @@ async function faults(): Promise<void> {
   if (!(minutes > 0)) fail("--minutes must be a positive number");
   const drawn = drawRounds({ seed, rounds, actions, faults });
   if (values["dry-run"]) return console.log(drawn.map(describeDraw).join("\n"));
-  if (spawnSync("nft", ["--version"]).status !== 0) fail("skipped: nftables is not installed");
+  requireNftables();
   // The first call may have to install packages, so it comes before the isolation.
   const isUpgraded = drawn.some(({ action }) => action === "upgrade");
   const build = isUpgraded ? await releasedBuild(LAST_RELEASE) : undefined;
@@ -124,6 +138,7 @@ async function faults(): Promise<void> {
 
 const scenarios = new Map([
   ["lifecycle", () => isolate().then(() => runLifecycle(log, readLink()))],
+  ["failover", failover],
   ["faults", faults],
   ["progress", progress],
 ]);

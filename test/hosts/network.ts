@@ -7,7 +7,13 @@ import { existsSync, readdirSync, readlinkSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { Member } from "../harness/member.ts";
-import { minimalEnv, runCommand, type RunResult, startCommand } from "../harness/run-command.ts";
+import {
+  minimalEnv,
+  runCommand,
+  type RunOptions,
+  type RunResult,
+  startCommand,
+} from "../harness/run-command.ts";
 import { launcher, testEngine } from "../harness/server-kind.ts";
 import { PermanentError, waitFor } from "../harness/wait-for.ts";
 
@@ -185,11 +191,11 @@ export class Host {
 export class Workstation {
   readonly dir: string = makeTempDir("workstation");
 
-  run(args: readonly string[]): Promise<RunResult> {
+  run(args: readonly string[], { input = "" }: Pick<RunOptions, "input"> = {}): Promise<RunResult> {
     const [program = "", ...rest] = [...launcher("kvorumctl"), ...args];
     const contexts = join(this.dir, "contexts.json");
     const env = minimalEnv({ KVORUMCTL_CONTEXTS: contexts, XDG_STATE_HOME: this.dir });
-    return runCommand(program, rest, { env, cwd: this.dir, timeoutMs: COMMAND_TIMEOUT_MS });
+    return runCommand(program, rest, { env, input, cwd: this.dir, timeoutMs: COMMAND_TIMEOUT_MS });
   }
 
   /** Runs kvorumctl, which must succeed. */

@@ -46,8 +46,8 @@ export function shuffle<T>(items: readonly T[], random: Random): T[] {
 }
 
 /** Returns a function that draws each item once before it repeats any. */
-function deck(items: readonly string[], random: Random): () => string {
-  const left: string[] = [];
+export function deck<T>(items: readonly T[], random: Random): () => T {
+  const left: T[] = [];
   return () => {
     if (left.length === 0) left.push(...shuffle(items, random));
     return left.pop()!;

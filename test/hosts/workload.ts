@@ -1,11 +1,13 @@
-/** The applications that run throughout: a writer, lock contenders, lagging watches, long reads, and reads from the replica. */
+/** The applications that run throughout: writers, lock contenders, lagging watches, long reads, and reads from the replica. */
 import { setMaxListeners } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 import { allKeys, type Client, prefixRange, putOp, toText } from "@kvorum/client";
 import { WatchCompactedError } from "@kvorum/client";
 import { EtcdError, GrpcCode, WatchCreateRequest_FilterType } from "@kvorum/proto";
 import { describePair, type Pairs } from "../backup/contents.ts";
+import type { Random } from "../diff/random.ts";
 import { waitFor } from "../harness/wait-for.ts";
+import { Counters } from "./counters.ts";
 import type { FaultCluster } from "./fault-cluster.ts";
 import { LockContenders } from "./lock-contenders.ts";
 import { LONG_WAIT } from "./network.ts";
@@ -50,6 +52,7 @@ export class Workload {
   readonly violations: string[] = [];
   /** How much was checked, for the summary. */
   readonly counts = { reads: 0, replicaReads: 0, watchEvents: 0, lockTurns: 0 };
+  readonly counters: Counters;
   readonly #cluster: FaultCluster;
   readonly #trace: Trace;
   #run: Run | undefined;
@@ -57,7 +60,8 @@ export class Workload {
   /** The highest revision that a write of the current run has returned. A rescue, which may lower it, ends the run. */
   #acknowledgedRevision = 0;
 
-  constructor(cluster: FaultCluster, trace: Trace) {
+  constructor(cluster: FaultCluster, trace: Trace, random: Random) {
+    this.counters = new Counters(cluster, trace, random);
     this.#cluster = cluster;
     this.#trace = trace;
   }
@@ -100,6 +104,7 @@ export class Workload {
       ]),
       ...[1, 2, 3].map(() => this.#repeat(signal, 500, () => locks.contend(signal))),
     ]);
+    this.counters.start();
     this.#run = { clients: [client, ...replicaClients], locks, stopped, done, configuration };
   }
 
@@ -110,7 +115,7 @@ export class Workload {
     this.#run = undefined;
     run.stopped.abort();
     for (const client of run.clients) client.close();
-    await run.done;
+    await Promise.all([run.done, this.counters.stop()]);
     this.counts.lockTurns += run.locks.turns;
   }
 

@@ -70,6 +70,7 @@ function hosts(scope: Scope): Step[] {
   const distant = task("distant", `--mib ${Math.min(size(scope, 32, 256), 1024)}`);
   return [
     task("hosts lifecycle"),
+    seeded(scope, "hosts failover", `--rounds ${Math.min(size(scope, 10, 100), 100)}`),
     ...onEngines(scope, seeded(scope, "hosts faults", `--minutes ${size(scope, 2, 6)}`)),
     ...draw(scope, [seeded(scope, "hosts progress"), distant]),
   ];
