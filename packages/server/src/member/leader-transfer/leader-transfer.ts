@@ -20,7 +20,7 @@ export interface LeaderTransferOptions {
   readonly voters: () => readonly { readonly id: bigint }[];
   readonly driver: RaftDriver;
   readonly reads: Pick<LinearizableReads, "readIndex">;
-  readonly clock: Pick<Clock, "setTimer">;
+  readonly clock: Pick<Clock, "setTimer" | "monotonicMs">;
   readonly transport: Pick<Transport, "activeSince" | "leaderPriority" | "peer">;
   readonly wal: Pick<Wal, "last" | "inFlight">;
   readonly maintenance: Pick<MaintenanceService, "transferLeadership">;
@@ -33,6 +33,8 @@ export interface LeaderTransferOptions {
 /** The reason for an automatic leader transfer. */
 export type TransferReason = "disk" | "priority";
 
+/** A transferee gets one election timeout to catch up, and one for its election. */
+const ATTEMPT_TIMEOUTS = 2;
 /** Backoff bounds, in election timeouts. */
 const BACKOFF_INITIAL_TIMEOUTS = 30;
 const BACKOFF_MAX_TIMEOUTS = 3600;
@@ -113,10 +115,27 @@ export class LeaderTransfer {
   async resign(): Promise<void> {
     const { driver, reads, clock, electionTicks, tickMs } = this.#options;
     if (!driver.isLeader) return;
-    await this.transferLeadership();
+    await this.#transferToAny();
     if (driver.isLeader || driver.leader === NONE) return;
     const committed = Promise.resolve(reads.readIndex(false)).catch(() => undefined);
     await Promise.race([committed, sleep(clock, electionTicks * tickMs)]);
+    // The followers propose their lost writes again only after that commit. A tick exceeds a round trip.
+    await sleep(clock, tickMs);
+  }
+
+  /** Tries the candidates in turn, because a frozen one still counts as connected. */
+  async #transferToAny(): Promise<void> {
+    const { driver, clock, maintenance, log, electionTicks, tickMs } = this.#options;
+    for (const { id } of this.#candidates.list()) {
+      if (!driver.isLeader || !this.#candidates.canLead(id)) continue;
+      const deadlineMs = clock.monotonicMs() + ATTEMPT_TIMEOUTS * electionTicks * tickMs;
+      const hasSuccessor = (): boolean => !driver.isLeader && driver.leader !== NONE;
+      const isPossible = (): boolean =>
+        this.#candidates.canLead(id) && !hasSuccessor() && clock.monotonicMs() < deadlineMs;
+      await maintenance.transferLeadership(id, isPossible).catch(() => {
+        if (!hasSuccessor()) log.warn("leadership transfer failed", { to: formatId(id) });
+      });
+    }
   }
 
   /**

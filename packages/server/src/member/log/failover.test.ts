@@ -114,3 +114,30 @@ test("a leader that resigns stays until its successor has committed an entry", (
     assert.notEqual(cluster.leader, leader.member);
     assert.equal(node.termAt(node.basicStatus().commit), node.term);
   }));
+
+test("a write that has waited for its member's election commits with the term's first entry", () =>
+  SimWorld.run(async (world) => {
+    const { cluster, leader, followers } = await startCluster(world, 3);
+    cluster.network.faults = { loss: 0, duplicate: 0, delayMinMs: 20, delayMeanMs: 20 };
+    const { api, member } = followers[0]!;
+    const { node } = member!.core;
+    leader.member!.core.driver.run((old) => old.transferLeader(api!.id));
+    while (node.raft.state !== "StateCandidate") await world.clock.sleep(1);
+    const before = node.raft.log.lastIndex();
+    const write = put(api!, "k", "v");
+    while (node.basicStatus().commit <= before) await world.clock.sleep(1);
+    assert.ok(node.basicStatus().commit >= before + 2);
+    await write;
+  }));
+
+for (const frozen of [0, 1]) {
+  test(`a leader that resigns passes over the frozen follower ${frozen}`, () =>
+    SimWorld.run(async (world) => {
+      const { leader, followers } = await startCluster(world, 3);
+      await world.clock.sleep(3 * ELECTION_TIMEOUT_MS);
+      followers[frozen]!.pause(20 * ELECTION_TIMEOUT_MS);
+      await leader.member!.transferLeadership();
+      assert.ok(followers[1 - frozen]!.member!.isLeader);
+      await world.clock.sleep(20 * ELECTION_TIMEOUT_MS);
+    }));
+}

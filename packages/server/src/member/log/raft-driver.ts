@@ -21,6 +21,7 @@ import {
 } from "../../raft/messages.ts";
 import type { RawNode } from "../../raft/raw-node.ts";
 import type { SoftState } from "../../raft/ready.ts";
+import { extendProbes } from "../../raft/replication/send.ts";
 import type { BasicStatus } from "../../raft/status.ts";
 import { AckFilter } from "./ack-filter.ts";
 import { needsFilter } from "./duplicate-filter.ts";
@@ -266,9 +267,13 @@ export class RaftDriver {
   #processReady(): void {
     if (this.#isStopped) return;
     if (this.#hasWaitingWrites && !this.#options.duplicates.isWaiting) this.#proposeHeld();
+    const { node, id } = this.#options;
+    // The writes that have waited for the election share the sync and the round trip of the term's first entry.
+    const isElected = !this.#isLeader && node.raft.state === "StateLeader";
+    if (isElected) this.#updateLeader({ lead: id, raftState: "StateLeader" });
     this.#propose();
+    if (isElected) extendProbes(node.raft);
     this.#startReads();
-    const { node } = this.#options;
     // After a restart the core has no Ready yet, so the call inside the loop would not run.
     this.#campaignIfAlone();
     while (node.hasReady()) {

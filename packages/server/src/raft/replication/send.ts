@@ -62,6 +62,19 @@ export function maybeSendAppend(raft: Raft, progress: Progress, sendIfEmpty: boo
   return true;
 }
 
+/**
+ * Adds the entries that a new leader has appended since its election to its unsent probes. Otherwise they would wait
+ * for the probes' acknowledgments, which take a round trip and a sync.
+ */
+export function extendProbes(raft: Raft): void {
+  for (const message of raft.messages) {
+    if (message.type !== "MsgApp" || message.term !== raft.term) continue;
+    if (message.entries.length > 0 && raft.tracker.get(message.to)?.state === "StateProbe") {
+      message.entries = getEntries(raft, message.index + 1);
+    }
+  }
+}
+
 function getEntries({ log, config }: Raft, index: number): Entry[] {
   const isCompacted = index < log.firstIndex();
   return isCompacted ? log.backlog.entries(index) : log.entries(index, config.maxSizePerMsg);
