@@ -189,6 +189,7 @@ export class Member<F extends Features = Features> {
       space,
       new SpaceReclaimer({ ...parts, maintenance: this.maintenance, log: deps.env.log }),
       { tick: () => core.checkpointer.tick() },
+      { tick: () => core.failover.tick((id) => state.cluster.isRemoved(id)) },
       core.catchUps,
       this.#createCatchUpLog(),
       this.#leaseExpiry,
@@ -412,6 +413,7 @@ export class Member<F extends Features = Features> {
           'run the command that "kvorumctl member invite" prints',
     });
     this.#deps.onStopping?.();
+    this.core.proposals.rejectUnproposed();
     clock.setTimer(electionTimeoutMs(this.#settings), () => this.#stopWith(undefined));
   }
 

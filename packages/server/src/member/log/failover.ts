@@ -31,6 +31,12 @@ export class Failover {
     });
   }
 
+  /** A removed leader has stepped down, and the transport does not report on former members. */
+  tick(isRemoved: (id: NodeId) => boolean): void {
+    const { leader } = this.#options.driver;
+    if (isRemoved(leader)) this.onPeerDown(leader);
+  }
+
   #pollAfter(turns: number): void {
     const { driver, clock, tickMs } = this.#options;
     if (this.#isWaiting) return;

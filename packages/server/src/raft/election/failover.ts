@@ -43,6 +43,8 @@ export function poll(raft: Raft): void {
   for (const id of jointIds(raft.tracker.config.voters)) {
     if (id !== raft.id) requestVote(raft, id, raft.term + 1, "PreElection");
   }
+  // The removal of the leader can leave this member as the only voter.
+  if (raft.tracker.tallyVotes().result === "VoteWon") hup(raft, "Election");
 }
 
 export function handlePollResponse(raft: Raft, message: Message): void {
