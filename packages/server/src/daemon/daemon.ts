@@ -7,7 +7,6 @@ import type { ConnectionOptions } from "node:tls";
 import type { Audit } from "../audit/audit.ts";
 import type { AutoJoin } from "../lifecycle/auto-join/auto-join.ts";
 import type { Config } from "../config/config.ts";
-import { DiskSpaceMonitor } from "../env/disk-space-monitor.ts";
 import type { Env } from "../env/env.ts";
 import { readEventLoopBusyMs } from "../env/event-loop.ts";
 import type { FilePoller } from "../env/file-poller.ts";
@@ -47,6 +46,7 @@ import { openTokenSigner } from "./jwt.ts";
 import { listenAddresses } from "./listen-addresses.ts";
 import { getLocalAddress } from "./local-address.ts";
 import { bootstrapOptions, getWalDirectory, memberSettings } from "./member-settings.ts";
+import { memberDisks } from "./member-disks.ts";
 import { OldMembers } from "./old-members.ts";
 import { MetricsPorts } from "./client-ports.ts";
 import { pooledConnectionsMax, ResourceLimits } from "./resource-limits.ts";
@@ -488,27 +488,4 @@ export class Daemon {
     });
     return this.#migration.connect(transport, host);
   }
-}
-
-/**
- * Returns the disks of the data directory and the WAL. Only the data disk keeps a reserve file; the WAL
- * preallocates its next file.
- */
-function memberDisks(
-  env: Env,
-  dataDir: string,
-  walDirectory: string,
-  hasReserve: boolean,
-): MemberDisks {
-  const reservePath = `${dataDir}/member/reserve`;
-  const data = new DiskSpaceMonitor({
-    env,
-    directory: dataDir,
-    ...(hasReserve && { reservePath }),
-  });
-  const isWalInDataDir = walDirectory.startsWith(`${dataDir}/`);
-  return {
-    data,
-    log: isWalInDataDir ? data : new DiskSpaceMonitor({ env, directory: walDirectory }),
-  };
 }

@@ -33,6 +33,7 @@ import {
   STREAM_ID_MAX,
 } from "./frames.ts";
 import type { OutgoingField } from "./hpack/encoder.ts";
+import { setIdleTimer } from "./idle-timer.ts";
 import { Keepalive } from "./keepalive.ts";
 import {
   CLOSE_TIMEOUT_MS,
@@ -48,7 +49,7 @@ import type { RequestHead } from "./request-head.ts";
 import { Sender } from "./sender.ts";
 import { initialPeerSettings, Setting } from "./settings.ts";
 import { SocketWriter } from "./socket-writer.ts";
-import { cancelUnread, createDelivery } from "./stream-delivery.ts";
+import { cancelUnread, createDelivery, selectUnread } from "./stream-delivery.ts";
 import { Http2Stream, type StreamHost, type StreamOwner } from "./stream.ts";
 import { StreamTable } from "./stream-table.ts";
 import { TurnScheduler } from "./turn-scheduler.ts";
@@ -224,24 +225,12 @@ export class Http2Connection implements StreamHost, FrameEvents {
    */
   drain(): void {
     if (this.#state !== "open" || this.#isDrainStarted) return;
-    // The client has not sent its SETTINGS yet.
     if (this.#timer !== undefined) return this.destroy();
     this.#isDrainStarted = true;
     const { writer } = this.#parts;
     writer.sendControl(encodeGoaway(STREAM_ID_MAX, Http2Code.NO_ERROR, "graceful_stop"));
     writer.sendControl(encodePing(DRAIN_PING, false));
-    this.#whenIdle(() => this.#finishDrain());
-  }
-
-  /** Waits for traffic to cease, because the client's reply may be queued behind a large request or response. */
-  #whenIdle(action: () => void): void {
-    const socket = this.#socket;
-    const [read, unsent] = [socket.bytesRead, socket.writableLength];
-    this.#timer = this.#server.clock.setTimer(CLOSE_TIMEOUT_MS, () => {
-      const isSending = socket.writableLength > 0 && socket.writableLength !== unsent;
-      if (socket.bytesRead > read || isSending) this.#whenIdle(action);
-      else action();
-    });
+    this.#timer = setIdleTimer(this.#server.clock, this.#socket, () => this.#finishDrain());
   }
 
   /** Like `drain`, but ends the streams that would keep the connection open, so that their client reopens them. */
@@ -417,19 +406,8 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#server.onClose(this);
   }
 
-  /** Resets streams to free `bytes`. Streams with an exhausted window go first, and larger ones before smaller ones. */
   #shed(bytes: number): void {
-    const streams = this.#parts.table.open
-      .all()
-      .filter((stream) => stream.retainedBytes > 0 && stream.reservation?.isSending !== true)
-      .sort(
-        (a, b) =>
-          Number(a.sendWindow > 0) - Number(b.sendWindow > 0) || b.retainedBytes - a.retainedBytes,
-      );
-    let remaining = bytes;
-    for (const stream of streams) {
-      if (remaining <= 0) break;
-      remaining -= stream.retainedBytes;
+    for (const stream of selectUnread(this.#parts.table.open.all(), bytes)) {
       this.#server.onRejection?.("unread_response", this.client.address);
       cancelUnread(stream);
     }
@@ -510,8 +488,9 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#socket.resume();
     this.load.updateMemoryUsage();
     // The caller of `drain` limits its duration.
-    if (this.#isDrainStarted) this.#whenIdle(() => this.destroy());
-    else this.#timer = this.#server.clock.setTimer(CLOSE_TIMEOUT_MS, () => this.destroy());
+    const { clock } = this.#server;
+    if (this.#isDrainStarted) this.#timer = setIdleTimer(clock, this.#socket, () => this.destroy());
+    else this.#timer = clock.setTimer(CLOSE_TIMEOUT_MS, () => this.destroy());
   }
 
   #cancelTimer(): void {

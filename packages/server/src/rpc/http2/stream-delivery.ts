@@ -31,3 +31,19 @@ export function createDelivery(stream: Http2Stream, sender: Sender): Delivery {
     cancel: () => cancelUnread(stream),
   };
 }
+
+/** Yields the streams to reset to free `bytes`. Streams with an exhausted window go first, and then larger ones. */
+export function* selectUnread(open: readonly Http2Stream[], bytes: number): Generator<Http2Stream> {
+  const streams = open
+    .filter((stream) => stream.retainedBytes > 0 && stream.reservation?.isSending !== true)
+    .sort(
+      (a, b) =>
+        Number(a.sendWindow > 0) - Number(b.sendWindow > 0) || b.retainedBytes - a.retainedBytes,
+    );
+  let remaining = bytes;
+  for (const stream of streams) {
+    if (remaining <= 0) return;
+    remaining -= stream.retainedBytes;
+    yield stream;
+  }
+}
