@@ -9,7 +9,7 @@ import { Auth, AuthenticateRequest } from "@kvorum/proto";
 import { startLinkRelay } from "../harness/link-relay.ts";
 import type { Member } from "../harness/member.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { connect, deploy, readTls } from "../soak/deployment.ts";
+import { deploy, readTls } from "../soak/deployment.ts";
 import { collectErrors, grpcClients, httpClient } from "./stop-clients.ts";
 
 const { cluster, caFile, rootFiles, root, app, ctl } = await deploy({
@@ -29,8 +29,7 @@ const login = AuthenticateRequest.create({ name: "web", password: "secret" });
 function findMember(role: string): Promise<{ member: Member; id: bigint }> {
   return waitFor(async () => {
     for (const member of cluster.members.filter(({ running }) => running)) {
-      const client = connect([`https://${member.endpoint}`], caFile, rootFiles);
-      const { leader, header } = await client.maintenance.status().finally(() => client.close());
+      const { leader, header } = await root.maintenance.status(`https://${member.endpoint}`);
       const id = header!.memberId;
       if ((leader === id) === (role === "leader")) return { member, id };
     }
