@@ -32,13 +32,13 @@ export class WriteEpoch {
 
   constructor(options: WriteEpochOptions) {
     this.#options = options;
+    // The log is replayed before the first tick, and the size determines the length of the pages.
+    this.#sizeTable();
   }
 
   tick(nowMs: number): void {
-    const { state, core, space, settings } = this.#options;
-    state.writeResults.bytesMax =
-      settings.writeResultBytes ??
-      Math.min(TABLE_BYTES_MAX, space.quotaBytes * QUOTA_FRACTION_MAX || Infinity);
+    const { core } = this.#options;
+    this.#sizeTable();
     this.#missingSinceMs = this.#isMissing ? (this.#missingSinceMs ?? nowMs) : undefined;
     const dueMs =
       (this.#missingSinceMs ?? Infinity) + (core.driver.isLeader ? 0 : FOLLOWER_DELAY_MS);
@@ -49,6 +49,13 @@ export class WriteEpoch {
     void this.#propose()
       .catch(() => undefined)
       .finally(() => (this.#isProposing = false));
+  }
+
+  #sizeTable(): void {
+    const { state, space, settings } = this.#options;
+    state.writeResults.bytesMax =
+      settings.writeResultBytes ??
+      Math.min(TABLE_BYTES_MAX, space.quotaBytes * QUOTA_FRACTION_MAX || Infinity);
   }
 
   get #isMissing(): boolean {
