@@ -125,5 +125,7 @@ export const simGrpc: object = {
   Client,
   Metadata,
   connectivityState,
+  // A simulated name has one address, so no resolver runs.
+  experimental: { registerResolver: () => {} },
   credentials: { createInsecure: () => ({ _createSecureConnector: () => undefined }) },
 };
