@@ -173,12 +173,13 @@ class WriteCheck {
   /** An expiry is always safe, so this check keeps a cluster from passing the others by declining everything. */
   #checkExpiry({ user, sentIndex, endIndex }: Attempt): void {
     const { ledger, log } = this.#run;
-    const { index } = parsePosition(this.#write.id);
+    const { epoch, index } = parsePosition(this.#write.id);
+    const start = log.epochStarts.get(epoch) ?? 0;
     const countWrites = (at: number): number => log.states[at]?.writes ?? log.applications.size;
     const causes = {
       "the end of the epoch":
         (this.#end?.index ?? Infinity) <= endIndex ||
-        log.epochRequests.some((at) => index < at && at <= endIndex),
+        log.epochRequests.some((at) => start < at && at <= endIndex),
       "a position beyond the log": index > sentIndex,
       "another user": user !== (this.#application?.user ?? user),
       "an eviction or an older member": ledger.rollbackIndex <= endIndex,

@@ -101,9 +101,11 @@ export class ResendingClients {
       isCanceled: false,
       write: { id: parseWriteId(write.id), isResend, onRecordedError },
     };
+    const { reads } = member.member!.core;
     await member.whenIdle();
     attempt.result = await sendRequest(api.withCall(call), write.request).catch((error: Error) => {
-      if (!(error instanceof EtcdError)) onViolation(error);
+      // A member that stops closes its store, also while a response is being read from it.
+      if (!(error instanceof EtcdError) && !reads.isStopped) onViolation(error);
       return error;
     });
     attempt.endIndex = record.entries.length;

@@ -1,6 +1,7 @@
 /** Adds writes with IDs, small result tables and rollbacks to a run, and checks that deduplication recovers. */
-import { toRangeRequest } from "@kvorum/proto";
+import { AlarmType, toRangeRequest } from "@kvorum/proto";
 import { Violation } from "../commit-record.ts";
+import { RELEASE_WITHOUT_WRITE_IDS } from "../older-release.ts";
 import type { SimMember } from "../sim-member.ts";
 import type { SimNetwork } from "../sim-network.ts";
 import { isSuccess } from "./check-write-ids.ts";
@@ -13,6 +14,20 @@ import { createPlainPut } from "./write-requests.ts";
 const TABLE_BYTES = [600, 2_000, 2 ** 20];
 const RECOVERY_MS = 30_000;
 const RETRY_MS = 500;
+
+/** A lost member can neither publish its upgrade nor clear its alarm, so an operator would have to remove it. */
+function isBlockedByLostMember({ member }: SimMember, healthy: readonly SimMember[]): boolean {
+  if (member?.isLeader !== true || !healthy.every(({ isReady }) => isReady)) return false;
+  const { cluster, alarms } = member.core.state;
+  const blocking = [
+    ...cluster
+      .members()
+      .filter(({ release }) => release === RELEASE_WITHOUT_WRITE_IDS)
+      .map(({ id }) => id),
+    ...alarms.list(AlarmType.NOSPACE).map(({ memberID }) => memberID),
+  ];
+  return blocking.some((id) => !healthy.some(({ api }) => api?.id === id));
+}
 
 export class WriteIdLoad {
   readonly ledger: WriteLedger = new WriteLedger();
@@ -52,6 +67,9 @@ export class WriteIdLoad {
     const { clock } = this.#parts;
     const endMs = clock.monotonicMs() + RECOVERY_MS;
     for (;;) {
+      if (members().some((machine) => isBlockedByLostMember(machine, members()))) {
+        return this.ledger.count("recovery blocked by a lost member");
+      }
       const timeout = clock.sleep(RECOVERY_MS / 2).then(() => "a member does not respond");
       const problem = await Promise.race([this.#findProblem(members()).catch(String), timeout]);
       if (problem === undefined) return this.ledger.count("checked recovery");
