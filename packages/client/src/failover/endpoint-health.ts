@@ -53,6 +53,8 @@ export class EndpointHealth {
   raftTerm = 0;
   /** The number of calls and streams that have failed since the last response. */
   failures = 0;
+  /** The last time that a probe failed. */
+  probeFailedAt: number = -Infinity;
   /** When the endpoint was last chosen for a call. */
   usedAt: number = -Infinity;
   readonly #options: HealthOptions;
@@ -235,6 +237,7 @@ export class EndpointHealth {
 
   #setFault(error: EtcdError, isConfirmed: boolean): void {
     const confirmedAt = this.#fault?.confirmedAt ?? (isConfirmed ? performance.now() : undefined);
+    if (isConfirmed) this.probeFailedAt = performance.now();
     this.#fault = { error, confirmedAt };
     this.#isPresumedHealthy = false;
     this.#latencyMs = Infinity;

@@ -15,6 +15,8 @@ export interface Activity {
   readonly hedgeAt?: number | undefined;
   /** The number of earlier moves that got no response. Undefined if the activity times its own hedges. */
   readonly moves?: number | undefined;
+  /** The start of a stream that does not require a leader, and so stays open on a member that is cut off. */
+  readonly withoutLeaderSince?: number | undefined;
   /** Called at most once. A write that must not be repeated has none. */
   readonly move?: (() => void) | undefined;
 }
@@ -111,11 +113,16 @@ export class HealthMonitor {
   }
 
   /** Behind a proxy that balances requests, a probe says nothing about the member that has the activity. */
-  #isHedgeDue({ connection }: EndpointHealth, activity: Activity, now: number): boolean {
-    const { hedgeAt = Infinity, moves, waitingSince } = activity;
+  #isHedgeDue(
+    { connection, fault, probeFailedAt }: EndpointHealth,
+    activity: Activity,
+    now: number,
+  ): boolean {
+    const { hedgeAt = Infinity, withoutLeaderSince = Infinity, moves, waitingSince } = activity;
     if (activity.move === undefined) return false;
     if (now >= hedgeAt) return true;
     if (moves === undefined || !this.#endpoints.balancesRequests(connection)) return false;
+    if (fault === undefined && probeFailedAt > withoutLeaderSince) return true;
     const delayMs =
       Math.max(SLOW_RESPONSE_MS, 4 * connection.handshakeMs) * 2 ** Math.max(0, moves - 2);
     return now - waitingSince() >= delayMs && this.#budget.take(now);

@@ -139,6 +139,7 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
         isStream: true,
         waitingSince,
         moves: this.#silentOpens++,
+        withoutLeaderSince: metadata.hasLeader === true ? undefined : performance.now(),
         move: abandon,
       });
     try {
