@@ -1,10 +1,13 @@
 /** Records the servers that a client has found behind one endpoint. */
-import { isIP } from "node:net";
 import { parseEndpoint } from "../net/endpoint.ts";
 import type { Connection } from "../transport/connection.ts";
 import type { MemberReport } from "./member-probe.ts";
 
+const isIpv6 = (ip: string): boolean => ip.includes(":");
+
 export class EndpointBackends {
+  /** The last time that a probe, or a response from another member than before, identified a member. */
+  reportedAt: number = -Infinity;
   /** The members of `#clusterId` that have responded. */
   readonly #memberIds = new Set<bigint>();
   /** The addresses of the endpoint's name, with the last two cluster IDs of each. */
@@ -16,6 +19,10 @@ export class EndpointBackends {
   /** True if one connection has led to several members, as with an HTTP/2 proxy. */
   get balancesRequests(): boolean {
     return this.#hasSwitched && this.isShared;
+  }
+
+  get memberCount(): number {
+    return this.#memberIds.size;
   }
 
   /** True if the endpoint has led to several members of one cluster. */
@@ -33,6 +40,7 @@ export class EndpointBackends {
     report: MemberReport,
     isAnotherMember: boolean,
   ): void {
+    this.reportedAt = performance.now();
     this.#hasSwitched ||= isAnotherMember;
     const { clusterId, memberId, members = [] } = report;
     if (remoteAddress !== undefined) {
@@ -66,7 +74,7 @@ export class EndpointBackends {
   mayStillLeadTo(own: bigint, other: bigint): boolean {
     const all = [...this.#addresses];
     if (all.some(([, [last, earlier]]) => last === other && earlier === own)) return false;
-    const versions = new Set(all.filter(([, [id]]) => id === other).map(([ip]) => isIP(ip)));
-    return all.some(([ip, [id]]) => id === own || (id !== other && versions.has(isIP(ip))));
+    const versions = new Set(all.filter(([, [id]]) => id === other).map(([ip]) => isIpv6(ip)));
+    return all.some(([ip, [id]]) => id === own || (id !== other && versions.has(isIpv6(ip))));
   }
 }

@@ -55,6 +55,7 @@ export class EndpointHealth {
   failures = 0;
   /** The last time that a probe failed. */
   probeFailedAt: number = -Infinity;
+  hasProxyResponse = false;
   /** When the endpoint was last chosen for a call. */
   usedAt: number = -Infinity;
   readonly #options: HealthOptions;

@@ -175,6 +175,8 @@ export class EndpointSet {
   /** Records the header of a call's response. */
   observe(health: EndpointHealth, header: ResponseHeader | undefined): void {
     health.failures = 0;
+    // Only a proxy omits the cluster ID, and its own response does not show that it has a backend.
+    if (header?.clusterId === 0n) health.hasProxyResponse = true;
     if (!header?.clusterId) return;
     if (header.clusterId === health.clusterId && header.memberId === (health.memberId ?? 0n))
       return;

@@ -78,6 +78,7 @@ describe("an endpoint without a member", { concurrency: true }, () => {
     const check = (endpoint: string) => (endpoint === proxy.endpoint ? never() : Promise.resolve());
     await Promise.all([
       open(t, targets).kv.put({}),
+      open(t, targets).cluster.memberAdd({}),
       open(t, targets).kv.range({}, { timeoutMs: 0 }),
       open(t, targets, { guard: () => check }).kv.range({}),
     ]);
@@ -90,6 +91,7 @@ describe("an endpoint without a member", { concurrency: true }, () => {
       const targets = [await listen(t, failingProxy(status)), member];
       await open(t, targets).kv.range({});
       await open(t, targets).kv.put({});
+      await open(t, targets).cluster.memberAdd({});
       await open(t, targets, { clusterId: "majority" }).kv.put({});
       assert.equal((await open(t, targets).watch({}).next()).value?.created, true);
       assert.equal(member.puts, 2);

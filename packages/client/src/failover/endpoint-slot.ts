@@ -151,6 +151,8 @@ export class EndpointSlot {
     this.#refilledAt = Math.min(refilledAt, now + BURST * BURST_REFILL_MS);
     const connection = this.#options.pool.open(this.#current.connection.endpoint.text, {
       offset: this.#offset++,
+      // The address may itself be a balancer, so later spares include it.
+      failed: search.dials === 1 ? this.#current.connection.remoteAddress : undefined,
       onResolved: (addresses) => this.backends.setAddresses(addresses),
     });
     this.#spare = this.#track(connection);

@@ -85,7 +85,9 @@ export class HealthMonitor {
       const isInUse = now - health.usedAt < IN_USE_MS || this.#activities.has(health);
       isNeeded = health.tick(now) || isInUse || isNeeded;
       if (isInUse && now - this.#startedAt >= this.#intervalMs) {
-        health.probe(this.#intervalMs * (isDirect ? DIRECT_INTERVAL_FACTOR : 1));
+        // Each member behind an HTTP/2 proxy gets about as many probes as it would in a list.
+        const members = slot.backends.balancesRequests ? slot.backends.memberCount + 1 : 1;
+        health.probe((this.#intervalMs * (isDirect ? DIRECT_INTERVAL_FACTOR : 1)) / members);
       }
     }
     for (const [health, activities] of this.#activities) {
@@ -124,8 +126,8 @@ export class HealthMonitor {
     if (moves === undefined || !this.#endpoints.balancesRequests(connection)) return false;
     if (fault === undefined && probeFailedAt > withoutLeaderSince) return true;
     const delayMs =
-      Math.max(SLOW_RESPONSE_MS, 4 * connection.handshakeMs) * 2 ** Math.max(0, moves - 2);
-    return now - waitingSince() >= delayMs && this.#budget.take(now);
+      Math.max(SLOW_RESPONSE_MS, 2 * connection.handshakeMs) * 2 ** Math.max(0, moves - 2);
+    return now - waitingSince() >= delayMs && (activity.isStream || this.#budget.take(now));
   }
 
   #moveOffFaults(): void {

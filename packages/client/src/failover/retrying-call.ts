@@ -33,6 +33,7 @@ import {
   mayBeApplied,
 } from "./classify-failure.ts";
 import { toFault } from "./endpoint-set.ts";
+import { queryPosition } from "./query-position.ts";
 import { type Demand, ELECTION_WAIT_MS, type Route, type Router } from "./router.ts";
 import { isIdRefused, type WriteAttempt, WriteAttempts } from "./write-attempts.ts";
 import { AttemptTimer, HEDGED_BYTES_MAX, type WriteMonitor } from "./write-monitor.ts";
@@ -169,10 +170,9 @@ export class RetryingCall<Result> {
   }
 
   async #retry(scope: CallScope, hedging?: Hedging): Promise<Result> {
-    const { options, check } = this.#spec;
+    const { check } = this.#spec;
     for (let count = 1; ; count++) {
-      const route = await (this.#writeRouter?.route(scope) ??
-        this.#router.route(scope, options, this.#demand(scope)));
+      const route = await (this.#writeRouter?.route(scope) ?? this.#route(scope));
       const position = this.#writeRouter && route.connection.position;
       const passed = check && (await this.#passes(check, route, scope, count));
       if (passed === false) continue;
@@ -216,6 +216,19 @@ export class RetryingCall<Result> {
         await scope.sleep(delayMs * (1 + BACKOFF_JITTER * (Math.random() * 2 - 1)));
       }
     }
+  }
+
+  /** A write without an ID cannot be resent, so it does not go to a first endpoint that has yet to respond. */
+  async #route(scope: CallScope): Promise<Route> {
+    const { options, isWrite } = this.#spec;
+    const router = this.#router;
+    const route = await router.route(scope, options, this.#demand(scope));
+    const isUnproven = route.health?.isPresumedHealthy === true && router.hasChoice(options);
+    if (!isWrite || !isUnproven) return route;
+    const demand = { after: -Infinity, others: router.endpoints, closed: router.closed };
+    const error = await queryPosition(route.connection, scope, demand);
+    if (error !== undefined) this.#avoid(route, error);
+    return router.route(scope, options, this.#demand(scope));
   }
 
   /** Resolves to false if the call should try another endpoint. Nothing has been sent yet. */

@@ -63,7 +63,9 @@ function isOnlySlow({ rank, fault }: EndpointHealth): boolean {
 
 /** grpc-proxy accepts a write even without a backend, and drops the ID with which the client could resend it. */
 function needsProbe(health: EndpointHealth, { isWrite = false }: Demand): boolean {
-  return isWrite && health.isPresumedHealthy && health.connection.isProxy;
+  return (
+    isWrite && health.isPresumedHealthy && (health.connection.isProxy || health.hasProxyResponse)
+  );
 }
 
 export class Router {
@@ -71,11 +73,13 @@ export class Router {
   readonly monitor: HealthMonitor;
   readonly tokens: TokenCache = new TokenCache();
   readonly options: TransportOptions;
+  readonly closed: AbortSignal;
   readonly #pool: ConnectionPool;
   readonly #intervalMs: number;
 
   constructor(options: TransportOptions, closed: AbortSignal) {
     this.options = options;
+    this.closed = closed;
     this.#intervalMs = options.probeIntervalMs ?? PROBE_INTERVAL_MS;
     if (!(this.#intervalMs > 0)) throw new RangeError("probeIntervalMs must be positive");
     this.#pool = new ConnectionPool(options);
@@ -107,7 +111,8 @@ export class Router {
     const mayHaveAlternative = hasChoice || (health !== undefined && this.#mayBeBalanced(health));
     // Reads and streams can move after they were sent, so they need no refusal from what may be the only member.
     const needsRefusal = demand.isWrite === true || !(demand.canFallBack || demand.acceptsSlow);
-    const isHealthy = hasChoice ? health?.fault === undefined : mayHaveAlternative && needsRefusal;
+    const isServing = health?.fault === undefined || this.#isPartlyServing(health);
+    const isHealthy = hasChoice ? isServing : mayHaveAlternative && needsRefusal;
     const checksCluster = hasChoice || (health !== undefined && this.endpoints.isPinned);
     const metadata: RequestMetadata = {
       token: token.value,
@@ -249,6 +254,10 @@ export class Router {
     for (const health of all) {
       health.probe(isProbed(health) && health.fault === undefined ? this.#intervalMs : 0);
     }
+    const partial = all.find(
+      (health) => this.#isPartlyServing(health) && this.#isEligible(health, demand),
+    );
+    if (partial && (all.length === 1 || waitedMs >= HEAD_START_MS)) return partial;
     const isSettled = all.every((health) => isDown(health) || isProbed(health));
     if (!isSettled && waitedMs < connectWaitMs) return undefined;
     if (usable.length > 0) return usable[0];
@@ -263,6 +272,13 @@ export class Router {
     const isFinal = waitedMs >= demand.waitMs || all.every(({ rank }) => rank === Rank.rejecting);
     if (!isSettled || !isFinal || error.code === GrpcCode.DeadlineExceeded) return undefined;
     throw best.rank === Rank.noQuorum ? EtcdError.from(EtcdErrors.noLeader) : error;
+  }
+
+  /** A timeout behind a proxy that balances requests concerns one member, for as long as others respond. */
+  #isPartlyServing({ connection, rank }: EndpointHealth): boolean {
+    if (rank !== Rank.unresponsive || !this.endpoints.balancesRequests(connection)) return false;
+    const { reportedAt } = this.endpoints.slot(connection.endpoint.text).backends;
+    return performance.now() - reportedAt < 2 * PROBE_INTERVAL_MS;
   }
 
   #isEligible(health: EndpointHealth, { busy, canFallBack }: Demand): boolean {

@@ -41,6 +41,7 @@ export class FakeMember {
     serve(rpc.Cluster.memberList, { isLocal: ({ linearizable }) => !linearizable });
     serve(rpc.KV.range, { isLocal: ({ serializable }) => serializable });
     serve(rpc.KV.put, { apply: () => this.puts++ });
+    serve(rpc.Cluster.memberAdd, {});
     serve(rpc.Lease.leaseTimeToLive, {});
     serve(rpc.Lease.leaseGrant, {
       apply: ({ ID }) => {

@@ -5,6 +5,8 @@ import type { GrpcJs } from "./grpc-js.ts";
 export interface Rotation {
   /** The index of the first address to try, modulo their number. */
   readonly offset: number;
+  /** An address that has failed, and is tried last. */
+  readonly failed: string | undefined;
   readonly onResolved: (addresses: readonly string[]) => void;
 }
 
@@ -16,9 +18,14 @@ function hostOf({ addresses: [address] }: experimental.Endpoint): string {
 }
 
 /** Sorts first, because a DNS server that rotates its records could cancel out the offset. */
-function rotate(endpoints: experimental.Endpoint[], offset: number): experimental.Endpoint[] {
+function rotate(
+  endpoints: experimental.Endpoint[],
+  { offset, failed }: Rotation,
+): experimental.Endpoint[] {
   const sorted = endpoints.toSorted((a, b) => (hostOf(a) < hostOf(b) ? -1 : 1));
-  return [...sorted.splice(offset % sorted.length), ...sorted];
+  const others = sorted.filter((endpoint) => hostOf(endpoint) !== failed);
+  const last = sorted.filter((endpoint) => hostOf(endpoint) === failed);
+  return [...others.splice(offset % Math.max(1, others.length)), ...others, ...last];
 }
 
 function register({ experimental: { createResolver, registerResolver } }: GrpcJs): void {
@@ -30,11 +37,11 @@ function register({ experimental: { createResolver, registerResolver } }: GrpcJs
       listener: experimental.ResolverListener,
       options: ChannelOptions,
     ) {
-      const { offset, onResolved } = options[OPTION] as Rotation;
+      const rotation = options[OPTION] as Rotation;
       const onResult: experimental.ResolverListener = (result, ...rest) => {
         if (!result.ok) return listener(result, ...rest);
-        onResolved(result.value.map(hostOf));
-        return listener({ ok: true, value: rotate(result.value, offset) }, ...rest);
+        rotation.onResolved(result.value.map(hostOf));
+        return listener({ ok: true, value: rotate(result.value, rotation) }, ...rest);
       };
       this.#dns = createResolver({ ...target, scheme: "dns" }, onResult, options);
     }
