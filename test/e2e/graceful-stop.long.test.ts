@@ -24,7 +24,6 @@ after(() => {
 });
 await ctl.out("user", "add", "web:secret");
 await ctl.out("user", "grant-role", "web", "root");
-const login = AuthenticateRequest.create({ name: "web", password: "secret" });
 
 function findMember(role: string): Promise<{ member: Member; id: bigint }> {
   return waitFor(async () => {
@@ -38,6 +37,7 @@ function findMember(role: string): Promise<{ member: Member; id: bigint }> {
 }
 
 async function httpClients(endpoints: readonly string[]) {
+  const login = AuthenticateRequest.create({ name: "web", password: "secret" });
   const { token } = await root.call(Auth.authenticate, login);
   const form = {
     authorization: `Basic ${btoa("web:secret")}`,
@@ -79,37 +79,3 @@ test("a connection in its handshake is served, and a silent one does not prevent
   assert.match(await text(secure), /^HTTP\/1.1 200 .*"health":"true"/s);
   assert.equal((await stopped).signal, "SIGTERM");
 });
-
-test("a stop ends without a quorum, with a pending write, an open watch and an abandoned upload", async () => {
-  await cluster.startAll();
-  const { member } = await findMember("leader");
-  const { token } = await root.call(Auth.authenticate, login);
-  const post = async (path: string, body: string, length = body.length) => {
-    const socket = connectTls({ ...tls, port: member.clientPort, host: "127.0.0.1" });
-    await once(socket, "secureConnect");
-    const headers = `Host: localhost\r\nAuthorization: ${token}\r\nContent-Length: ${length}`;
-    socket.write(`POST /v3/${path} HTTP/1.1\r\n${headers}\r\n\r\n${body}`);
-    return socket.on("error", () => undefined).resume();
-  };
-  await once(await post("watch", '{"create_request":{"key":"YQ=="}}'), "data");
-  for (const other of cluster.members) if (other !== member) await other.kill();
-  await post("kv/put", '{"key":"YQ=="}');
-  await post("kv/put", "{", 1000);
-  assert.equal((await member.stop()).signal, "SIGTERM");
-});
-
-for (const role of ["leader", "follower"]) {
-  test(`a ${role} is removed, and gRPC clients move to the others`, async () => {
-    if (role === "leader") await cluster.startAll();
-    const { member, id } = await findMember(role);
-    const running = cluster.members.filter((each) => each.running);
-    const endpoints = [...new Set([member, ...running])].map(({ endpoint }) => endpoint);
-    const clients = grpcClients(endpoints, tls);
-    const remove = async (): Promise<void> => {
-      // The cluster refuses until its members have been connected for a while.
-      await waitFor(() => root.cluster.memberRemove(id), "the removal");
-      await member.exited();
-    };
-    assert.deepEqual(await collectErrors(clients, remove), []);
-  });
-}

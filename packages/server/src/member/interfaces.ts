@@ -369,8 +369,6 @@ export interface PeerRequests {
   hashKV(request: HashKVRequest): Promise<HashKVResponse>;
   /** Resolves to false if the member's disk is nearly full. Members before 0.2.0 reject this request. */
   hasFreeSpace(): Promise<boolean>;
-  /** Pauses the member's proposals, and waits for those in flight. Members up to 0.6.0 reject this request. */
-  prepareRemoval?(): Promise<void>;
   /** Passes on the time of the last backup. Members before 0.7.0 reject this request. */
   announceBackup(timeMs: number): Promise<void>;
   /** Members before 0.6.0 reject this request. */

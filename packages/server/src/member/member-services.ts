@@ -5,7 +5,7 @@ import { CACHE_BYTES_MAX } from "../mvcc/store-state.ts";
 import { Passwords } from "../auth/passwords.ts";
 import { SignedTokenProvider } from "../auth/signed-token-provider.ts";
 import { LeaderTransfer } from "./leader-transfer/leader-transfer.ts";
-import { electionTimeoutMs, requestTimeoutMs } from "./member-options.ts";
+import { requestTimeoutMs } from "./member-options.ts";
 import type { LeaseExpiry } from "./routines/lease-expiry.ts";
 import { AuthService } from "./services/auth-service.ts";
 import { KvService } from "./services/kv-service.ts";
@@ -79,8 +79,6 @@ export function createMembership(
     invitations,
     rules: components.rules,
     memory: components.memory,
-    localId,
-    electionTimeoutMs: electionTimeoutMs(settings),
     learnersMax: flags["max-learners"],
   });
 }

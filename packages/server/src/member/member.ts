@@ -413,7 +413,6 @@ export class Member<F extends Features = Features> {
           'run the command that "kvorumctl member invite" prints',
     });
     this.#deps.onStopping?.();
-    this.core.proposals.rejectUnproposed();
     clock.setTimer(electionTimeoutMs(this.#settings), () => this.#stopWith(undefined));
   }
 

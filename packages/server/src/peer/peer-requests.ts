@@ -106,7 +106,6 @@ export function createPeerRequests(options: PeerRequestsOptions): PeerRequests {
       return HashKVResponse.decode(await post(options, PATHS.hashKV, pooled, body));
     },
     hasFreeSpace: async () => (await post(options, PATHS.freeSpace, pooled)).toString() === "true",
-    prepareRemoval: async () => void (await postJson(PATHS.prepareRemoval, {})),
     announceBackup: async (timeMs) => void (await postJson(PATHS.lastBackup, { timeMs })),
     exchangeMemory: async (report) =>
       JSON.parse((await postJson(PATHS.memory, report)).toString()) as MemoryReport,

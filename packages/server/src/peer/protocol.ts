@@ -12,7 +12,6 @@ export const PATHS = {
   /** Followed by the decimal member id. */
   promote: "/members/promote/",
   hashKV: "/members/hashkv",
-  prepareRemoval: "/members/prepare-removal",
   freeSpace: "/members/room",
   memory: "/members/memory",
   lastBackup: "/members/last-backup",

@@ -77,11 +77,6 @@ const handlers: Record<string, Handler> = {
     return HashKVResponse.encode(await host.hashKV(message));
   },
   [`POST ${PATHS.freeSpace}`]: async (host) => String(await host.hasFreeSpace()),
-  [`POST ${PATHS.prepareRemoval}`]: async (host, request) => {
-    await readMemberRequest(host, request);
-    await host.prepareRemoval?.();
-    return "{}";
-  },
   [`POST ${PATHS.memory}`]: async (host, request) => {
     const report = (await readMemberRequest(host, request)) as MemoryReport;
     return JSON.stringify(await host.exchangeMemory(report));

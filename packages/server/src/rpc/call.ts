@@ -1,5 +1,4 @@
 /** A gRPC call over HTTP/2: the parts that unary and streaming calls share. */
-import { EtcdErrors } from "@kvorum/proto";
 import { isLazy, toBytes, type LongMessage } from "../lib/long-message.ts";
 import { BaseCall, type BaseCallContext } from "./base-call.ts";
 import { gzipMessage, shouldGzip } from "./compression.ts";
@@ -32,7 +31,6 @@ export interface CallContext extends BaseCallContext {
   /** High-water mark of a sink, in unsent bytes. Above it, the handler gets backpressure. */
   readonly sinkBytesMax: number;
   openCalls: number;
-  state: "serving" | "draining" | "refusing";
 }
 
 export interface ServerCallOptions {
@@ -190,12 +188,7 @@ export abstract class ServerCall extends BaseCall implements Expiring {
 
   /** Ends the call with the status that `errorToStatus` returns for `error`. */
   protected finishWithError(error: unknown): void {
-    if (!this.isOpen) return;
-    const status = this.context.errorToStatus(error);
-    // This error means that the request was not applied, but few clients repeat a write after it.
-    const isUnapplied = status.message === EtcdErrors.noLeader.message;
-    if (isUnapplied && this.context.state === "refusing") this.refuse(status);
-    this.finish(status);
+    if (this.isOpen) this.finish(this.context.errorToStatus(error));
   }
 
   abort(error: RpcError): void {
@@ -204,7 +197,7 @@ export abstract class ServerCall extends BaseCall implements Expiring {
     this.cancel(error);
   }
 
-  /** Makes the client repeat the call, which must be safe. Does nothing once the response has begun. */
+  /** Makes the client repeat the call, which must have had no effect. Does nothing once the response has begun. */
   refuse(error: RpcError): void {
     if (!this.isOpen || this.#hasSentHeaders) return;
     this.stream.host.reset(this.stream, Http2Code.REFUSED_STREAM);

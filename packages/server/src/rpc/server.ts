@@ -81,6 +81,7 @@ export class RpcServer {
   readonly #methods: MethodTable;
   readonly #context: CallContext;
   readonly #connections: Connections;
+  #state: "serving" | "draining" | "refusing" = "serving";
   #stopped: Promise<void> | undefined;
 
   constructor(options: RpcServerOptions) {
@@ -95,7 +96,6 @@ export class RpcServer {
       sinkBytesMax: options.sinkBytesMax ?? SINK_BYTES_MAX,
       reads: options.reads,
       openCalls: 0,
-      state: "serving",
     };
     this.#connections = new Connections({
       clock: options.clock,
@@ -139,8 +139,8 @@ export class RpcServer {
    * those that clients send before they learn of this. Call `stop` to end the drain.
    */
   drain(): void {
-    if (this.#context.state !== "serving") return;
-    this.#context.state = "draining";
+    if (this.#state !== "serving") return;
+    this.#state = "draining";
     // The GOAWAY goes first, so that no client reopens its stream on the same connection.
     this.#connections.drain();
     for (const call of this.#calls())
@@ -153,10 +153,10 @@ export class RpcServer {
    */
   refuseCalls(): void {
     this.drain();
-    this.#context.state = "refusing";
+    this.#state = "refusing";
     for (const call of this.#calls()) {
-      const isRead = findMethod(call.path)?.options.idempotency === "no-side-effects";
-      if (isRead || call.path === Lease.leaseKeepAlive.path) call.refuse(this.#options.stopStatus);
+      if (findMethod(call.path)?.options.idempotency === "no-side-effects")
+        call.refuse(this.#options.stopStatus);
     }
   }
 
@@ -203,12 +203,9 @@ export class RpcServer {
       stream.host.sendTrailers(stream, request.rejection!);
       return NOOP_OWNER;
     }
-    const mustAbort = this.#context.state === "draining" && !isFiniteMethod(registration);
+    const mustAbort = this.#state === "draining" && !isFiniteMethod(registration);
     // A single renewal is served, because a proxy does not repeat a refused call.
-    if (
-      this.#context.state === "refusing" ||
-      (mustAbort && head.path !== Lease.leaseKeepAlive.path)
-    ) {
+    if (this.#state === "refusing" || (mustAbort && head.path !== Lease.leaseKeepAlive.path)) {
       stream.host.reset(stream, Http2Code.REFUSED_STREAM);
       return NOOP_OWNER;
     }

@@ -118,7 +118,6 @@ export class Proposals {
   readonly #outOfOrder = new Map<bigint, PendingProposal>();
   /** The error for new proposals, once stopped. */
   #stopReason: EtcdStatus | undefined;
-  #pausedUntilMs = 0;
 
   constructor(options: ProposalsOptions) {
     this.#options = options;
@@ -213,7 +212,6 @@ export class Proposals {
   takeQueued(term = 0): PendingProposal[] {
     const { clock, timeoutMs } = this.#options;
     const nowMs = clock.monotonicMs();
-    if (nowMs < this.#pausedUntilMs) return [];
     while (this.#gate.hasNext) {
       const pending = this.#gate.next(nowMs);
       const isLate = pending.deadlineMs - nowMs < timeoutMs * (1 - WAIT_FRACTION_MAX);
@@ -394,19 +392,6 @@ export class Proposals {
     const waitedMs = clock.monotonicMs() - (pending.deadlineMs - timeoutMs);
     if (waitedMs >= LOST_MS) this.#failedTotal += 1;
     this.settle(pending, undefined, CALL_CANCELED);
-  }
-
-  /** Keeps proposals from Raft for this long. */
-  pause(durationMs: number): void {
-    this.#pausedUntilMs = this.#options.clock.monotonicMs() + durationMs;
-  }
-
-  /** Call when this member was removed. Rejects the proposals that Raft does not have, and future ones. */
-  rejectUnproposed(): void {
-    this.#stopReason ??= EtcdErrors.noLeader;
-    for (const pending of [...this.#queue.splice(0), ...this.#gate.removeWhile(() => true)]) {
-      this.settle(pending, undefined, EtcdError.from(EtcdErrors.noLeader));
-    }
   }
 
   /** Rejects all pending proposals, whose outcome is unknown, and rejects future ones with `reason`. */

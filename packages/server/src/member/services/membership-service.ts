@@ -2,7 +2,6 @@
 import { EtcdError, EtcdErrors, Member as MemberMessage, sharesUrl } from "@kvorum/proto";
 import { MEMBER } from "../../auth/caller.ts";
 import type { Clock } from "../../env/env.ts";
-import { sleep } from "../../env/sleep.ts";
 import { type CallState, checkNotCanceled } from "../../lib/call-state.ts";
 import { checkSupport, supports } from "../../lib/capabilities.ts";
 import type { Cluster } from "../../membership/cluster.ts";
@@ -29,9 +28,6 @@ import type { ClusterRules } from "../cluster-rules.ts";
 const READY_FRACTION = 0.9;
 /** Every change of the invitations rewrites the recorded names too. This length admits any host name. */
 const NAME_LENGTH_MAX = 255;
-/** If a removal does not follow its preparation within this many election timeouts, the member proposes again. */
-const REMOVAL_PAUSE_TIMEOUTS = 3;
-const IN_FLIGHT_POLL_MS = 10;
 
 export interface NewMember {
   readonly peerURLs: readonly string[];
@@ -58,8 +54,6 @@ export interface MembershipServiceOptions {
   readonly transport: Transport;
   readonly guard: ReconfigurationGuard;
   readonly releases: Pick<ReleaseTracker, "list">;
-  readonly localId: bigint;
-  readonly electionTimeoutMs: number;
   readonly learnersMax: number;
   readonly rules: ClusterRules;
 }
@@ -153,24 +147,7 @@ export class MembershipService implements ClusterInterface {
   }
 
   async memberRemove(id: bigint): Promise<MemberMessage[]> {
-    const { clock, transport, localId, electionTimeoutMs } = this.#options;
-    const isServing = !isPlainLearner(this.checkRemove(id));
-    if (isServing && (id === localId || transport.activeSince(id) !== undefined)) {
-      const prepared = (id === localId ? this : transport.peer(id))?.prepareRemoval?.();
-      // A broken member must be removable too.
-      await Promise.race([prepared?.catch(() => undefined), sleep(clock, electionTimeoutMs)]);
-    }
     return this.#change("ConfChangeRemoveNode", this.checkRemove(id), false);
-  }
-
-  /** A member receives no entries after its removal, so it would never learn the outcome of writes that follow it. */
-  async prepareRemoval(): Promise<void> {
-    const { clock, proposals, electionTimeoutMs } = this.#options;
-    proposals.pause(REMOVAL_PAUSE_TIMEOUTS * electionTimeoutMs);
-    const deadlineMs = clock.monotonicMs() + electionTimeoutMs;
-    while (proposals.listProposedBefore(Infinity).length > 0 && clock.monotonicMs() < deadlineMs) {
-      await sleep(clock, IN_FLIGHT_POLL_MS);
-    }
   }
 
   /** Records the name of a member that has not started. Does nothing if the cluster cannot store the name. */

@@ -47,7 +47,7 @@ interface PeerServiceMember {
   readonly leaderId: bigint;
   readonly isLeader: boolean;
   readonly core: Pick<MemberCore, "driver" | "failover" | "snapshots" | "transport">;
-  readonly membership: Pick<MembershipService, "promoteAsLeader" | "prepareRemoval">;
+  readonly membership: Pick<MembershipService, "promoteAsLeader">;
   readonly leases: Pick<LeaseService, "renewAsLeader" | "timeToLiveAsLeader">;
   readonly lastBackup: Pick<LastBackup, "record">;
   readonly maintenance: Pick<MaintenanceService, "hashKV">;
@@ -156,10 +156,6 @@ export class PeerService implements PeerHandler {
   isRemoved(id: bigint): boolean {
     const { state, hooks } = this.#options;
     return state.cluster.isRemoved(id) || hooks.isExcluded(id);
-  }
-
-  prepareRemoval(): Promise<void> {
-    return this.#options.member().membership.prepareRemoval();
   }
 
   removedFromCluster(reporterId: bigint, isFinal = false): void {
