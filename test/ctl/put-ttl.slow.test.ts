@@ -1,59 +1,23 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { connect as dial, constants, createServer } from "node:http2";
-import type { AddressInfo } from "node:net";
 import { test, type TestContext } from "node:test";
 import { connect, sharedCluster, text } from "../client/connect.ts";
+import { type Decide, failNext, startFaultProxy } from "../failover/fault-proxy.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { inProcess } from "./in-process.ts";
 
 const getCluster = sharedCluster({ size: 1 });
 
-type Fault = "lose request" | "lose response" | undefined;
-
-/** Starts a gRPC proxy that asks `decide` about each call. */
-async function startProxy(
-  t: TestContext,
-  url: string,
-  decide: (method: string) => Fault,
-): Promise<string> {
-  const member = dial(url);
-  const proxy = createServer().on("stream", (stream, headers) => {
-    const fault = decide(headers[":path"]!.split("/").at(-1)!);
-    const disconnect = () => stream.session?.destroy();
-    stream.on("error", () => undefined);
-    if (fault === "lose request") return disconnect();
-    const call = stream.pipe(member.request(headers)).on("error", disconnect);
-    let trailers = {};
-    call.on("trailers", (received) => (trailers = received));
-    stream.on("wantTrailers", () => stream.sendTrailers(trailers));
-    return void call.on("response", (response, flags) => {
-      if (fault === "lose response" || stream.destroyed) return disconnect();
-      const endStream = (flags & constants.NGHTTP2_FLAG_END_STREAM) !== 0;
-      stream.respond(response, { endStream, waitForTrailers: !endStream });
-      return void call.pipe(stream);
-    });
-  });
-  t.after(() => {
-    member.destroy();
-    proxy.close();
-  });
-  await once(proxy.listen(0, "127.0.0.1"), "listening");
-  return `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
-}
-
 /** The key `k` starts with the value "old", and there are no leases. */
-async function setUp(t: TestContext, decide?: (method: string) => Fault) {
+async function setUp(t: TestContext, decide?: Decide, hasIds = false) {
   const cluster = await getCluster();
   const client = connect(t, cluster);
   for (const { ID } of (await client.lease.leases()).leases) await client.lease.revoke(ID);
   await client.kv.put({ key: "k", value: "old" });
   const state = async (): Promise<string> =>
     `${text((await client.kv.get("k"))?.value)}, ${(await client.lease.leases()).leases.length} leases`;
-  const endpoint = decide
-    ? await startProxy(t, cluster.member(0).clientUrl, decide)
-    : cluster.endpoints;
-  return { ...inProcess(endpoint), state };
+  const proxy = decide && (await startFaultProxy(t, cluster.member(0).clientUrl, decide));
+  if (proxy) proxy.dropsMetadata = !hasIds;
+  return { ...inProcess(proxy?.endpoint ?? cluster.endpoints), state };
 }
 
 test("the key expires with its lease", async (t) => {
@@ -96,6 +60,14 @@ for (const [methods, fault, code, output, expected] of [
     const result = await ctl("put k new --ttl 1h --prev-kv --command-timeout 2s");
     assert.match(result.stdout + result.stderr, output);
     assert.deepEqual([result.code, await state()], [code, expected], result.stderr);
+  });
+}
+
+for (const method of ["LeaseGrant", "Put"]) {
+  test(`with write IDs, a lost ${method} is resent`, async (t) => {
+    const { out, state } = await setUp(t, failNext(method, "lose request", "lose response"), true);
+    assert.equal(await out("put k new --ttl 1h --prev-kv"), "OK\nk\nold\n");
+    assert.equal(await state(), "new, 1 leases");
   });
 }
 

@@ -15,6 +15,7 @@ import { startLinkRelay } from "../harness/link-relay.ts";
 import { minimalEnv, runCommand } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { waitFor, waitForMore } from "../harness/wait-for.ts";
+import { failNext, startFaultProxy } from "./fault-proxy.ts";
 import { Scene } from "./scene.ts";
 
 const getCluster = sharedCluster({ size: 1 });
@@ -132,11 +133,24 @@ async function loseResponses(t: TestContext, port: number): Promise<string> {
   return `127.0.0.1:${(relay.address() as AddressInfo).port}`;
 }
 
-test("after a lost response, put says that the outcome is unknown, and member add finds it out", async (t) => {
+test("after one lost response, a command prints its original result", async (t) => {
+  const { clientUrl } = (await getCluster()).member(0);
+  for (const [method, line, output] of [
+    ["Put", "put lost v --prev-kv", "OK\n"],
+    ["DeleteRange", "del lost --prev-kv", "1\nlost\nv\n"],
+    ["UserAdd", "user add lost:secret", "User lost created\n"],
+    ["UserDelete", "user delete lost", "User lost deleted\n"],
+  ] as const) {
+    const { endpoint } = await startFaultProxy(t, clientUrl, failNext(method, "lose response"));
+    assert.equal(await kvorumctl(endpoint).out(...line.split(" ")), output);
+  }
+});
+
+test("if every response is lost, put says that the outcome is unknown, and member add finds it out", async (t) => {
   const cluster = await startCluster(t, { size: 1 });
   const endpoint = await loseResponses(t, cluster.member(0).clientPort);
   const ctl = kvorumctl(endpoint);
-  const { code, stderr } = await ctl.run(["put", "k", "lost"]);
+  const { code, stderr } = await ctl.run(["put", "k", "lost", "--command-timeout=2s"]);
   assert.equal(code, 1);
   assert.match(
     stderr,

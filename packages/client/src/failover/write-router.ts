@@ -3,7 +3,7 @@ import { EtcdError, EtcdErrors, GrpcCode, WRITE_APPLIED } from "@kvorum/proto";
 import type { CallScope } from "../transport/call-scope.ts";
 import type { Connection } from "../transport/connection.ts";
 import type { CallOptions } from "../transport/options.ts";
-import { isEndpointFailure, mayBeApplied } from "./classify-failure.ts";
+import { isEndpointFailure, isProxyFailure, mayBeApplied } from "./classify-failure.ts";
 import { queryPosition } from "./query-position.ts";
 import { type Demand, ELECTION_WAIT_MS, type Route, type Router } from "./router.ts";
 import type { WriteAttempts } from "./write-attempts.ts";
@@ -156,7 +156,10 @@ export class WriteRouter {
       });
     } catch (error) {
       const isTimeout = error instanceof EtcdError && error.code === GrpcCode.DeadlineExceeded;
-      const canWait = expectsResponse() || (isTimeout && wait.isExpired);
+      const canWait =
+        expectsResponse() ||
+        (isTimeout && wait.isExpired) ||
+        (error instanceof EtcdError && isProxyFailure(error));
       if (!canWait || scope.isExpired || scope.isAborted) throw error;
       await wait.sleep(POLL_MS);
       return undefined;

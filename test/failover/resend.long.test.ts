@@ -1,0 +1,182 @@
+/** Tests the resending of writes while real members are frozen, killed or slow, and with servers that take no write IDs. */
+import assert from "node:assert/strict";
+import { test, type TestContext } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { type Client, isOutcomeUnknown } from "@kvorum/client";
+import { EtcdErrors } from "@kvorum/proto";
+import { connect, startCluster } from "../client/connect.ts";
+import { Cluster } from "../harness/cluster.ts";
+import { goTools } from "../harness/go-tools.ts";
+import { startLinkRelay } from "../harness/link-relay.ts";
+import type { Member } from "../harness/member.ts";
+import { waitFor } from "../harness/wait-for.ts";
+import { releasedBuild } from "../upgrade/released-build.ts";
+import { RELEASES } from "../upgrade/releases.ts";
+import { failNext, startFaultProxy } from "./fault-proxy.ts";
+
+/** No timeout and no ping ends a write. */
+const UNLIMITED = { commandTimeoutMs: 0, keepaliveTimeMs: 0 };
+
+async function findFollower(cluster: Cluster): Promise<Member> {
+  const leader = await cluster.leader();
+  return cluster.members.find((member) => member !== leader)!;
+}
+
+/** Returns a client whose next write goes to `first`. */
+async function connectTo(t: TestContext, cluster: Cluster, first: string): Promise<Client> {
+  const endpoints = [...new Set([first, ...cluster.endpoints.split(",")])];
+  const client = connect(t, cluster, { ...UNLIMITED, endpoints, balancing: "ordered" });
+  await client.kv.get("k", { endpoint: first });
+  return client;
+}
+
+async function sumMetric({ members }: Cluster, pattern: RegExp): Promise<number> {
+  const pages = members.map(async ({ clientUrl }) => (await fetch(`${clientUrl}/metrics`)).text());
+  const lines = (await Promise.all(pages)).flatMap((page) => page.split("\n"));
+  return lines.reduce(
+    (sum, line) => sum + (pattern.test(line) ? Number(line.split(" ").at(-1)) : 0),
+    0,
+  );
+}
+
+const countPuts = (cluster: Cluster) =>
+  sumMetric(cluster, /^grpc_server_started_total\{grpc_method="Put"/);
+
+async function startWithIds(t: TestContext, size: number): Promise<Cluster> {
+  const cluster = await startCluster(t, { size });
+  await waitFor(
+    async () => (await sumMetric(cluster, /^kvorum_write_ids_enabled /)) === size,
+    "an epoch",
+  );
+  return cluster;
+}
+
+/** Puts a key from concurrent writers, and checks that each put was applied once. */
+async function putAll(
+  { kv }: Client,
+  key: string,
+  writers: number,
+  rounds = 1,
+  bytes = 0,
+): Promise<void> {
+  const write = async (): Promise<void> => {
+    for (let round = 0; round < rounds; round++) await kv.put({ key, value: Buffer.alloc(bytes) });
+  };
+  await Promise.all(Array.from({ length: writers }, write));
+  assert.equal((await kv.range({ key, keysOnly: true })).kvs[0]?.version, writers * rounds);
+}
+
+test("small and large writes leave a frozen follower and a frozen leader", async (t) => {
+  const cluster = await startWithIds(t, 3);
+  for (const member of [await findFollower(cluster), await cluster.leader()]) {
+    const client = await connectTo(t, cluster, member.endpoint);
+    member.pause();
+    await Promise.all([
+      putAll(client, member.name, 100),
+      putAll(client, `large ${member.name}`, 2, 1, 1e6),
+    ]);
+    member.resume();
+    await client.kv.put({ key: "other" }, { endpoint: member.endpoint });
+    assert.equal((await client.kv.get(member.name))?.version, 100);
+  }
+});
+
+test("a write survives the restart of the only member, but fails if that stays down", async (t) => {
+  const cluster = await startWithIds(t, 1);
+  const member = cluster.member(0);
+  const client = await connectTo(t, cluster, member.endpoint);
+  member.pause();
+  await Promise.all([
+    putAll(client, "k", 10),
+    sleep(100)
+      .then(() => member.kill())
+      .then(() => member.start()),
+  ]);
+  member.pause();
+  await Promise.all([
+    assert.rejects(client.kv.put({ key: "k" }), isOutcomeUnknown),
+    sleep(100).then(() => member.kill()),
+  ]);
+});
+
+test("an overloaded, paused or distant cluster gets few hedges", async (t) => {
+  const cluster = await startWithIds(t, 3);
+  const relays = await Promise.all(
+    cluster.members.map(({ clientPort: port }) =>
+      startLinkRelay({ host: "127.0.0.1", port }, { roundTripMs: 300 }),
+    ),
+  );
+  t.after(() => Promise.all(relays.map((relay) => relay.close())));
+  const near = connect(t, cluster, UNLIMITED);
+  const far = connect(t, cluster, { endpoints: relays.map(({ port }) => `127.0.0.1:${port}`) });
+  const expectFew = async (
+    client: Client,
+    name: string,
+    writers: number,
+    during?: () => Promise<void>,
+  ): Promise<void> => {
+    const before = await countPuts(cluster);
+    await Promise.all([during?.(), putAll(client, name, writers, 10)]);
+    const extra = (await countPuts(cluster)) - before - writers * 10;
+    t.diagnostic(`${name}: ${extra} further attempts for ${writers * 10} puts`);
+    assert.ok(extra <= writers / 2, `${name}: ${extra}`);
+  };
+  await expectFew(far, "distant", 50);
+  await expectFew(near, "overloaded", 1000);
+  await putAll(near, "idle", 1, 200);
+  await expectFew(near, "paused", 200, async () => {
+    for (const member of cluster.members) member.pause();
+    await sleep(600);
+    for (const member of cluster.members) member.resume();
+  });
+});
+
+for (const dropsMetadata of [false, true]) {
+  test(`a slow upload ${dropsMetadata ? "without" : "with"} an ID is neither repeated nor abandoned`, async (t) => {
+    const cluster = await startWithIds(t, 1);
+    const proxy = await startFaultProxy(t, cluster.member(0).clientUrl);
+    proxy.dropsMetadata = dropsMetadata;
+    const port = Number(proxy.endpoint.split(":")[1]);
+    const relay = await startLinkRelay(
+      { host: "127.0.0.1", port },
+      { roundTripMs: 50, bitsPerSecond: 5e5 },
+    );
+    t.after(() => relay.close());
+    await putAll(await connectTo(t, cluster, `127.0.0.1:${relay.port}`), "k", 1, 1, 5e5);
+    assert.equal(await countPuts(cluster), 1);
+  });
+}
+
+for (const [name, oldMembers] of [
+  ["etcd", 0],
+  ["0.6.0", 3],
+  ["a mixed cluster", 1],
+] as const) {
+  test(`${name} gets no resend, and a write does not wait for a frozen member`, async (t) => {
+    const build = await releasedBuild(RELEASES.find(({ version }) => version === "0.6.0")!);
+    if (build.skip !== false) return t.skip(build.skip);
+    const skip = name === "etcd" && (await goTools("etcd")).skip;
+    if (skip !== false) return t.skip(skip);
+    const cluster = await Cluster.create({ size: 3, kind: name === "etcd" ? name : "kvorum" });
+    t.after(() => cluster.dispose());
+    for (const member of cluster.members.slice(0, oldMembers)) member.command = build.command;
+    await cluster.startAll();
+    const proxy = await startFaultProxy(
+      t,
+      cluster.member(2).clientUrl,
+      failNext("Put", "lose response"),
+    );
+    const proxied = await connectTo(t, cluster, proxy.endpoint);
+    await assert.rejects(proxied.kv.put({ key: "k" }), isOutcomeUnknown);
+    assert.equal((await proxied.kv.get("k"))?.version, 1);
+
+    const follower = await findFollower(cluster);
+    const { kv } = await connectTo(t, cluster, follower.endpoint);
+    follower.pause();
+    await assert.rejects(kv.put({ key: "k" }), {
+      ...EtcdErrors.contextDeadlineExceeded,
+      isOutcomeUnknown: true,
+    });
+    assert.equal((await kv.put({ key: "k", prevKv: true })).prevKv?.version, 1);
+  });
+}
