@@ -13,7 +13,7 @@ import {
   WRITE_ID_EXPIRED,
   WRITE_ID_METADATA,
 } from "@kvorum/proto";
-import { connect, startCluster } from "../client/connect.ts";
+import { connect, startCluster, text } from "../client/connect.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { type Decide, failNext, startFaultProxy } from "./fault-proxy.ts";
 
@@ -71,7 +71,28 @@ describe("with proof", { concurrency: 4 }, () => {
     });
   }
 
-  test("so is a repeatable put", async (t) => {
+  test("a resend is not affected by a change of the caller's buffer", async (t) => {
+    const value = Buffer.alloc(10_000, "a");
+    const { client, key, expect } = await setUp(t, failNext("Put", "lose response"));
+    const put = client.kv.put({ key, value });
+    const timer = setInterval(() => value.write(randomUUID()), 1);
+    await put.finally(() => clearInterval(timer));
+    await expect(1);
+    assert.match(text((await direct.kv.get(key))?.value), /^a+$/);
+  });
+
+  test("concurrent puts keep their order through the first query and an expired position", async (t) => {
+    const expiries = Array.from({ length: 20 }, () => WRITE_ID_EXPIRED);
+    const { client, key } = await setUp(t, failNext("Put", ...expiries));
+    const responses = await Promise.all(expiries.map(() => client.kv.put({ key })));
+    const revisions = responses.map(({ header }) => header!.revision);
+    assert.deepEqual(
+      revisions,
+      revisions.toSorted((a, b) => a - b),
+    );
+  });
+
+  test("a repeatable put is applied once", async (t) => {
     const { put, expect } = await setUp(t, failNext("Put", "lose response"));
     await put({ retry: "repeatable" });
     await expect(1);

@@ -7,6 +7,8 @@ import { setMaxListeners } from "node:events";
 import type { Metadata } from "@grpc/grpc-js";
 import {
   Election,
+  EtcdError,
+  GrpcCode,
   isMutation,
   Lock,
   type MemberListRequest,
@@ -127,6 +129,7 @@ export class Invoker {
     const { path } = method;
     const isWrite = isMutation(path, message as object);
     const renewalMs = options.renewsTimeout === true && !isWrite ? options.timeoutMs : undefined;
+    const encoded = isWrite ? encodeOnce(method, message) : method;
     const { onMembers } = this.#options;
     const listsMembers =
       onMembers !== undefined &&
@@ -146,10 +149,10 @@ export class Invoker {
       isOpenEnded: path === Lock.lock.path || path === Election.campaign.path,
       options,
       check,
-      requestBytes: () => method.requestType.encode(message).length,
+      requestBytes: () => encoded.requestType.encode(message).length,
       send: (connection, metadata, scope) =>
         connection.unary(
-          method,
+          encoded,
           message,
           { ...metadata, extra: headers?.request },
           { scope, renewalMs, onHeaders: headers?.onResponse },
@@ -214,6 +217,22 @@ export class Invoker {
     handler: StreamHandler<Request, Response>,
   ): ResumingStream<Request, Response> {
     return new ResumingStream(this.#router, method, options, handler);
+  }
+}
+
+/** The caller may reuse its buffers, and the cluster would take an attempt with other bytes for another write. */
+function encodeOnce<Request, Response>(
+  method: MethodDefinition<Request, Response>,
+  message: Request,
+): MethodDefinition<Request, Response> {
+  try {
+    const bytes = method.requestType.encode(message);
+    return { ...method, requestType: { ...method.requestType, encode: () => bytes } };
+  } catch (cause) {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    throw new EtcdError(GrpcCode.Internal, `Request message serialization failure: ${reason}`, {
+      cause,
+    });
   }
 }
 

@@ -208,6 +208,8 @@ export class RetryingCall<Result> {
         if (hedging?.isLast() === false) throw error;
         if (!canRetry && !isRecorded(error)) await this.#writeRouter?.waitForResponses(scope);
         if (!canRetry || isExhausted) throw error;
+        // A backoff with jitter would reorder the concurrent writes whose position has expired.
+        if (write?.id && isIdRefused(write, error)) continue;
       }
       // As in clientv3, there is a backoff only after a quorum of the endpoints has been tried.
       const rounds = count / quorumSize(this.#router.endpoints.names.length);

@@ -1,5 +1,5 @@
 /** Decides when a write in flight is hedged, or is abandoned because it cannot be resent. */
-import { Cluster, EtcdError, EtcdErrors } from "@kvorum/proto";
+import { Cluster, EtcdError, EtcdErrors, Health, PROBE_SERVICE } from "@kvorum/proto";
 import { CallScope } from "../transport/call-scope.ts";
 import type { Connection } from "../transport/connection.ts";
 import { ConnectionPool } from "../transport/connection-pool.ts";
@@ -77,7 +77,10 @@ export class WriteMonitor {
     try {
       await pool.load();
       const fresh = pool.get(connection.endpoint.text);
-      await fresh.unary(Cluster.memberList, { linearizable: false }, metadata, { scope });
+      // The new connection may lead to another cluster, so it gets no token. grpc-proxy answers health checks itself.
+      const { token, ...anonymous } = metadata;
+      if (token) await fresh.unary(Health.check, { service: PROBE_SERVICE }, anonymous, { scope });
+      else await fresh.unary(Cluster.memberList, { linearizable: false }, anonymous, { scope });
       return false;
     } catch (error) {
       return isEndpointFailure(toEtcdError(error));

@@ -46,7 +46,8 @@ export class WriteRouter {
    */
   toReported(error: EtcdError): EtcdError {
     const { attempts, isRepeatable } = this.#write;
-    if (isRepeatable || !attempts.isOutcomeUnknown || error === this.#cause) return error;
+    if (isRepeatable || !attempts.isDeduplicated) return error;
+    if (!attempts.isOutcomeUnknown || error === this.#cause) return error;
     const isTimeout = error.code === GrpcCode.DeadlineExceeded;
     if (!isTimeout && (mayBeApplied(error, 0) || error.message.startsWith(WRITE_APPLIED)))
       return error;
@@ -66,7 +67,7 @@ export class WriteRouter {
     this.#excluded.delete(connection);
     if (this.#latest === connection) this.#latest = undefined;
     this.#firstFailedAt = Math.min(this.#firstFailedAt, performance.now());
-    if (isUncertain) this.#cause ??= error;
+    if (mayBeApplied(error, 0)) this.#cause ??= error;
     if (isUncertain || isEndpointFailure(error)) this.#validAfter = performance.now();
   }
 

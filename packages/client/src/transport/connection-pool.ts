@@ -28,6 +28,7 @@ export class ConnectionPool {
   readonly #options: TransportOptions;
   readonly #connections = new Map<string, Connection>();
   #grpc: GrpcJs | undefined;
+  #loading: Promise<GrpcJs> | undefined;
 
   constructor(options: TransportOptions) {
     this.#options = options;
@@ -35,7 +36,8 @@ export class ConnectionPool {
 
   /** Must precede `get`. */
   async load(): Promise<void> {
-    this.#grpc ??= await loadGrpcJs();
+    // Separate imports may finish in any order, which would reorder the first calls.
+    this.#grpc ??= await (this.#loading ??= loadGrpcJs());
   }
 
   get(text: string): Connection {

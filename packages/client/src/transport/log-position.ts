@@ -18,6 +18,7 @@ export class LogPosition {
   /** A query in flight, which concurrent writes share. It resolves to its error, if any. */
   query: Promise<EtcdError | undefined> | undefined;
   #index = 0;
+  #endQuery: ((error: undefined) => void) | undefined;
 
   /** Records the response to a query. */
   update(header: unknown, clusterId?: unknown): void {
@@ -30,6 +31,8 @@ export class LogPosition {
       [this.value, this.epoch, this.#index] = [value, epoch, index];
     if (typeof clusterId === "string") this.clusterId = clusterId;
     this.confirmedAt = this.updatedAt = performance.now();
+    // Later writes would otherwise overtake those that wait for the query.
+    this.#endQuery?.(undefined);
   }
 
   /** An attempt with an ID cannot name its cluster, so the client compares the one that has issued the position. */
@@ -50,7 +53,8 @@ export class LogPosition {
   }
 
   share(query: Promise<EtcdError | undefined>): Promise<EtcdError | undefined> {
-    const shared = query.finally(() => {
+    const updated = new Promise<undefined>((resolve) => (this.#endQuery = resolve));
+    const shared = Promise.race([query, updated]).finally(() => {
       if (this.query === shared) this.query = undefined;
     });
     return (this.query = shared);
