@@ -1,5 +1,5 @@
 /** Adds writes with IDs, small result tables and rollbacks to a run, and checks that deduplication recovers. */
-import { AlarmType, toRangeRequest } from "@kvorum/proto";
+import { AlarmRequest_AlarmAction, AlarmType, toRangeRequest } from "@kvorum/proto";
 import { Violation } from "../commit-record.ts";
 import { RELEASE_WITHOUT_WRITE_IDS } from "../older-release.ts";
 import type { SimMember } from "../sim-member.ts";
@@ -15,18 +15,20 @@ const TABLE_BYTES = [600, 2_000, 2 ** 20];
 const RECOVERY_MS = 30_000;
 const RETRY_MS = 500;
 
-/** A lost member can neither publish its upgrade nor clear its alarm, so an operator would have to remove it. */
+/** A lost member cannot publish its upgrade, so an operator would have to remove it. */
 function isBlockedByLostMember({ member }: SimMember, healthy: readonly SimMember[]): boolean {
   if (member?.isLeader !== true || !healthy.every(({ isReady }) => isReady)) return false;
-  const { cluster, alarms } = member.core.state;
-  const blocking = [
-    ...cluster
-      .members()
-      .filter(({ release }) => release === RELEASE_WITHOUT_WRITE_IDS)
-      .map(({ id }) => id),
-    ...alarms.list(AlarmType.NOSPACE).map(({ memberID }) => memberID),
-  ];
-  return blocking.some((id) => !healthy.some(({ api }) => api?.id === id));
+  return member.core.members.some(
+    ({ id, release }) =>
+      release === RELEASE_WITHOUT_WRITE_IDS && !healthy.some(({ api }) => api?.id === id),
+  );
+}
+
+/** An alarm stays if its member is lost, or has restarted before the entry that raises it reached its log. */
+async function disarm({ api, member }: SimMember): Promise<void> {
+  for (const alarm of member!.core.state.alarms.list(AlarmType.NOSPACE)) {
+    await api!.alarm({ ...alarm, action: AlarmRequest_AlarmAction.DEACTIVATE });
+  }
 }
 
 export class WriteIdLoad {
@@ -86,6 +88,7 @@ export class WriteIdLoad {
     const endpoints = clients.endpoints.filter((member) => members.includes(member));
     for (const [number, machine] of endpoints.entries()) {
       await machine.api!.range(toRangeRequest({ key: "plain" }));
+      await disarm(machine);
       const position = machine.api!.getLogPosition();
       if (position === undefined) return `${machine.name} has no epoch`;
       const write = clients.createWrite(position, this.#parts.users[0]!, createPlainPut);
