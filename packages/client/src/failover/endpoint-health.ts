@@ -29,6 +29,8 @@ export interface HealthOptions {
   readonly guard?: TransportOptions["guard"];
   /** How long a probe may take before the endpoint counts as unresponsive. */
   readonly probeLimitMs: () => number;
+  /** The guard checks endpoints, so its approval does not cover a further connection to one. */
+  readonly isSpare?: boolean;
   readonly expectedId: () => bigint | undefined;
   /** `isAnotherMember` means that a different member has responded on this connection before. */
   readonly onReport: (report: MemberReport, isAnotherMember: boolean) => void;
@@ -77,7 +79,8 @@ export class EndpointHealth {
   constructor(connection: Connection, options: HealthOptions) {
     this.connection = connection;
     this.#options = options;
-    this.#probe = new MemberProbe(connection, options.tokens, options.guard);
+    const ownId = options.isSpare === true ? options.expectedId : undefined;
+    this.#probe = new MemberProbe(connection, options.tokens, options.guard, ownId);
     connection.onChange(() => this.#onConnectionChange());
   }
 

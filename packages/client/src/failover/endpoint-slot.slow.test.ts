@@ -155,6 +155,17 @@ describe("a balancer", { concurrency: true }, () => {
     });
   }
 
+  test("a spare connection to another cluster gets no token", async (t) => {
+    const [bad, other, good] = await startMembers(t);
+    other.clusterId = 9n;
+    const authToken = () => Promise.resolve("secret");
+    const client = open(t, [await listen(t, balancer(bad, other, good))], { authToken });
+    await client.kv.range({});
+    bad.state = "leaderless";
+    assert.equal((await client.kv.range({})).header?.memberId, 3n);
+    assert.deepEqual([other.hasSeenToken, good.hasSeenToken], [false, true]);
+  });
+
   test("a first write leaves a proxy without a backend", async (t) => {
     const [member] = await startMembers(t);
     const proxy = await listen(t, failingProxy(502));

@@ -86,9 +86,10 @@ export class EndpointSlot {
     this.#closeSpare();
   }
 
-  #track(connection: Connection): EndpointHealth {
+  #track(connection: Connection, isSpare = false): EndpointHealth {
     return new EndpointHealth(connection, {
       ...this.#options,
+      isSpare,
       onReport: (...report) => this.backends.record(connection, ...report),
       onChange: () => {
         this.#options.onChange();
@@ -155,7 +156,7 @@ export class EndpointSlot {
       failed: search.dials === 1 ? this.#current.connection.remoteAddress : undefined,
       onResolved: (addresses) => this.backends.setAddresses(addresses),
     });
-    this.#spare = this.#track(connection);
+    this.#spare = this.#track(connection, true);
     connection.connect();
   }
 

@@ -115,8 +115,18 @@ export class MemberProbe {
   /** A token with which the member list was denied. Sending it again would fill the audit log. */
   #deniedToken: Token | undefined;
   #isRangeDenied = false;
+  readonly #ownId: (() => bigint | undefined) | undefined;
+  /** The cluster ID of each HTTP/2 connection, keyed by its position. */
+  readonly #anonymousIds = new WeakMap<object, bigint>();
 
-  constructor(connection: Connection, tokens: TokenCache, guard?: TransportOptions["guard"]) {
+  /** With `ownId`, the token goes only to a connection that has not reported another cluster. */
+  constructor(
+    connection: Connection,
+    tokens: TokenCache,
+    guard?: TransportOptions["guard"],
+    ownId?: () => bigint | undefined,
+  ) {
+    this.#ownId = ownId;
     this.#guard = guard;
     this.#connection = connection;
     this.#tokens = tokens;
@@ -175,6 +185,16 @@ export class MemberProbe {
     }
   }
 
+  async #isForeign(scope: CallScope): Promise<boolean> {
+    const ownId = this.#ownId?.();
+    if (ownId === undefined) return false;
+    const { position } = this.#connection;
+    const id =
+      this.#anonymousIds.get(position) ?? (await readIds(this.#connection, scope)).clusterId;
+    this.#anonymousIds.set(position, id);
+    return id !== 0n && id !== ownId;
+  }
+
   /** The guard may know that the endpoint belongs to another cluster. */
   async #maySendToken(linearizable: boolean): Promise<boolean> {
     try {
@@ -195,6 +215,7 @@ export class MemberProbe {
     const token = this.#tokens.current;
     if (token === undefined || token === this.#deniedToken) return undefined;
     if (token.value !== undefined && !(await this.#maySendToken(linearizable))) return undefined;
+    if (token.value !== undefined && (await this.#isForeign(scope))) return undefined;
     try {
       const { header, members } = await this.#connection.unary(
         Cluster.memberList,

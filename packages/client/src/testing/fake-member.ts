@@ -14,6 +14,7 @@ export class FakeMember {
   state: "healthy" | "leaderless" | "frozen" | "stalled" | "lagging" | "learner" = "healthy";
   clusterId = 7n;
   puts = 0;
+  hasSeenToken = false;
   /** The status with which it responds after applying a write. */
   lostResponse: EtcdStatus | undefined;
   /** The status with which it rejects every unary call. */
@@ -72,6 +73,7 @@ export class FakeMember {
 
   async #admit(name: string, metadata: Metadata, isLocal: boolean): Promise<void> {
     this.calls.push(name);
+    this.hasSeenToken ||= metadata.get("token").length > 0;
     if (this.rejection) throw toStatus(this.rejection);
     if (this.state === "frozen" || (this.state === "stalled" && name === "Range")) await never;
     if (this.state === "learner") throw toStatus(EtcdErrors.notSupportedForLearner);
