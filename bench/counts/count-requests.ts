@@ -1,13 +1,19 @@
 /** Counts what three members with mTLS and auth do for a request. Unlike times, the counts hardly depend on the host. */
+import { createRequire } from "node:module";
 import { connect as connectSocket } from "node:net";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { type Client, compare, getOp, putOp } from "@kvorum/client";
+import { CLUSTER_ID_METADATA, WRITE_ID_METADATA } from "@kvorum/proto";
 import { makeTempDir } from "../../test/harness/cleanup.ts";
 import { connect, deploy } from "../../test/soak/deployment.ts";
 import { findMember } from "../target.ts";
+
+interface GrpcJs {
+  readonly Metadata: { readonly prototype: { toHttp2Headers: () => Record<string, unknown> } };
+}
 
 interface Reading {
   readonly turns: number;
@@ -36,6 +42,8 @@ export interface Workload {
   readonly batch: number;
   /** The time between batches. Without it, the speed of the host decides which messages are coalesced. */
   readonly pauseMs?: number;
+  /** Sends the requests as other clients do. */
+  readonly withoutWriteIds?: boolean;
 }
 
 export interface WorkloadCounts {
@@ -123,6 +131,23 @@ async function countWorkload(
   return rounds.toSorted((a, b) => a.counts.calls - b.counts.calls)[0]!;
 }
 
+/** The library has no option for this, so the metadata is removed from its HTTP/2 headers. */
+async function withoutWriteIds<T>(run: () => Promise<T>): Promise<T> {
+  const require = createRequire(import.meta.resolve("@kvorum/client"));
+  const { prototype } = (require("@grpc/grpc-js") as GrpcJs).Metadata;
+  const { toHttp2Headers } = prototype;
+  prototype.toHttp2Headers = function (this: unknown) {
+    const headers = toHttp2Headers.call(this);
+    const { [WRITE_ID_METADATA]: id, [CLUSTER_ID_METADATA]: _attempt, ...others } = headers;
+    return id === undefined ? headers : others;
+  };
+  try {
+    return await run();
+  } finally {
+    prototype.toHttp2Headers = toHttp2Headers;
+  }
+}
+
 /** `launcher` is the command line of the build to count. */
 export async function countRequests(
   [node = "", ...launcher]: readonly string[],
@@ -147,7 +172,9 @@ export async function countRequests(
     }
     const results = [];
     for (const workload of workloads) {
-      results.push(await countWorkload(clients.get(workload.role)!, workload, read));
+      const client = clients.get(workload.role)!;
+      const count = () => countWorkload(client, workload, read);
+      results.push(await (workload.withoutWriteIds ? withoutWriteIds(count) : count()));
     }
     return results;
   } finally {

@@ -16,13 +16,20 @@ const BUDGETS = [
   { request: "txn", role: "follower", peerMessages: 7.5, syncs: 3.5, calls: 5900 },
   { request: "get", role: "follower", peerMessages: 2.5, syncs: 0.5, calls: 1200 },
   { request: "renewal", role: "leader", peerMessages: 4.5, syncs: 0.5, calls: 1750 },
+  { request: "put", role: "leader", peerMessages: 6.5, syncs: 3.5, calls: 5100, hasWriteId: true },
 ] as const;
 
 const skip = process.platform !== "linux" && "needs /proc";
 
 test("lone requests stay within their budgets", { skip, timeout: 240_000 }, async (t) => {
   const workloads = BUDGETS.map(
-    ({ request, role }): Workload => ({ request, role, batch: 1, pauseMs: 15 }),
+    ({ request, role, ...budget }): Workload => ({
+      request,
+      role,
+      batch: 1,
+      pauseMs: 15,
+      withoutWriteIds: !("hasWriteId" in budget),
+    }),
   );
   const results = await countRequests(launcher("kvorum"), workloads);
   for (const [index, budget] of BUDGETS.entries()) {
