@@ -44,7 +44,10 @@ export function balanceCalls(
   return listen(t, server);
 }
 
-export function balanceConnections(t: TestContext, members: readonly Member[]): Promise<string> {
+export function balanceConnections(
+  t: TestContext,
+  members: readonly Pick<Member, "clientPort">[],
+): Promise<string> {
   let turn = 0;
   const server = net.createServer((client) => {
     const member = net.connect(members[turn++ % members.length]!.clientPort, "127.0.0.1");

@@ -10,12 +10,13 @@ import { Cluster } from "../harness/cluster.ts";
 import { ClusterCertificates } from "../harness/cluster-certificates.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { startLinkRelay } from "../harness/link-relay.ts";
+import { skipWithoutNginx, spawnNginx } from "../harness/nginx.ts";
 import { Writer } from "../harness/writer.ts";
 import { findSkipReason, withCluster } from "../migration/mixed-cluster.ts";
 import { releasedBuild } from "../upgrade/released-build.ts";
 import { RELEASES } from "../upgrade/releases.ts";
 
-const nginxSkip = spawnSync("nginx", ["-v"]).status !== 0 && "nginx is not installed";
+const nginxSkip = skipWithoutNginx();
 const haproxySkip = spawnSync("haproxy", ["-v"]).status !== 0 && "HAProxy is not installed";
 
 /** Makes the members advertise these ports in place of their own. */
@@ -34,22 +35,13 @@ async function startNginx(
   directives = "",
   tls = "",
 ): Promise<void> {
-  const dir = makeTempDir("nginx");
   const ports = await freePorts(cluster.members.length);
   const servers = cluster.members.map(
     ({ flags }, i) =>
       `server { listen 127.0.0.1:${ports[i]} ${tls && "ssl"}; ${tls}
         location / { proxy_pass ${flags["listen-peer-urls"]}; ${directives} } }`,
   );
-  const paths = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(
-    (name) => `${name}_temp_path tmp;`,
-  );
-  const http = ["access_log off; client_max_body_size 0;", ...paths, ...servers].join("\n");
-  const config = `daemon off; master_process off; pid pid; events {} http { ${http} }`;
-  writeFileSync(join(dir, "nginx.conf"), config);
-  const nginx = spawn("nginx", ["-p", dir, "-e", "log", "-c", "nginx.conf"], { stdio: "ignore" });
-  trackChild(nginx);
-  t.after(() => nginx.kill("SIGKILL"));
+  spawnNginx(t, servers);
   advertise(cluster, ports, tls ? "https" : "http");
 }
 

@@ -1,5 +1,5 @@
 // @minutes 20
-/** Each situation gets one kind of auth and one engine. `SEED=1` rotates them. */
+/** Each situation gets one kind of auth, one engine and one topology. `SEED=1` rotates them. */
 import { skipWithoutRocks } from "../../packages/server/src/storage/testing/rocks-available.ts";
 import { testEngine } from "../harness/server-kind.ts";
 import { SITUATIONS, testFailover } from "./matrix.ts";
@@ -8,5 +8,10 @@ import { rotate } from "./rotation.ts";
 for (const [index, situation] of SITUATIONS.entries()) {
   const setup = rotate(index, Number(process.env["SEED"] ?? 0));
   const engine = testEngine() ?? setup.engine;
-  testFailover(situation, setup.auth, { engine, skip: engine === "rocksdb" && skipWithoutRocks() });
+  testFailover(situation, setup.auth, {
+    engine,
+    topology: setup.topology,
+    command: setup.command,
+    skip: engine === "rocksdb" && skipWithoutRocks(),
+  });
 }

@@ -1,20 +1,25 @@
 /**
- * Crosses the commands, and the library's equivalents, with the state of one member and with the kinds of auth. That member
- * is always the first endpoint. Once the others have a leader, each command gets one try, with its default timeouts.
+ * Crosses the commands, and the library's equivalents, with the state of one member, the topology and the kind of auth.
+ * Clients begin with that member, and have kvorumctl's default timeouts. Writers, streams and one more command are running
+ * when it fails. Every command then runs once the others have a leader.
  */
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Client, Election, Mutex, prefixRange, toText } from "@kvorum/client";
-import { type BackgroundCommand, runInBackground } from "../ctl/background.ts";
-import type { Ctl } from "../harness/ctl.ts";
+import { type Client, putOp } from "@kvorum/client";
+import { commandWrites, libraryWrites, reportsUnknownOutcome } from "../harness/counter-writes.ts";
+import { CountingWriter } from "../harness/counting-writer.ts";
 import type { Member } from "../harness/member.ts";
 import type { ServerKind } from "../harness/server-kind.ts";
-import { PermanentError, waitFor } from "../harness/wait-for.ts";
+import { waitFor } from "../harness/wait-for.ts";
+import { addAndRemoveMember, type Command, COMMANDS, openStreams, put } from "./commands.ts";
 import { type AuthKind, Scene } from "./scene.ts";
+import { findSkipReason, type Topology } from "./topologies.ts";
 
 /** Longer than a command's timeout. */
 const LAG_MS = 6000;
+/** A stream has no timeout of its own. */
+const STREAM_LIMIT = { timeout: 45_000 };
 
 const STATES = {
   dead: (_scene, member) => member.kill(),
@@ -48,141 +53,133 @@ export const SITUATIONS: readonly Situation[] = (Object.keys(STATES) as Situatio
         ],
 );
 
-function printed(
-  command: BackgroundCommand,
-  isDone: (output: string) => boolean,
-): Promise<boolean> {
-  return waitFor(() => {
-    if (/Error|Warning/.test(command.errors())) throw new PermanentError(command.errors());
-    return isDone(command.output());
-  }, "a command's output");
-}
-
-async function runUntil(ctl: Ctl, text: string, ...args: string[]): Promise<number | null> {
-  const command = runInBackground(ctl, ...args);
-  await printed(command, (output) => output.includes(text));
-  return command.interrupt();
-}
-
-const NEW_PEER = "http://127.0.0.1:1";
-
-/** Each row has a command and its equivalent. `connect` returns a client that has not been used yet. */
-const COMMANDS: Record<string, (ctl: Ctl, connect: () => Client) => Promise<void>> = {
-  async put(ctl, connect) {
-    assert.equal(await ctl.out("put", "k/1", "one"), "OK\n");
-    await connect().kv.put({ key: "k/2", value: "two" });
-  },
-  async "get --prefix"(ctl, connect) {
-    assert.equal(await ctl.out("get", "--prefix", "k/", "--print-value-only"), "zero\none\ntwo\n");
-    const { kvs } = await connect().kv.range(prefixRange("k/"));
-    assert.deepEqual(
-      kvs.map(({ version }) => version),
-      [1, 1, 1],
-    );
-  },
-  async watch(ctl, connect) {
-    await runUntil(ctl, "two", "watch", "k/2", "--rev=1");
-    const { value } = await connect().watch({ key: "k/2", startRevision: 1 }).events().next();
-    assert.equal(toText(value?.kv?.value), "two");
-  },
-  async "lease grant and keep-alive"(ctl, connect) {
-    const [, id = ""] = (await ctl.out("lease", "grant", "60")).split(" ");
-    await runUntil(ctl, "keepalived with TTL(60)", "lease", "keep-alive", id);
-    const { ID } = await connect().lease.grant({ TTL: 60 });
-    assert.equal((await connect().lease.keepAlive(ID).next()).value?.TTL, 60);
-  },
-  async lock(ctl, connect) {
-    assert.equal(await ctl.out("lock", "new", "echo", "ran"), "ran\n");
-    assert.equal(await connect().withLock("new", () => Promise.resolve("ran")), "ran");
-  },
-  async elect(ctl, connect) {
-    assert.equal(await runUntil(ctl, "first", "elect", "chair", "first"), 0);
-    const election = new Election(await connect().session(), "chair");
-    await election.campaign("second");
-    assert.equal(toText((await election.leader())?.value), "second");
-  },
-  async "member add and remove"(ctl, connect) {
-    const added = await ctl.out("member", "add", "new", "--learner", `--peer-urls=${NEW_PEER}`);
-    assert.match(await ctl.out("member", "remove", added.split(/ +/)[1]!), /removed from/);
-    const { member } = await connect().cluster.memberAdd({
-      peerURLs: [`${NEW_PEER}0`],
-      isLearner: true,
-    });
-    const { members } = await connect().cluster.memberRemove(member!.ID);
-    assert.ok(members.every(({ name }) => name !== ""));
-  },
-};
-
-/** Opens watches, keep-alives and locks. The returned function checks that they have survived. */
-async function openStreams(ctl: Ctl, client: Client): Promise<() => Promise<void>> {
-  await client.kv.put({ key: "k/0", value: "zero" });
-  const session = await client.session({ ttlSeconds: 10 });
-  const mutex = new Mutex(session, "library");
-  await mutex.lock();
-  const { signal } = mutex;
-  const events = client.watch({ ...prefixRange("k/"), startRevision: 1 }).events();
-  await events.next();
-  const { ID } = await client.lease.grant({ TTL: 10 });
-  const keepAlive = runInBackground(ctl, "lease", "keep-alive", ID.toString(16));
-  const watch = runInBackground(ctl, "watch", "--prefix", "k/", "--rev=1");
-  const lock = runInBackground(ctl, "lock", "held");
-  for (const command of [keepAlive, watch, lock]) await printed(command, (output) => output !== "");
-  return async () => {
-    const renewals = keepAlive.output();
-    for (const value of ["one", "two"]) {
-      assert.equal(toText((await events.next()).value?.kv?.value), value);
-    }
-    await client.kv.put({ key: "k/3", value: "three" });
-    await printed(watch, (output) => output.includes("three"));
-    assert.deepEqual(watch.output().match(/k\/\d/g), ["k/0", "k/1", "k/2", "k/3"]);
-    await printed(keepAlive, (output) => output !== renewals);
-    assert.equal(signal.aborted, false);
-    assert.equal(await lock.interrupt(), 0, lock.errors());
-    await Promise.all([watch.interrupt(), keepAlive.interrupt()]);
+/** Closes the command's clients, which would otherwise keep probing the members. */
+async function runCommand(
+  command: Command,
+  scene: Scene,
+  first: Member,
+  prefix: string,
+): Promise<void> {
+  const clients: Client[] = [];
+  const connect = (): Client => {
+    clients.push(scene.connect(first));
+    return clients.at(-1)!;
   };
+  try {
+    await command(scene.ctl(first), connect, prefix);
+  } finally {
+    for (const client of clients) client.close();
+  }
+}
+
+function startWriters(t: TestContext, scene: Scene, first: Member): CountingWriter[] {
+  const writers = [
+    new CountingWriter("ordered/", libraryWrites(scene.connect(first)), 20),
+    new CountingWriter("round-robin/", libraryWrites(scene.connect(first, "roundRobin")), 20),
+    new CountingWriter("script/", commandWrites(scene.ctl(first)), 0),
+  ];
+  t.after(() => Promise.all(writers.map((writer) => writer.stop())));
+  return writers;
 }
 
 interface FailoverOptions {
   readonly kind?: ServerKind;
   readonly engine?: string;
+  readonly topology?: Topology;
+  /** The command that runs across the fault, beside the writers and streams. All at once would overload two cores. */
+  readonly command?: string;
   readonly skip?: string | false;
 }
 
 export function testFailover(
   [state, role]: Situation,
-  auth: AuthKind,
-  { kind = "kvorum", engine, skip = false }: FailoverOptions = {},
+  drawnAuth: AuthKind,
+  {
+    kind = "kvorum",
+    engine,
+    topology: drawnTopology = "a list",
+    command: early,
+    skip = false,
+  }: FailoverOptions = {},
 ): void {
   const server = engine === undefined ? kind : `${kind} on ${engine}`;
   const flags = engine === undefined ? {} : { "storage-engine": engine };
-  test(`${server} with ${auth} auth: ${role} ${state}`, { skip }, async (t) => {
+  // One nginx sends every third call to a member that does not respond, whatever the client does. Timeouts are then possible.
+  const isSilent = state === "frozen" || state === "black-holed" || state === "lagging";
+  const topology = drawnTopology === "one nginx" && isSilent ? "nginx per member" : drawnTopology;
+  const isGrpcProxy = topology === "grpc-proxy per member";
+  // grpc-proxy renews leases without the client's credentials.
+  const auth = isGrpcProxy ? "no" : drawnAuth;
+  const hasWriteIds = kind === "kvorum" && !isGrpcProxy;
+  test(`${server} with ${auth} auth through ${topology}: ${role} ${state}`, { skip }, async (t) => {
+    const reason = await findSkipReason(topology);
+    if (reason !== false) return t.skip(reason);
     const scene = await Scene.start(t, auth, kind, 3, flags);
-    await scene.settle();
+    const settled = scene.settle();
+    if (state === "learner") await settled;
     const voters = [...scene.cluster.members];
     const leader = await scene.leaderOf(voters);
     const voter = voters.find((member) => (member === leader) === (role === "leader"))!;
     const victim = state === "learner" ? await scene.addLearner() : voter;
+    await scene.useTopology(topology, victim);
     const [id, ctl] = [await scene.idOf(victim), scene.ctl(victim)];
-    const checkStreams = await openStreams(ctl, scene.connect(victim));
+    const run = (command: Command, prefix = "k/") => runCommand(command, scene, victim, prefix);
+    const checkStreams = await openStreams(t, ctl, scene.connect(victim));
+    const success = ["zero", "one", "two"].map((value, i) => putOp(`early/${i}`, value));
+    await scene.admin.kv.txn({ success });
 
+    await settled;
+    let isHealthy = true;
+    const writers = startWriters(t, scene, victim);
+    const repeat = async (command: Command): Promise<void> => {
+      while (isHealthy) {
+        await run(command, "early/").catch((error: unknown) => {
+          if (hasWriteIds || !reportsUnknownOutcome(error)) throw error;
+        });
+      }
+    };
+    const running = early === undefined ? undefined : repeat(COMMANDS[early]!);
+    // The subtest below reports the error.
+    running?.catch(() => undefined);
+    await Promise.all(writers.map((writer) => writer.waitForWrites(1))).finally(
+      () => (isHealthy = false),
+    );
     await STATES[state](scene, victim, id);
+    if (running) await t.test(`${early} during the fault`, STREAM_LIMIT, () => running);
+    await Promise.all(writers.map((writer) => writer.waitForWrites(1)));
+    await t.test(
+      hasWriteIds ? "no write fails" : "a write fails only with an unknown outcome",
+      async () => {
+        await Promise.all(writers.map((writer) => writer.stop()));
+        const failures = writers.flatMap((writer) => writer.failures);
+        const unexpected = failures.filter(
+          ({ isOutcomeUnknown }) => hasWriteIds || !isOutcomeUnknown,
+        );
+        assert.equal(unexpected.length, 0, unexpected.map(({ text }) => text).join("\n"));
+      },
+    );
+
     await scene.leaderOf(voters.filter((member) => member !== victim));
-    // A write that a member accepts before it notices its isolation has an unknown outcome. A read outlasts that.
-    if (state === "cut off") await scene.connect(victim).kv.get("k/0");
     if (kind === "etcd" && (state === "cut off" || state === "removed")) {
       const hasNoLeader = async () =>
         (await scene.admin.maintenance.status(victim.endpoint)).leader === 0n;
       await waitFor(async () => !victim.running || hasNoLeader(), "etcd to notice");
     }
-    for (const [name, run] of Object.entries(COMMANDS)) {
-      // etcd adds no learner while one of three voters is down.
-      if (kind === "etcd" && name.startsWith("member add")) continue;
-      await t.test(name, () => run(ctl, () => scene.connect(victim)));
+    await run(put);
+    for (const [name, command] of Object.entries(COMMANDS)) {
+      await t.test(`${name} after the fault`, STREAM_LIMIT, () => run(command));
     }
-    await t.test("open watches, keep-alives and locks", checkStreams);
+    // etcd adds no learner while one of three voters is down.
+    if (kind !== "etcd") await t.test("member add and remove", () => run(addAndRemoveMember));
+    await t.test("open watches, keep-alives and locks", STREAM_LIMIT, checkStreams);
+    await t.test("no write is lost or applied twice", async () => {
+      for (const writer of writers) await writer.verify(scene.admin);
+    });
     if (state === "removed") return;
     await t.test("member remove of that member", async () => {
-      assert.match(await ctl.out("member", "remove", victim.name), /removed from/);
+      // grpc-proxy lists only itself as a member.
+      const name = isGrpcProxy ? id.toString(16) : victim.name;
+      assert.match(await ctl.out("member", "remove", name), /removed from/);
     });
   });
 }

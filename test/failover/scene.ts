@@ -12,9 +12,10 @@ import type { Member } from "../harness/member.ts";
 import { launcher, type ServerKind } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { PeerNetwork } from "../migration/peer-network.ts";
+import { type Frontend, MEMBER_HOSTS, TOPOLOGIES, type Topology } from "./topologies.ts";
 
 export const AUTH_KINDS = ["certificate", "password", "JWT"] as const;
-export type AuthKind = (typeof AUTH_KINDS)[number];
+export type AuthKind = (typeof AUTH_KINDS)[number] | "no";
 
 const ROOT = { name: "root", password: "secret" };
 
@@ -24,12 +25,15 @@ export class Scene {
   readonly #t: TestContext;
   readonly #certificates: ClusterCertificates | undefined;
   readonly #relays = new Map<Member, LinkRelay>();
+  readonly #usesPassword: boolean;
+  #frontend: Frontend | undefined;
   #admin: Client | undefined;
 
   private constructor(t: TestContext, cluster: Cluster, auth: AuthKind) {
     this.#t = t;
     this.cluster = cluster;
     this.#certificates = auth === "certificate" ? new ClusterCertificates(cluster.dir) : undefined;
+    this.#usesPassword = auth === "password" || auth === "JWT";
     if (auth !== "JWT") return;
     const key = join(cluster.dir, "jwt-key");
     writeFileSync(key, "a secret that all members of this test share");
@@ -59,6 +63,7 @@ export class Scene {
     await scene.network.attach(cluster);
     for (const member of cluster.members) await scene.#prepare(member);
     await cluster.startAll();
+    if (auth === "no") return scene;
     const { admin } = scene;
     await admin.call(Auth.userAdd, ROOT);
     await admin.call(Auth.roleAdd, { name: "root" });
@@ -117,9 +122,14 @@ export class Scene {
     this.#relays.get(member)!.reshape({ roundTripMs: 3_600_000 });
   }
 
+  /** Makes later clients and commands reach the members through this topology, beginning with `first`. */
+  async useTopology(topology: Topology, first: Member): Promise<void> {
+    this.#frontend = await TOPOLOGIES[topology](this.#t, this.#ports(first), this.#certificates);
+  }
+
   /** Returns a client of all members that begins with `first`, and has kvorumctl's default timeout. */
-  connect(first: Member): Client {
-    return this.#createClient({ endpoints: this.#endpoints(first), balancing: "ordered" });
+  connect(first: Member, balancing: ClientOptions["balancing"] = "ordered"): Client {
+    return this.#createClient({ endpoints: this.#endpoints(first), balancing });
   }
 
   /** Returns kvorumctl with its default timeouts. */
@@ -127,23 +137,27 @@ export class Scene {
     const files = this.#certificates;
     const flags = files
       ? [`--cacert=${files.caFile}`, `--cert=${files.root.certFile}`, `--key=${files.root.keyFile}`]
-      : [`--user=${ROOT.name}:${ROOT.password}`];
-    return new Ctl(
-      "kvorumctl",
-      [...launcher("kvorumctl"), ...flags],
-      this.#endpoints(first).join(),
+      : [];
+    if (this.#usesPassword) flags.push(`--user=${ROOT.name}:${ROOT.password}`);
+    const command = launcher("kvorumctl").toSpliced(1, 0, ...(this.#frontend?.nodeFlags ?? []));
+    return new Ctl("kvorumctl", [...command, ...flags], this.#endpoints(first).join());
+  }
+
+  #ports(first: Member): number[] {
+    return [...new Set([first, ...this.cluster.members])].map(
+      (member) => this.#relays.get(member)!.port,
     );
   }
 
-  #endpoints(first: Member): string[] {
-    return [...new Set([first, ...this.cluster.members])].map(
-      (member) => `127.0.0.1:${this.#relays.get(member)!.port}`,
-    );
+  #endpoints(first: Member): readonly string[] {
+    return this.#frontend?.endpoints ?? this.#ports(first).map((port) => `127.0.0.1:${port}`);
   }
 
   #createClient(options: ClientOptions): Client {
     const tls = this.#certificates?.rootTls();
-    const authToken = tls ? undefined : (own: Client) => passwordToken(own, ROOT, 5000);
+    const authToken = this.#usesPassword
+      ? (own: Client) => passwordToken(own, ROOT, 5000)
+      : undefined;
     const client = createClient({ tls, authToken, commandTimeoutMs: 5000, ...options });
     this.#t.after(() => client.close());
     return client;
@@ -162,7 +176,9 @@ export class Scene {
     member.flags["advertise-client-urls"] = `${scheme}://127.0.0.1:${relay.port}`;
     if (certificates === undefined) return;
     // The peer relays must read the sender's ID, so only the client port has TLS.
-    const tls = certificates.memberFlags(certificates.ca.issueFiles(this.cluster.dir, member.name));
+    const tls = certificates.memberFlags(
+      certificates.ca.issueFiles(this.cluster.dir, member.name, { hosts: MEMBER_HOSTS }),
+    );
     for (const [name, value] of Object.entries(tls)) {
       if (!name.startsWith("peer-")) member.flags[name] = value;
     }

@@ -7,6 +7,7 @@ import { parse } from "yaml";
 import { SCRIPTS } from "../../scripts/tasks.ts";
 import { listChecks } from "../deploy/checks.ts";
 import { rotate, ROTATIONS } from "../failover/rotation.ts";
+import { TOPOLOGIES } from "../failover/topologies.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { minimalEnv } from "../harness/run-command.ts";
 import type { Counts } from "../harness/suite-process.ts";
@@ -75,10 +76,14 @@ test("each sample has every part but QEMU, both engines, and one failover matrix
   }
 });
 
-test("a full run gives a situation of the failover matrix each kind of auth on each engine", () => {
+test("a full run gives a situation of the failover matrix each kind of auth on each engine, and each topology", () => {
   const { steps } = selectParts(ALL, ["failover/matrix"])[0]!;
-  const setups = steps.map(({ env }) => JSON.stringify(rotate(5, Number(env?.["SEED"]))));
-  assert.equal(new Set(setups).size, ROTATIONS);
+  const setups = steps.map(({ env }) => rotate(5, Number(env?.["SEED"])));
+  assert.equal(new Set(setups.map(({ auth, engine }) => auth + engine)).size, ROTATIONS);
+  assert.deepEqual(
+    new Set(setups.map(({ topology }) => topology)),
+    new Set(Object.keys(TOPOLOGIES)),
+  );
 });
 
 test("every test task is in a part", () => {

@@ -20,6 +20,7 @@ export const REPLACED_BY_TASK: Readonly<Record<string, string>> = {
 export const LONG_PERIOD = 8;
 
 const FAILOVER_MATRIX = "test/failover/matrix.long.test.ts";
+const ETCD_FAILOVER_MATRIX = "test/failover/etcd.long.test.ts";
 const BACKUP_MODEL = "test/backup/model.long.test.ts";
 /** These test the files that a release publishes, so they always run. */
 const ARTIFACT_SUITES = /^test\/package\/(archive|system-package)\./;
@@ -43,7 +44,13 @@ function longSteps(suites: readonly Step[], scope: Scope): Step[] {
       env: { SEED: String(rotation) },
     })),
     { ...backups, env: { SEED: String(scope.seed) } },
-    ...suites.filter((suite) => suite !== matrix && suite !== backups && isDrawn(suite)),
+    ...suites
+      .filter((suite) => suite !== matrix && suite !== backups && isDrawn(suite))
+      .map((suite) =>
+        suite.name === ETCD_FAILOVER_MATRIX
+          ? { ...suite, env: { SEED: String(scope.seed) } }
+          : suite,
+      ),
   ];
 }
 
