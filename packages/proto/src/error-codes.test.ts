@@ -14,7 +14,10 @@ describe("errors", () => {
   test("an error from the wire matches its entry", () => {
     const text = "etcdserver: mvcc: required revision has been compacted";
     assert.ok(new EtcdError(GrpcCode.OutOfRange, text).is(EtcdErrors.compacted));
-    assert.ok(!new EtcdError(GrpcCode.Unknown, text).is(EtcdErrors.compacted));
+    const proxied = new EtcdError(GrpcCode.Unknown, text);
+    assert.ok(proxied.is(EtcdErrors.compacted));
+    assert.deepEqual([proxied.code, proxied.status], [GrpcCode.Unknown, undefined]);
+    assert.ok(!new EtcdError(GrpcCode.Unknown, "context canceled").is(EtcdErrors.contextCanceled));
     assert.equal(new EtcdError(GrpcCode.Unknown, "else").status, undefined);
   });
 
