@@ -135,6 +135,7 @@ export class Member<F extends Features = Features> {
     if (settings.initialCorruptCheck === true) await member.#corruptionCheck.checkAtStart();
     member.core.driver.start();
     member.#publisher.start();
+    void member.ready.then(() => member.#space.onReady());
     void member.#defragment(settings.flags["bootstrap-defrag-threshold-megabytes"] * 1024 ** 2);
     // The previous run may have applied this member's removal and stopped before acting on it.
     if (opened.state.cluster.isRemoved(member.identity.memberId)) member.#onRemoved();

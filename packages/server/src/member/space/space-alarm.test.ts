@@ -13,6 +13,7 @@ class Fixture {
   raised: AlarmMember[];
   freeBytes = 0;
   hasReplayed = true;
+  timesOut = false;
   readonly failed = new Set<bigint>();
   readonly alarm: SpaceAlarm;
   #nowMs = 0;
@@ -20,6 +21,7 @@ class Fixture {
   constructor(...raised: AlarmMember[]) {
     this.raised = raised;
     const submit = async (_kind: string, { action, memberID, alarm }: AlarmRequest) => {
+      if (this.timesOut) throw new Error("request timed out");
       this.raised = this.raised.filter((other) => other.memberID !== memberID);
       if (action === 1) this.raised.push({ memberID, alarm });
     };
@@ -102,4 +104,22 @@ test("a failed member's alarm clears only if this member has lacked space too", 
   assert.deepEqual(await fixture.advance(7), []);
   fixture.raised.push(other);
   assert.deepEqual(await fixture.advance(60), [other], "the quota does not explain it");
+});
+
+test("an alarm that the previous run forwarded is cleared, although this member's log lacked it", async () => {
+  const fixture = new Fixture();
+  fixture.freeBytes = 500;
+  await fixture.advance(1);
+  fixture.raised.push(LOCAL_ALARM);
+  fixture.alarm.onReady();
+  assert.deepEqual(await fixture.advance(6), []);
+});
+
+test("an alarm that is applied after its proposal has timed out is cleared", async () => {
+  const fixture = new Fixture();
+  fixture.timesOut = true;
+  fixture.alarm.raise("full", 100);
+  await fixture.advance(3);
+  Object.assign(fixture, { timesOut: false, freeBytes: 500, raised: [LOCAL_ALARM] });
+  assert.deepEqual(await fixture.advance(6), []);
 });

@@ -37,6 +37,8 @@ export class SpaceAlarm {
   readonly #options: SpaceAlarmOptions;
   /** True if this member raised the alarm, possibly before its last restart. */
   #isSelfRaised = false;
+  /** True if the proposal of an alarm has failed, and its entry may still be applied. */
+  #mayBeRaisedLate = false;
   /** True until log replay has revealed any alarm raised before the restart. */
   #isStarting = true;
   /** The size of the last write that was rejected for lack of space. */
@@ -61,6 +63,11 @@ export class SpaceAlarm {
     this.#submit(AlarmRequest_AlarmAction.ACTIVATE, memberId);
   }
 
+  /** Call before the member serves clients. The previous run may have forwarded an alarm that its own log lacked. */
+  onReady(): void {
+    this.#isSelfRaised ||= this.#listRaised().includes(this.#options.memberId);
+  }
+
   /** Call periodically. */
   tick(nowMs: number): void {
     if (this.#isSubmitting) return;
@@ -70,12 +77,14 @@ export class SpaceAlarm {
     }
     const { memberId, hasSpace, mayClearFor, log } = this.#options;
     const raised = this.#listRaised();
-    if (!raised.includes(memberId)) this.#isSelfRaised = false;
+    if (raised.includes(memberId)) this.#mayBeRaisedLate = false;
+    else if (!this.#mayBeRaisedLate) this.#isSelfRaised = false;
     const isFull = !hasSpace(this.#rejectedBytes);
     this.#fullPeers = raised.filter(
       (id) => id !== memberId && (isFull || this.#fullPeers.includes(id)),
     );
-    const owner = this.#isSelfRaised ? memberId : this.#fullPeers.find(mayClearFor);
+    const isOwn = this.#isSelfRaised && raised.includes(memberId);
+    const owner = isOwn ? memberId : this.#fullPeers.find(mayClearFor);
     if (owner === undefined || isFull) {
       this.#hasSpaceSinceMs = undefined;
       return;
@@ -98,7 +107,10 @@ export class SpaceAlarm {
     this.#isSubmitting = true;
     proposals
       .submit("alarm", { action, memberID, alarm: AlarmType.NOSPACE }, MEMBER)
-      .catch((error: unknown) => log.warn("failed to change the NOSPACE alarm", { error }))
+      .catch((error: unknown) => {
+        this.#mayBeRaisedLate ||= action === AlarmRequest_AlarmAction.ACTIVATE;
+        log.warn("failed to change the NOSPACE alarm", { error });
+      })
       .finally(() => {
         this.#isSubmitting = false;
       });

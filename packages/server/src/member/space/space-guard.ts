@@ -215,6 +215,11 @@ export class SpaceGuard {
     return this.held.hold(costBytes, this.#options.state.clock.monotonicMs());
   }
 
+  /** See `SpaceAlarm.onReady`. */
+  onReady(): void {
+    this.#alarm.onReady();
+  }
+
   /** Admits or rejects the held writes, because no early compaction will make room for them. */
   stopHolding(): void {
     this.held.release(this.#options.state.clock.monotonicMs(), (bytes) =>

@@ -24,9 +24,10 @@ function isBlockedByLostMember({ member }: SimMember, healthy: readonly SimMembe
   );
 }
 
-/** An alarm stays if its member is lost, or has restarted before the entry that raises it reached its log. */
-async function disarm({ api, member }: SimMember): Promise<void> {
+/** An alarm stays if its member is lost. */
+async function disarm({ api, member }: SimMember, healthy: readonly SimMember[]): Promise<void> {
   for (const alarm of member!.core.state.alarms.list(AlarmType.NOSPACE)) {
+    if (healthy.some((other) => other.api?.id === alarm.memberID)) continue;
     await api!.alarm({ ...alarm, action: AlarmRequest_AlarmAction.DEACTIVATE });
   }
 }
@@ -88,7 +89,7 @@ export class WriteIdLoad {
     const endpoints = clients.endpoints.filter((member) => members.includes(member));
     for (const [number, machine] of endpoints.entries()) {
       await machine.api!.range(toRangeRequest({ key: "plain" }));
-      await disarm(machine);
+      await disarm(machine, members);
       const position = machine.api!.getLogPosition();
       if (position === undefined) return `${machine.name} has no epoch`;
       const write = clients.createWrite(position, this.#parts.users[0]!, createPlainPut);
