@@ -17,7 +17,7 @@ import {
   WRITE_HAD_NO_EFFECT,
 } from "@kvorum/proto";
 import { CallError, type EndpointFault } from "../diagnostics/errors.ts";
-import type { CallScope } from "../transport/call-scope.ts";
+import { type CallScope, Canceler } from "../transport/call-scope.ts";
 import type { Connection, RequestMetadata } from "../transport/connection.ts";
 import type { EndpointCheck, WriteOptions } from "../transport/options.ts";
 import { isRecorded, toEtcdError } from "../transport/to-etcd-error.ts";
@@ -79,7 +79,7 @@ export class RetryingCall<Result> {
   readonly #busy = new Set<Connection>();
   readonly #faults = new Map<string, EndpointFault>();
   /** One for the first series of attempts and one for each hedge. Only the last series retries. */
-  #series: AbortController[] = [];
+  #series: Canceler[] = [];
   #failedAt: number | undefined;
   #attempts = 0;
 
@@ -128,9 +128,9 @@ export class RetryingCall<Result> {
   #hedged(scope: CallScope): Promise<Result> {
     return new Promise((resolve, reject) => {
       const start = (parent: CallScope): void => {
-        const own = new AbortController();
+        const own = new Canceler();
         this.#series.push(own);
-        const child = scope.fork(own.signal, parent);
+        const child = scope.fork(own, parent);
         const cancelOthers = (): void => {
           for (const other of this.#series) if (other !== own) other.abort();
           this.#series = [own];
@@ -143,17 +143,17 @@ export class RetryingCall<Result> {
         this.#retry(child, {
           start: () => start(child),
           isLast,
-          isCanceled: () => own.signal.aborted,
+          isCanceled: () => own.aborted,
           cancelOthers,
           abandon,
         }).then(
           (result) => {
-            if (own.signal.aborted) return;
+            if (own.aborted) return;
             resolve(result);
             cancelOthers();
           },
           (error: unknown) => {
-            if (own.signal.aborted || (!isLast() && this.#canSucceedElsewhere(error))) return;
+            if (own.aborted || (!isLast() && this.#canSucceedElsewhere(error))) return;
             reject(error);
             cancelOthers();
           },

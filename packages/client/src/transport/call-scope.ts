@@ -11,13 +11,40 @@ function notifyListeners(this: AbortSignal): void {
   listenersOf.delete(this);
 }
 
-function addAbortListener(signal: AbortSignal, listener: () => void): void {
+/** Aborts a forked scope. Most calls need one, and an `AbortController` with a listener costs far more. */
+export class Canceler {
+  aborted = false;
+  readonly listeners: Set<() => void> = new Set();
+
+  abort(): void {
+    this.aborted = true;
+    for (const listener of this.listeners) listener();
+    this.listeners.clear();
+  }
+}
+
+type Signal = AbortSignal | Canceler;
+
+function toAbortSignal(signal: Signal): AbortSignal {
+  if (!(signal instanceof Canceler)) return signal;
+  if (signal.aborted) return AbortSignal.abort();
+  const controller = new AbortController();
+  signal.listeners.add(() => controller.abort());
+  return controller.signal;
+}
+
+function addAbortListener(signal: Signal, listener: () => void): void {
   if (signal.aborted) return;
-  listenersOf.set(signal, (listenersOf.get(signal) ?? new Set()).add(listener));
+  const listeners =
+    signal instanceof Canceler ? signal.listeners : (listenersOf.get(signal) ?? new Set());
+  listeners.add(listener);
+  if (signal instanceof Canceler || listeners.size > 1) return;
+  listenersOf.set(signal, listeners);
   signal.addEventListener("abort", notifyListeners, { once: true });
 }
 
-function removeAbortListener(signal: AbortSignal, listener: () => void): void {
+function removeAbortListener(signal: Signal, listener: () => void): void {
+  if (signal instanceof Canceler) return void signal.listeners.delete(listener);
   const listeners = listenersOf.get(signal);
   listeners?.delete(listener);
   if (listeners?.size === 0) signal.removeEventListener("abort", notifyListeners);
@@ -30,9 +57,9 @@ function removeAbortListener(signal: AbortSignal, listener: () => void): void {
 export class CallScope {
   /** The deadline on the monotonic clock, since the wall clock may jump. Infinity if there is none. */
   #expiresAt: number;
-  readonly #signals: readonly AbortSignal[];
+  readonly #signals: readonly Signal[];
 
-  constructor(timeoutMs: number | undefined, ...signals: (AbortSignal | undefined)[]) {
+  constructor(timeoutMs: number | undefined, ...signals: (Signal | undefined)[]) {
     const isLimited = timeoutMs !== undefined && timeoutMs > 0;
     this.#expiresAt = isLimited ? performance.now() + timeoutMs : Infinity;
     this.#signals = signals.filter((signal) => signal !== undefined);
@@ -62,7 +89,7 @@ export class CallScope {
   }
 
   /** Returns a scope that `signal` also aborts, with the current deadline of `timing`. */
-  fork(signal: AbortSignal, timing: CallScope): CallScope {
+  fork(signal: Signal, timing: CallScope): CallScope {
     const child = new CallScope(undefined, ...this.#signals, signal);
     child.#expiresAt = timing.#expiresAt;
     return child;
@@ -125,9 +152,10 @@ export class CallScope {
 
   /** Options for a call within this scope. Without a deadline, the client's default timeout applies. */
   callOptions(): { timeoutMs: number | undefined; signal: AbortSignal | undefined } {
+    const signals = this.#signals.map(toAbortSignal);
     return {
       timeoutMs: this.#expiresAt === Infinity ? undefined : Math.max(1, this.remainingMs),
-      signal: this.#signals.length > 1 ? AbortSignal.any([...this.#signals]) : this.#signals[0],
+      signal: signals.length > 1 ? AbortSignal.any(signals) : signals[0],
     };
   }
 
