@@ -66,7 +66,8 @@ export async function startHttpService(tls?: TlsOptions): Promise<HttpService> {
   const listener = await listen({ ...address, secure }, (socket) => connections.accept(socket));
   const close = async (): Promise<void> => {
     await listener.close();
-    const drained = connections.drain();
+    connections.drain();
+    const drained = connections.close();
     connections.closeAll();
     await drained;
   };

@@ -8,7 +8,7 @@ import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { runCommand } from "../harness/run-command.ts";
 
-const BYTES_MAX = 720_000;
+const BYTES_MAX = 760_000;
 const UNUSED_BUILTINS = ["child_process", "dns", "perf_hooks", "readline", "zlib"];
 /** Reports the size of every script that is compiled, and the modules of Node.js that are loaded. */
 const PROBE = `

@@ -40,6 +40,7 @@ function simulators(scope: Scope): Step[] {
     task(name, `--from ${scope.seed} --seeds ${size(scope, sampled, full)}`);
   return [
     simulate("sim", 30, 100),
+    simulate("sim --write-ids", 40, 400),
     simulate("sim-recovery", 2, 10),
     simulate("sim-self-replacement", 6, 20),
     task("sim-mutations", "", ...draw(scope, MUTATIONS, 4).map(({ name }) => name)),
