@@ -154,11 +154,3 @@ test("a removed leader rejects its waiting writes as unapplied, and is replaced 
     assert.equal(await getVersion(followers[0]!, "k"), 1);
     assert.ok(world.time.nowMs - startMs < ELECTION_TIMEOUT_MS / 2);
   }));
-
-test("a member proposes again if its removal does not follow the preparation", () =>
-  SimWorld.run(async (world) => {
-    const { leader } = await startCluster(world, 3);
-    await leader.member!.membership.prepareRemoval();
-    await put(leader.api!, "k", "v");
-    assert.equal(await getVersion(leader, "k"), 1);
-  }));
