@@ -154,7 +154,7 @@ export class Invoker {
         connection.unary(
           encoded,
           message,
-          { ...metadata, extra: headers?.request },
+          headers ? { ...metadata, extra: headers.request } : metadata,
           { scope, renewalMs, onHeaders: headers?.onResponse },
         ),
     });

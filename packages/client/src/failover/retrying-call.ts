@@ -300,7 +300,9 @@ export class RetryingCall<Result> {
     let result: Result;
     try {
       const { hasLeader } = isOpenEnded ? options : metadata;
-      result = await send(connection, { ...metadata, hasLeader, write }, scope);
+      // A spread that adds a property is slow enough to show in a profile.
+      const { token, canFailOver, clusterId } = metadata;
+      result = await send(connection, { token, hasLeader, canFailOver, clusterId, write }, scope);
     } finally {
       this.#busy.delete(connection);
       untrack?.();
