@@ -244,6 +244,8 @@ export class HistoryStore implements VersionRecorder {
 
   async #fetch(transfer: Transfer): Promise<boolean> {
     const { source, signal } = transfer;
+    // A reset may still be removing the directory that the segment is written to.
+    await this.#lock.write(() => Promise.resolve());
     const { oldestRevision } = this;
     const offered = (await raceAbort(source.list(), signal)).find(
       ({ previous, revision }) =>
