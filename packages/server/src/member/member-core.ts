@@ -288,7 +288,8 @@ export class MemberCore {
       .filter(({ id, isReadReplica }) => id !== self?.id && !(isReadReplica && self?.isReadReplica))
       .map(({ id }) => this.transport.activeSince(id))
       .map((sinceMs) => (sinceMs === undefined ? undefined : nowMs - sinceMs));
-    return getReplicatedIndex({ matches: this.driver.matches(), connectedMs });
+    const leaderMs = nowMs - (this.driver.leaderKnownMs ?? nowMs);
+    return getReplicatedIndex({ matches: this.driver.matches(), connectedMs, leaderMs });
   }
 
   #createDriver(): RaftDriver {

@@ -15,3 +15,9 @@ test("a follower keeps entries while a peer is down or has just returned", () =>
     getReplicatedIndex({ matches: new Map(), connectedMs: [60_000, ms] });
   assert.deepEqual([undefined, 2_000, 60_000].map(withPeer), [0, 0, Infinity]);
 });
+
+test("a follower keeps entries just after a leader change", () => {
+  const after = (leaderMs: number): number =>
+    getReplicatedIndex({ matches: new Map(), connectedMs: [60_000, 60_000], leaderMs });
+  assert.deepEqual([2_000, 60_000].map(after), [0, Infinity]);
+});
