@@ -46,9 +46,12 @@ const BY_CODE: ReadonlyMap<number, ErrorClass> = new Map([
   [GrpcCode.Unimplemented, "permanent"],
 ]);
 
-/** grpc-js reports most HTTP errors as Unknown. grpc-proxy and etcd 3.4 do the same with an error of their own context. */
+/**
+ * grpc-js reports most HTTP errors as Unknown. grpc-proxy and etcd 3.4 do the same with an error of their own context, and
+ * a removed etcd member with a proposal that it may have forwarded.
+ */
 const UPSTREAM_FAILURE =
-  /^(Received HTTP status code 5\d\d|context deadline exceeded|context canceled)$/;
+  /^(Received HTTP status code 5\d\d|context deadline exceeded|context canceled|raft: stopped)$/;
 
 function classifyCode(error: { readonly code: number; readonly message?: string }): ErrorClass {
   if (error.code === GrpcCode.Unknown && UPSTREAM_FAILURE.test(error.message ?? "")) {

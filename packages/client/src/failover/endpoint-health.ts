@@ -5,7 +5,7 @@ import type { Connection } from "../transport/connection.ts";
 import type { TransportOptions } from "../transport/options.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
 import { lacksQuorum } from "./classify-failure.ts";
-import { MemberProbe, type MemberReport } from "./member-probe.ts";
+import { MemberProbe, type MemberReport, readHeaderAnonymously } from "./member-probe.ts";
 import type { TokenCache } from "./token-cache.ts";
 
 /** How much an endpoint can do, from the most to the least. */
@@ -67,6 +67,7 @@ export class EndpointHealth {
   #fault: Fault | undefined;
   #isPresumedHealthy = false;
   #wasReady = false;
+  #hasSampledMembers = false;
   #identifyingSince: number | undefined;
   #hasIdentifyFailed = false;
   #probeStartedAt: number | undefined;
@@ -150,6 +151,24 @@ export class EndpointHealth {
   shiftRotation(): void {
     const scope = new CallScope(PROBE_TIMEOUT_MS, this.#options.closed, this.#retired.signal);
     this.#probe.identify(scope, undefined).catch(() => undefined);
+  }
+
+  /** Finds out, once, whether a proxy balances the requests. Before a login, etcd's responses to probes name no member. */
+  sampleMembers(): void {
+    const { tokens, closed, onChange } = this.#options;
+    if (this.#hasSampledMembers || tokens.current || this.connection.position.epoch) return;
+    this.#hasSampledMembers = true;
+    const scope = new CallScope(PROBE_TIMEOUT_MS, closed, this.#retired.signal);
+    // Three requests reach two members although one has failed.
+    for (let count = 0; count < 3; count++) {
+      readHeaderAnonymously(this.connection, {}, scope).then(
+        (header) => {
+          if (header?.clusterId) this.record(header);
+          onChange();
+        },
+        () => undefined,
+      );
+    }
   }
 
   record(report: MemberReport | undefined): void {

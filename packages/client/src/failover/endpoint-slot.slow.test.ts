@@ -6,10 +6,21 @@ import { createServer as createHttp2Server, type ServerHttp2Stream } from "node:
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { describe, test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Cluster, type EtcdError, EtcdErrors, GrpcCode, KV, ResponseHeader } from "@kvorum/proto";
-import { type ClientOptions, createClient } from "../client.ts";
+import {
+  Auth,
+  Cluster,
+  type EtcdError,
+  EtcdErrors,
+  GrpcCode,
+  KV,
+  ResponseHeader,
+  Watch,
+  WatchResponse,
+} from "@kvorum/proto";
+import { type ClientOptions, createClient, passwordToken } from "../client.ts";
+import { isOutcomeUnknown } from "../diagnostics/errors.ts";
 import { FakeMember } from "../testing/fake-member.ts";
-import { ScriptedServer } from "../testing/scripted-server.ts";
+import { ScriptedServer, toStatus } from "../testing/scripted-server.ts";
 
 const never = () => new Promise<never>(() => undefined);
 
@@ -97,6 +108,13 @@ describe("an endpoint without a member", { concurrency: true }, () => {
       assert.equal(member.puts, 2);
     });
   }
+
+  test("a write to an etcd member whose Raft node has stopped has an unknown outcome", async (t) => {
+    const [removed, other] = await startMembers(t);
+    removed.lostResponse = { code: GrpcCode.Unknown, message: "raft: stopped" };
+    await assert.rejects(open(t, [removed, other]).kv.put({}), isOutcomeUnknown);
+    assert.deepEqual([removed.puts, other.puts], [1, 0]);
+  });
 
   for (const code of [GrpcCode.Unavailable, GrpcCode.Unknown]) {
     test(`a learner's refusal is recognized with code ${code}, which the caller still sees`, async (t) => {
@@ -193,6 +211,72 @@ describe("a balancer", { concurrency: true }, () => {
     }
     assert.ok(front.sockets.length < 15, `${front.sockets.length} connections`);
     assert.equal(front.sockets[0]?.destroyed, false);
+  });
+});
+
+describe("a member that probes do not reveal", { concurrency: true }, () => {
+  function alternateMembers(): () => ResponseHeader {
+    let count = 0;
+    return () => ResponseHeader.create({ clusterId: 7n, memberId: BigInt(1 + (count++ % 2)) });
+  }
+
+  test("a hedge behind a proxy that balances requests is sent twice", async (t) => {
+    let reads = 0;
+    const header = alternateMembers();
+    const proxy = new ScriptedServer()
+      .unary(Cluster.memberList, () => Cluster.memberList.responseType.create({ header: header() }))
+      .unary(KV.range, () =>
+        reads++ === 0 ? never() : KV.range.responseType.create({ header: header() }),
+      );
+    t.after(() => proxy.stop());
+    const client = open(t, [await proxy.start()]);
+    for (let i = 0; i < 3; i++) await client.cluster.memberList();
+    await client.kv.range({});
+    await client.cluster.memberList();
+    assert.equal(reads, 3);
+  });
+
+  test("a watch is opened again if a proxy gives it to a learner several times", async (t) => {
+    let opens = 0;
+    const header = alternateMembers();
+    const proxy = new ScriptedServer().unary(Cluster.memberList, () =>
+      Cluster.memberList.responseType.create({ header: header() }),
+    );
+    proxy.bidi(Watch.watch, (stream) =>
+      stream.once("data", () => {
+        if (opens++ < 3) stream.emit("error", toStatus(EtcdErrors.notSupportedForLearner));
+        else stream.write(WatchResponse.create({ header: header(), created: true }));
+      }),
+    );
+    t.after(() => proxy.stop());
+    const client = open(t, [await proxy.start()]);
+    for (let i = 0; i < 3; i++) await client.cluster.memberList();
+    assert.equal((await client.watch({}).next()).value?.created, true);
+  });
+
+  test("a read leaves a member that stalls although it passes its probes", async (t) => {
+    const [bad, good] = await startMembers(t);
+    bad.state = "stalled";
+    const client = open(t, [await listen(t, balancer(bad, good))], { commandTimeoutMs: 6000 });
+    assert.equal((await client.kv.range({})).header?.memberId, 2n);
+  });
+
+  test("a login is hedged behind a proxy that balances requests to etcd", async (t) => {
+    let logins = 0;
+    const header = alternateMembers();
+    const proxy = new ScriptedServer()
+      .unary(Auth.authenticate, () =>
+        logins++ === 0 ? never() : Auth.authenticate.responseType.create({ token: "t" }),
+      )
+      .unary(KV.range, () => KV.range.responseType.create({ header: header() }));
+    proxy.bidi(Watch.watch, (stream) =>
+      stream.once("data", () => stream.write(WatchResponse.create({ header: header() }))),
+    );
+    t.after(() => proxy.stop());
+    const client = open(t, [await proxy.start()], {
+      authToken: (own) => passwordToken(own, { name: "a", password: "b" }, 0),
+    });
+    assert.equal((await client.kv.range({})).header?.clusterId, 7n);
   });
 });
 

@@ -107,10 +107,16 @@ export class HealthMonitor {
     const isTransferring = now - health.transferAt < SLOW_RESPONSE_MS;
     // Hedges come first there, so that a round-robin proxy gives each of them to another member.
     const slowMs = SLOW_RESPONSE_MS * (this.#endpoints.balancesRequests(health.connection) ? 3 : 1);
-    const mayHedge = this.#endpoints.hasChoice && !isTransferring;
+    const { hasChoice, isDirect, slots } = this.#endpoints;
+    const mayHedge = hasChoice && !isTransferring;
+    const mayFindMember = !hasChoice && !isDirect && !isTransferring;
     for (const activity of activities) {
+      const waitedMs = now - activity.waitingSince();
+      if (mayFindMember && waitedMs >= SLOW_RESPONSE_MS) health.sampleMembers();
+      // A lagging etcd member passes a probe that has no token, so no fault would start the search.
+      if (mayFindMember && now >= (activity.hedgeAt ?? Infinity)) slots[0]?.redial(true);
       if (mayHedge && this.#isHedgeDue(health, activity, now)) move(activity, activities);
-      else if (now - activity.waitingSince() >= slowMs) health.probe(SLOW_RESPONSE_MS);
+      else if (waitedMs >= slowMs) health.probe(SLOW_RESPONSE_MS);
     }
   }
 

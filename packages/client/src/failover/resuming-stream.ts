@@ -26,6 +26,9 @@ import {
 import { toFault } from "./endpoint-set.ts";
 import { ELECTION_WAIT_MS, type Route, type Router } from "./router.ts";
 
+/** The number of refusals after which an endpoint with several members is taken to lead only to learners. */
+const SHARED_OPENS_MAX = 8;
+
 export interface OpenStream<Request> {
   readonly write: (request: Request) => void;
   readonly isFull: () => boolean;
@@ -205,7 +208,10 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
       if (this.#router.canMove(route, this.#options)) return true;
       return !isFinalNoLeader && (isBrokenStream(error) || !isRefusal(error, 0));
     }
-    const hasTriedAll = this.#tried.size >= this.#router.endpoints.names.length;
+    const { names, slots } = this.#router.endpoints;
+    const mayReachOthers =
+      this.#silentOpens < SHARED_OPENS_MAX && slots.some(({ backends }) => backends.isShared);
+    const hasTriedAll = this.#tried.size >= names.length && !mayReachOthers;
     const isLastResort = hasTriedAll && route.metadata.canFailOver !== true;
     return this.#wasOpen || !isLastResort || !error.is(EtcdErrors.notSupportedForLearner);
   }

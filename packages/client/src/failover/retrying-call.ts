@@ -82,6 +82,7 @@ export class RetryingCall<Result> {
   #series: Canceler[] = [];
   #failedAt: number | undefined;
   #attempts = 0;
+  #hedges = 0;
 
   constructor(router: Router, spec: CallSpec<Result>) {
     this.#router = router;
@@ -281,7 +282,7 @@ export class RetryingCall<Result> {
       if (isWrite && !this.#isRepeatable) return;
       if ((this.#spec.requestBytes?.() ?? 0) > HEDGED_BYTES_MAX) return;
       this.#faults.set(connection.endpoint.text, toFault(connection, "no response"));
-      hedging?.start();
+      if (hedging) this.#hedge(connection, hedging);
     };
     // A member can pass its probes and still stall on one read.
     const hedgesOnTime = !isWrite && this.#series.length === 1;
@@ -291,7 +292,10 @@ export class RetryingCall<Result> {
         isStream: false,
         waitingSince: () => (isOpenEnded && isWrite ? Infinity : sentAt),
         hedgeAt: hedgesOnTime ? sentAt + scope.remainingMs / 2 : undefined,
-        moves: timer || (isWrite && !this.#isRepeatable) ? undefined : this.#series.length - 1,
+        moves:
+          timer || (isWrite && !this.#isRepeatable) || !hedging?.isLast()
+            ? undefined
+            : this.#hedges,
         move: hedging && move,
       });
     this.#busy.add(connection);
@@ -322,6 +326,14 @@ export class RetryingCall<Result> {
     throw this.#toCallError(mismatch, [toFault(connection, text)]);
   }
 
+  /** A round-robin proxy can give every single hedge to the failed member, but not two consecutive requests. */
+  #hedge(connection: Connection, hedging: Hedging): void {
+    if (!hedging.isLast()) return;
+    this.#hedges++;
+    hedging.start();
+    if (this.#router.endpoints.balancesRequests(connection)) hedging.start();
+  }
+
   #startTimer(route: Route, hedging: Hedging): AttemptTimer | undefined {
     const { writes, path, requestBytes } = this.#spec;
     const hasId = this.#write?.isDeduplicated === true;
@@ -330,9 +342,9 @@ export class RetryingCall<Result> {
     const onStall = (): void => {
       this.#faults.set(route.connection.endpoint.text, toFault(route.connection, "no response"));
       if (!hasId) hedging.abandon(EtcdError.from(EtcdErrors.contextDeadlineExceeded));
-      else if (hedging.isLast()) hedging.start();
+      else this.#hedge(route.connection, hedging);
     };
-    const [isTimed, hedges] = [TIMED_WRITE.test(path), this.#series.length - 1];
+    const [isTimed, hedges] = [TIMED_WRITE.test(path) && hedging.isLast(), this.#hedges];
     return new AttemptTimer(writes, { route, hasId, isTimed, hedges, requestBytes, onStall });
   }
 
