@@ -77,9 +77,18 @@ export const COMMANDS: Record<string, Command> = {
   },
 };
 
+/** The command first inspects the members, and each of those requests can time out on the failed one. */
+export async function removeMember(ctl: Ctl, member: string): Promise<void> {
+  const { code, stdout, stderr } = await ctl.run(["member", "remove", member], {
+    timeoutMs: 90_000,
+  });
+  assert.equal(code, 0, stderr);
+  assert.match(stdout, /removed from/);
+}
+
 export const addAndRemoveMember: Command = async (ctl, connect) => {
   const added = await ctl.out("member", "add", "new", "--learner", `--peer-urls=${NEW_PEER}`);
-  assert.match(await ctl.out("member", "remove", added.split(/ +/)[1]!), /removed from/);
+  await removeMember(ctl, added.split(/ +/)[1]!);
   const { member } = await connect().cluster.memberAdd({
     peerURLs: [`${NEW_PEER}0`],
     isLearner: true,
@@ -93,7 +102,7 @@ export async function openStreams(
   t: TestContext,
   ctl: Ctl,
   client: Client,
-): Promise<() => Promise<void>> {
+): Promise<(onPutError: (error: unknown) => Promise<void>) => Promise<void>> {
   await client.kv.put({ key: "k/0", value: "zero" });
   const session = await client.session({ ttlSeconds: 10 });
   const mutex = new Mutex(session, "library");
@@ -107,12 +116,12 @@ export async function openStreams(
   const lock = runInBackground(ctl, "lock", "held");
   t.after(() => Promise.all([keepAlive, watch, lock].map(({ interrupt }) => interrupt("SIGKILL"))));
   for (const command of [keepAlive, watch, lock]) await printed(command, (output) => output !== "");
-  return async () => {
+  return async (onPutError) => {
     const renewals = keepAlive.output();
     for (const value of ["one", "two"]) {
       assert.equal(toText((await events.next()).value?.kv?.value), value);
     }
-    await client.kv.put({ key: "k/3", value: "three" });
+    await client.kv.put({ key: "k/3", value: "three" }).catch(onPutError);
     await printed(watch, (output) => output.includes("three"));
     assert.deepEqual(watch.output().match(/k\/\d/g), ["k/0", "k/1", "k/2", "k/3"]);
     await printed(keepAlive, (output) => output !== renewals);

@@ -6,13 +6,20 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Client, putOp } from "@kvorum/client";
+import { type Client, compare, putOp } from "@kvorum/client";
 import { commandWrites, libraryWrites, reportsUnknownOutcome } from "../harness/counter-writes.ts";
 import { CountingWriter } from "../harness/counting-writer.ts";
 import type { Member } from "../harness/member.ts";
 import type { ServerKind } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { addAndRemoveMember, type Command, COMMANDS, openStreams, put } from "./commands.ts";
+import {
+  addAndRemoveMember,
+  type Command,
+  COMMANDS,
+  openStreams,
+  put,
+  removeMember,
+} from "./commands.ts";
 import { type AuthKind, Scene } from "./scene.ts";
 import { findSkipReason, type Topology } from "./topologies.ts";
 
@@ -72,6 +79,30 @@ async function runCommand(
   }
 }
 
+function allowUnknownOutcome(isAllowed: boolean): (error: unknown) => void {
+  return (error) => {
+    if (!isAllowed || !reportsUnknownOutcome(error)) throw error;
+  };
+}
+
+/** After an unknown outcome, creates those of the keys k/1, k/2 and so on that are missing. */
+async function completePuts(
+  scene: Scene,
+  victim: Member,
+  values: readonly string[],
+): Promise<void> {
+  // A lagging member may still forward its put.
+  await sleep(LAG_MS);
+  const { endpoint } = scene.cluster.members.find((other) => other !== victim)!;
+  for (const [i, value] of values.entries()) {
+    const key = `k/${i + 1}`;
+    await scene.admin.kv.txn(
+      { compare: [compare(key, "version", "=", 0)], success: [putOp(key, value)] },
+      { endpoint },
+    );
+  }
+}
+
 function startWriters(t: TestContext, scene: Scene, first: Member): CountingWriter[] {
   const writers = [
     new CountingWriter("ordered/", libraryWrites(scene.connect(first)), 20),
@@ -97,19 +128,19 @@ export function testFailover(
   {
     kind = "kvorum",
     engine,
-    topology: drawnTopology = "a list",
+    topology = "a list",
     command: early,
     skip = false,
   }: FailoverOptions = {},
 ): void {
   const server = engine === undefined ? kind : `${kind} on ${engine}`;
   const flags = engine === undefined ? {} : { "storage-engine": engine };
-  // One nginx sends every third call to a member that does not respond, whatever the client does. Timeouts are then possible.
-  const isSilent = state === "frozen" || state === "black-holed" || state === "lagging";
-  const topology = drawnTopology === "one nginx" && isSilent ? "nginx per member" : drawnTopology;
   const isGrpcProxy = topology === "grpc-proxy per member";
   // grpc-proxy renews leases without the client's credentials.
   const auth = isGrpcProxy ? "no" : drawnAuth;
+  // One nginx keeps giving requests to a member that does not respond, and a write without an ID cannot be resent.
+  const keepsLosingCalls =
+    topology === "one nginx" && ["frozen", "black-holed", "lagging"].includes(state);
   const hasWriteIds = kind === "kvorum" && !isGrpcProxy;
   test(`${server} with ${auth} auth through ${topology}: ${role} ${state}`, { skip }, async (t) => {
     const reason = await findSkipReason(topology);
@@ -133,9 +164,7 @@ export function testFailover(
     const writers = startWriters(t, scene, victim);
     const repeat = async (command: Command): Promise<void> => {
       while (isHealthy) {
-        await run(command, "early/").catch((error: unknown) => {
-          if (hasWriteIds || !reportsUnknownOutcome(error)) throw error;
-        });
+        await run(command, "early/").catch(allowUnknownOutcome(!hasWriteIds));
       }
     };
     const running = early === undefined ? undefined : repeat(COMMANDS[early]!);
@@ -165,13 +194,24 @@ export function testFailover(
         (await scene.admin.maintenance.status(victim.endpoint)).leader === 0n;
       await waitFor(async () => !victim.running || hasNoLeader(), "etcd to notice");
     }
-    await run(put);
+    const onWriteError = allowUnknownOutcome(keepsLosingCalls && !hasWriteIds);
+    const onChangeError = allowUnknownOutcome(keepsLosingCalls);
+    const onPutError =
+      (...values: string[]) =>
+      (error: unknown) => {
+        onWriteError(error);
+        return completePuts(scene, victim, values);
+      };
+    await run(put).catch(onPutError("one", "two"));
     for (const [name, command] of Object.entries(COMMANDS)) {
-      await t.test(`${name} after the fault`, STREAM_LIMIT, () => run(command));
+      await t.test(`${name} after the fault`, STREAM_LIMIT, () => run(command).catch(onWriteError));
     }
     // etcd adds no learner while one of three voters is down.
-    if (kind !== "etcd") await t.test("member add and remove", () => run(addAndRemoveMember));
-    await t.test("open watches, keep-alives and locks", STREAM_LIMIT, checkStreams);
+    if (kind !== "etcd")
+      await t.test("member add and remove", () => run(addAndRemoveMember).catch(onChangeError));
+    await t.test("open watches, keep-alives and locks", STREAM_LIMIT, () =>
+      checkStreams(onPutError("one", "two", "three")),
+    );
     await t.test("no write is lost or applied twice", async () => {
       for (const writer of writers) await writer.verify(scene.admin);
     });
@@ -179,7 +219,7 @@ export function testFailover(
     await t.test("member remove of that member", async () => {
       // grpc-proxy lists only itself as a member.
       const name = isGrpcProxy ? id.toString(16) : victim.name;
-      assert.match(await ctl.out("member", "remove", name), /removed from/);
+      await removeMember(ctl, name).catch(onChangeError);
     });
   });
 }
