@@ -21,6 +21,7 @@ const OUTPUTS: Readonly<Record<string, string>> = {
   "Leader election, groups, semaphores":
     "leads\nno longer leads\n[ 'host-a 10.0.0.1:8080', 'worker-0000000001 ' ] 2 0\n",
   Namespaces: "1\n",
+  "Password login": "",
 };
 
 describe("README examples", () => {

@@ -17,6 +17,8 @@ export type Fault =
   | "lose response"
   | "hold request"
   | "hold response"
+  /** Holds the responses of this call and of all later ones on its connection. */
+  | "go silent"
   | "bad gateway"
   | (EtcdStatus & { readonly isRecorded?: boolean })
   | undefined;
@@ -62,6 +64,7 @@ export async function startFaultProxy(
     const disconnect = (): void => session.destroy();
     const member = connect(proxy.target).on("error", disconnect).on("close", disconnect);
     sessions.push(session, member);
+    let isSilent = false;
     const handle = async (
       stream: ServerHttp2Stream,
       headers: IncomingHttpHeaders,
@@ -70,6 +73,7 @@ export async function startFaultProxy(
       const method = headers[":path"]!.split("/").at(-1)!;
       proxy.calls.push({ method, id: headers[WRITE_ID_METADATA] as string | undefined });
       const fault = await decide?.(method, headers);
+      isSilent ||= fault === "go silent";
       if (stream.closed || stream.destroyed || fault === "hold request") return;
       if (fault === "lose request" || member.closed || member.destroyed) return disconnect();
       if (fault === "bad gateway")
@@ -84,7 +88,7 @@ export async function startFaultProxy(
       stream.on("wantTrailers", () => stream.sendTrailers(trailers));
       call.on("response", (response, flags) => {
         if (fault === "lose response") disconnect();
-        if (fault !== undefined || stream.closed || stream.destroyed) return;
+        if (fault !== undefined || isSilent || stream.closed || stream.destroyed) return;
         const endStream = (flags & constants.NGHTTP2_FLAG_END_STREAM) !== 0;
         stream.respond(response, { endStream, waitForTrailers: !endStream });
         call.pipe(stream);

@@ -213,3 +213,28 @@ test("the connection that confirms a fault carries no token", async (t) => {
   await new WriteMonitor(router, closed.signal).isDown(route);
   assert.deepEqual(tokens, [undefined]);
 });
+
+for (const isListed of [false, true]) {
+  test(`a large put leaves a silent connection to ${isListed ? "one of two endpoints" : "the only endpoint"}`, async (t) => {
+    const cluster = await startWithIds(t, 1);
+    const decide = failNext("Put", "go silent");
+    const { endpoint } = await startFaultProxy(t, cluster.member(0).clientUrl, decide);
+    const { kv } = isListed
+      ? await connectTo(t, cluster, endpoint)
+      : connect(t, cluster, { ...UNLIMITED, endpoints: [endpoint] });
+    await kv.put({ key: "k", value: Buffer.alloc(1e6) }, { timeoutMs: 8000 });
+    assert.deepEqual([(await kv.get("k"))?.version, await countPuts(cluster)], [1, 2]);
+  });
+}
+
+test("an upload that fills its link for more than half of its timeout is not repeated", async (t) => {
+  const cluster = await startWithIds(t, 1);
+  const relay = await startLinkRelay(
+    { host: "127.0.0.1", port: cluster.member(0).clientPort },
+    { roundTripMs: 50, bitsPerSecond: 1.5e6 },
+  );
+  t.after(() => relay.close());
+  const { kv } = await connectTo(t, cluster, `127.0.0.1:${relay.port}`);
+  await kv.put({ key: "k", value: Buffer.alloc(1.5e6) }, { timeoutMs: 12_000 });
+  assert.equal(await countPuts(cluster), 1);
+});

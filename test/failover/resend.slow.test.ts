@@ -92,6 +92,15 @@ describe("with proof", { concurrency: 4 }, () => {
     );
   });
 
+  test("the error of a write names its object, but no password", async (t) => {
+    const faults = ["lose request", EtcdErrors.permissionDenied] as const;
+    const { client } = await setUp(t, failNext("UserAdd", ...faults));
+    await assert.rejects(client.call(Auth.userAdd, { name: "u", password: "secret" }), {
+      target: { name: "u" },
+      hasEpochChanged: false,
+    });
+  });
+
   test("a repeatable put is applied once", async (t) => {
     const { put, expect } = await setUp(t, failNext("Put", "lose response"));
     await put({ retry: "repeatable" });
@@ -184,7 +193,9 @@ describe("with proof", { concurrency: 4 }, () => {
         Object.assign(proxies[0]!, change);
         return "lose request";
       });
-      await assert.rejects(put(), isLost);
+      const failed = put();
+      await assert.rejects(failed, isLost);
+      await assert.rejects(failed, { hasEpochChanged: true });
       await expect(0, 1);
       assert.equal(proxies[0]!.calls.filter(({ method }) => method === "Put").length, 1);
     });
@@ -232,6 +243,13 @@ describe("without proof", { concurrency: 4 }, () => {
       assert.deepEqual(ids(), []);
     });
   }
+});
+
+test("the only endpoint gets a login or a read again, unless it lacks a quorum", async (t) => {
+  const { client } = await setUp(t, failNext("Authenticate", "lose response", "bad gateway"));
+  await assert.rejects(client.call(Auth.authenticate, {}), EtcdErrors.authNotEnabled);
+  const other = await setUp(t, failNext("RoleList", "lose response", EtcdErrors.timeout));
+  await assert.rejects(other.client.call(Auth.roleList, {}), EtcdErrors.timeout);
 });
 
 test("reads need no health check, nor does a write that follows them", async (t) => {

@@ -92,12 +92,27 @@ export class NoLeaderError extends Error {
 /** Why an endpoint did not serve a call. */
 export type EndpointFault = Pick<EndpointFailure, "endpoint" | "address" | "text">;
 
+/** The object of a write. For a transaction, it is that of its first write. */
+export interface WriteTarget {
+  readonly key?: Uint8Array;
+  readonly rangeEnd?: Uint8Array;
+  /** The user or role. */
+  readonly name?: string;
+  /** The lease or member. */
+  readonly id?: bigint;
+  readonly revision?: number;
+}
+
 export interface CallDetails {
   /** The gRPC path, such as "/etcdserverpb.KV/Put". */
   readonly method: string;
   readonly faults: readonly EndpointFault[];
   /** True if the call is a write that may have been applied, or may still be. */
   readonly isOutcomeUnknown: boolean;
+  /** Set only if the outcome is unknown. */
+  readonly target?: WriteTarget | undefined;
+  /** True if the write could not be resent, because the cluster was restored, rescued or rolled back. */
+  readonly hasEpochChanged?: boolean | undefined;
 }
 
 /** The error of a call that failed because of its endpoints. Its name, code and message stay those that programs match. */
@@ -105,12 +120,16 @@ export class CallError extends EtcdError implements CallDetails {
   readonly method: string;
   readonly faults: readonly EndpointFault[];
   readonly isOutcomeUnknown: boolean;
+  readonly target: WriteTarget | undefined;
+  readonly hasEpochChanged: boolean;
 
   constructor({ code, message }: EtcdError, details: CallDetails, cause: unknown) {
     super(code, message, cause === undefined ? undefined : { cause });
     this.method = details.method;
     this.faults = details.faults.toSorted((a, b) => (a.address < b.address ? -1 : 1));
     this.isOutcomeUnknown = details.isOutcomeUnknown;
+    this.target = details.target;
+    this.hasEpochChanged = details.hasEpochChanged ?? false;
   }
 }
 

@@ -149,6 +149,7 @@ export class Invoker {
       isOpenEnded: path === Lock.lock.path || path === Election.campaign.path,
       options,
       check,
+      request: message as object,
       requestBytes: () => encoded.requestType.encode(message).length,
       send: (connection, metadata, scope) =>
         connection.unary(
@@ -186,6 +187,7 @@ export class Invoker {
       isWrite: isMutation(path, message as object),
       isRepeatable: method.options?.idempotency !== "unknown",
       isOpenEnded: true,
+      request: message as object,
       options,
       check,
       send: async (connection, metadata, scope) => {

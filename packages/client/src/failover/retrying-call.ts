@@ -30,6 +30,7 @@ import {
   isRefusal,
   isStaleToken,
   isUnavailable,
+  lacksQuorum,
   mayBeApplied,
 } from "./classify-failure.ts";
 import { toFault } from "./endpoint-set.ts";
@@ -38,6 +39,7 @@ import { type Demand, ELECTION_WAIT_MS, type Route, type Router } from "./router
 import { isIdRefused, type WriteAttempt, WriteAttempts } from "./write-attempts.ts";
 import { AttemptTimer, HEDGED_BYTES_MAX, type WriteMonitor } from "./write-monitor.ts";
 import { WriteRouter } from "./write-router.ts";
+import { findTarget } from "./write-target.ts";
 
 export type Send<Result> = (
   connection: Connection,
@@ -55,6 +57,7 @@ export interface CallSpec<Result> {
   readonly isOpenEnded: boolean;
   readonly options: WriteOptions;
   readonly check?: EndpointCheck | undefined;
+  readonly request?: object;
   readonly requestBytes?: () => number;
   readonly send: Send<Result>;
   readonly onResult?: ((result: Result, endpoint: string) => void) | undefined;
@@ -276,7 +279,7 @@ export class RetryingCall<Result> {
     const { connection, health, metadata } = route;
     const { send, isWrite, isOpenEnded, options } = this.#spec;
     const { endpoints, monitor } = this.#router;
-    const timer = hedging && health && this.#startTimer(route, hedging);
+    const timer = hedging && health && this.#startTimer(route, scope, hedging);
     const move = (): void => {
       if (timer !== undefined) return timer.onFault();
       if (isWrite && !this.#isRepeatable) return;
@@ -334,7 +337,11 @@ export class RetryingCall<Result> {
     if (this.#router.endpoints.balancesRequests(connection)) hedging.start();
   }
 
-  #startTimer(route: Route, hedging: Hedging): AttemptTimer | undefined {
+  #startTimer(
+    route: Route,
+    { remainingMs }: CallScope,
+    hedging: Hedging,
+  ): AttemptTimer | undefined {
     const { writes, path, requestBytes } = this.#spec;
     const hasId = this.#write?.isDeduplicated === true;
     if (writes === undefined || requestBytes === undefined) return undefined;
@@ -345,7 +352,15 @@ export class RetryingCall<Result> {
       else this.#hedge(route.connection, hedging);
     };
     const [isTimed, hedges] = [TIMED_WRITE.test(path) && hedging.isLast(), this.#hedges];
-    return new AttemptTimer(writes, { route, hasId, isTimed, hedges, requestBytes, onStall });
+    return new AttemptTimer(writes, {
+      route,
+      hasId,
+      isTimed,
+      hedges,
+      remainingMs,
+      requestBytes,
+      onStall,
+    });
   }
 
   #canRetry(route: Route, error: EtcdError, elapsedMs: number): boolean {
@@ -356,6 +371,7 @@ export class RetryingCall<Result> {
     // A certificate needs no renewal: users or roles changed while the request was in the log, and it had no effect.
     if (error.is(EtcdErrors.authOldRevision) || isNotSent(error)) return true;
     if (this.#isRepeatable && isUnavailable(error)) return true;
+    if (this.#canRepeatRead(error)) return true;
     const canTryAnother = this.#router.hasChoice(options) && !this.#tried.has(route.connection);
     // Another member may have an intact copy.
     if (canonicalCode(error) === GrpcCode.DataLoss) return !isWrite && canTryAnother;
@@ -364,6 +380,15 @@ export class RetryingCall<Result> {
     return (
       isRefusal(error, isOpenEnded ? Infinity : elapsedMs) || (!isWrite && isProxyFailure(error))
     );
+  }
+
+  /** The only endpoint may be a balancer. A member's report that it cannot serve is a result, which a retry would hide. */
+  #canRepeatRead(error: EtcdError): boolean {
+    const { isWrite, options } = this.#spec;
+    if (isWrite || options.endpoint !== undefined || options.retry === "nonRepeatable")
+      return false;
+    if (lacksQuorum(error)) return error.is(EtcdErrors.leaderChanged);
+    return isUnavailable(error) && isEndpointFailure(error) && !isRefusal(error, 0);
   }
 
   /** Reports whether a write with an ID may succeed later. */
@@ -439,7 +464,11 @@ export class RetryingCall<Result> {
   }
 
   #toCallError(error: EtcdError, faults: readonly EndpointFault[]): CallError {
-    const details = { method: this.#spec.path, faults, isOutcomeUnknown: this.#isOutcomeUnknown };
+    const { path: method, request = {} } = this.#spec;
+    const isOutcomeUnknown = this.#isOutcomeUnknown;
+    const target = isOutcomeUnknown ? findTarget(request) : undefined;
+    const hasEpochChanged = isOutcomeUnknown && this.#writeRouter?.hasEpochChanged;
+    const details = { method, faults, isOutcomeUnknown, target, hasEpochChanged };
     return new CallError(error, details, error.cause);
   }
 }

@@ -15,6 +15,8 @@ const UPLOAD_BYTES_PER_MS_MIN = 16;
 /** A write that cannot be resent waits at least this long, since its member may only have paused. */
 const ABANDON_MS_MIN = 5000;
 const CHECK_TIMEOUT_MS_MIN = 1000;
+/** A check takes at most as long as three handshakes. One that takes this much more has waited in the queue of a full link. */
+const QUEUE_DELAY_MS_MIN = 100;
 const POLL_MS = 100;
 
 export interface MonitoredWrite {
@@ -24,6 +26,8 @@ export interface MonitoredWrite {
   readonly isTimed: boolean;
   /** The number of earlier hedges, each of which doubles the delay. */
   readonly hedges: number;
+  /** The time from the start of the attempt to the deadline. */
+  readonly remainingMs: number;
   readonly requestBytes: () => number;
   /** Hedges a write that has an ID, and abandons any other. Called at most once. */
   readonly onStall: () => void;
@@ -35,6 +39,7 @@ export class WriteMonitor {
   readonly router: Router;
   readonly closed: AbortSignal;
   readonly #latencies = new WeakMap<Connection, WriteLatency>();
+  readonly #uncongested = new WeakSet<Connection>();
   readonly #checks = new WeakMap<Connection, Promise<boolean>>();
 
   constructor(router: Router, closed: AbortSignal) {
@@ -67,6 +72,11 @@ export class WriteMonitor {
     return check;
   }
 
+  /** Reports whether the last check of `isDown` ran at the usual speed, so that no upload fills the link. */
+  hasIdleLink({ connection }: Route): boolean {
+    return this.#uncongested.has(connection);
+  }
+
   async #check({ connection, metadata }: Route): Promise<boolean> {
     const { options, endpoints } = this.router;
     // An upload fills the link's queues, which the probes of the other endpoints measure.
@@ -74,6 +84,7 @@ export class WriteMonitor {
     const roundTripMs = Math.max(connection.handshakeMs, ...probesMs);
     const scope = new CallScope(CHECK_TIMEOUT_MS_MIN + 6 * roundTripMs, this.closed);
     const pool = new ConnectionPool(options);
+    const expectedAt = performance.now() + 3 * connection.handshakeMs;
     try {
       await pool.load();
       const fresh = pool.get(connection.endpoint.text);
@@ -85,6 +96,8 @@ export class WriteMonitor {
     } catch (error) {
       return isEndpointFailure(toEtcdError(error));
     } finally {
+      if (performance.now() < expectedAt + QUEUE_DELAY_MS_MIN) this.#uncongested.add(connection);
+      else this.#uncongested.delete(connection);
       pool.close();
     }
   }
@@ -99,6 +112,8 @@ export class AttemptTimer {
   readonly #delayMs: number;
   #timer: NodeJS.Timeout | undefined;
   #bytes: number | undefined;
+  #bytesRead: number;
+  #readAt = this.#sentAt;
   #hasMoved = false;
   #hasToken = false;
   #isStopped = false;
@@ -107,6 +122,7 @@ export class AttemptTimer {
     const { connection } = write.route;
     this.#monitor = monitor;
     this.#write = write;
+    this.#bytesRead = connection.bytesRead;
     this.#latency = monitor.latencyOf(connection);
     this.#delayMs = this.#latency.hedgeDelayMs(connection.handshakeMs);
     if (write.hasId) this.#schedule(this.#delayMs);
@@ -167,8 +183,9 @@ export class AttemptTimer {
     const isSilent = silentMs >= this.#delayMs;
     this.#bytes ??= requestBytes();
     if (this.#bytes > HEDGED_BYTES_MAX) {
+      const isUrgent = this.#isUrgent() && monitor.hasIdleLink(route);
       if (!isSilent || !this.#hasFault()) return false;
-      return silentMs > this.#bytes / UPLOAD_BYTES_PER_MS_MIN || monitor.isDown(route);
+      return isUrgent || silentMs > this.#bytes / UPLOAD_BYTES_PER_MS_MIN || monitor.isDown(route);
     }
     if (isSilent && (this.#hasFault() || this.#latency.stalledAt > this.#sentAt)) return true;
     const now = performance.now();
@@ -177,6 +194,18 @@ export class AttemptTimer {
     const doublings = isBalanced ? Math.max(0, hedges - 3) : hedges;
     const isDue = isTimed && now - this.#sentAt >= this.#delayMs * 2 ** doublings - 1;
     return (this.#hasToken = isDue && monitor.budget.take(now));
+  }
+
+  /**
+   * Reports whether a large write needs its first hedge to meet the deadline. Received data shows that the connection
+   * works, and a second copy would only slow the upload.
+   */
+  #isUrgent(): boolean {
+    const { route, hedges, remainingMs } = this.#write;
+    const { bytesRead } = route.connection;
+    const now = performance.now();
+    if (bytesRead !== this.#bytesRead) [this.#bytesRead, this.#readAt] = [bytesRead, now];
+    return hedges === 0 && now - this.#readAt >= remainingMs / 2;
   }
 
   #hasFault(): boolean {

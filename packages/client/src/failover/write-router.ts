@@ -24,11 +24,14 @@ export interface RoutedWrite {
 }
 
 export class WriteRouter {
+  /** True if the last endpoint that was considered for a resend has left the ID's epoch. */
+  hasEpochChanged = false;
   readonly #router: Router;
   readonly #write: RoutedWrite;
   /** The connections that lack the ID's epoch, and that of the latest attempt while it is in flight. */
   readonly #excluded = new Set<Connection>();
   #latest: Connection | undefined;
+  #firstEndpoint: string | undefined;
   /** The first failure is the one to report if no resend succeeds. */
   #cause: EtcdError | undefined;
   #firstFailedAt = Infinity;
@@ -57,6 +60,8 @@ export class WriteRouter {
 
   /** The only endpoint also gets the hedge, since it may be a proxy that balances requests. */
   onSend(connection: Connection): void {
+    this.#firstEndpoint ??= connection.endpoint.text;
+    this.hasEpochChanged = false;
     if (!this.#router.hasChoice(this.#write.options)) return;
     if (this.#router.endpoints.balancesRequests(connection)) return;
     if (this.#latest !== undefined) this.#excluded.delete(this.#latest);
@@ -64,6 +69,7 @@ export class WriteRouter {
   }
 
   onFailure(connection: Connection, error: EtcdError, isUncertain: boolean): void {
+    if (connection.position.epoch !== undefined) this.#compareEpoch(connection);
     this.#excluded.delete(connection);
     if (this.#latest === connection) this.#latest = undefined;
     this.#firstFailedAt = Math.min(this.#firstFailedAt, performance.now());
@@ -123,10 +129,19 @@ export class WriteRouter {
       const isCurrent = position.updatedAt > after;
       // Without a response to the query, the connection's earlier proof holds.
       if (attempts.isSafe(position)) return route;
+      if (isCurrent) this.#compareEpoch(connection);
       if (isCurrent || this.#write.isRepeatable) this.#excluded.add(connection);
       else await scope.sleep(POLL_MS);
     }
     return undefined;
+  }
+
+  /** A cluster that was rolled back has no epoch, but neither has an endpoint that never passed the metadata. */
+  #compareEpoch({ position, endpoint, isProxy }: Connection): void {
+    const { epoch } = this.#write.attempts;
+    if (epoch === undefined || epoch === position.epoch) return;
+    const hadEpoch = endpoint.text === this.#firstEndpoint && !isProxy;
+    this.hasEpochChanged ||= position.epoch !== undefined || hadEpoch;
   }
 
   /** Reports whether an endpoint may have the ID's epoch, at present or after a restart. */
