@@ -51,6 +51,7 @@ test("a rejected put leaves no lease", async (t) => {
 for (const [methods, fault, code, output, expected] of [
   [/Grant/, "lose response", 0, /^OK/, "new, 1 leases"],
   [/Grant|KeepAlive/, "lose response", 1, /the key was not written/, "old, 0 leases"],
+  [/Lease/, "lose request", 1, /^Error: 127.*\nError: failed to grant.*\n$/, "old, 0 leases"],
   [/Put/, "lose response", 0, /^OK\nk\nold\n$/, "new, 1 leases"],
   [/Put|Range/, "lose response", 1, /is kept[^]*outcome is unknown/, "new, 1 leases"],
   [/Put/, "lose request", 1, /is kept[^]*outcome is unknown/, "old, 1 leases"],

@@ -123,9 +123,11 @@ for (const kind of ["kvorum", "etcd"] as const) {
       const { code, stderr } = await runCommand(node, [program, target, ...put]);
       const cause = "Error: no leader: 1 of 3 members reachable (missing: m1, m2)";
       const outcome =
-        "Error: the outcome is unknown: the change may have been applied, or may still be; check with kvorumctl get";
+        "Error: the outcome is unknown: the change may have been applied, or may still be; check with kvorumctl get a";
       assert.equal(stderr, `${cause}\n${outcome} ${target}\n${LAST_LINE}\n`);
       assert.equal(code, 1);
+      const leased = await runCommand(node, [program, target, ...put, "--ttl=60"]);
+      assert.deepEqual(leased.stderr.split("\n").slice(0, -2), [cause]);
     });
   });
 }

@@ -155,7 +155,7 @@ test("if every response is lost, put says that the outcome is unknown, and membe
   assert.match(
     stderr,
     new RegExp(
-      `^Error: ${endpoint}: .*\nError: the outcome is unknown.* get --endpoints=${endpoint}\n`,
+      `^Error: ${endpoint}: .*\nError: the outcome is unknown.* get k --endpoints=${endpoint}\n`,
     ),
   );
   assert.equal((await waitFor(() => connect(t, cluster).kv.get("k"), "the put")).version, 1);

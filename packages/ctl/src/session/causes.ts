@@ -10,6 +10,7 @@ import {
   type UnreachableReason,
 } from "@kvorum/client";
 import { Auth, Backup, EtcdErrors, WRITE_APPLIED } from "@kvorum/proto";
+import { adviseOnOutcome } from "../advice/check-outcome.ts";
 import { RESTORE_CA } from "../advice/restore-ca.ts";
 import { type Step, step } from "../advice/step.ts";
 import { kvorumctl } from "../advice/suggested-command.ts";
@@ -22,6 +23,8 @@ const ADVICE: Partial<Record<UnreachableReason, string>> = {
   connectionRefused: "start the member, or correct --endpoints",
 };
 
+const EPOCH_CHANGED =
+  "the change could not be resent, because the cluster was restored, rescued or rolled back meanwhile";
 const RENEW = "renew the member's certificate, or correct the clock; do not replace the member";
 const CORRECT_SCHEME = "correct the scheme in --endpoints";
 
@@ -41,28 +44,6 @@ export function connectionAdvice(reason: UnreachableReason): string | undefined 
     ? undefined
     : (ADVICE[reason] ?? TLS_ADVICE[reason]?.toString());
 }
-
-/** The command that shows whether a write was applied, by the write's gRPC path. The first match counts. */
-const CHECKS: readonly (readonly [RegExp, Step])[] = [
-  [
-    /KV\/DeleteRange$/,
-    step`${kvorumctl("count")} or get, which wait until a large deletion has finished`,
-  ],
-  [/KV\/Compact$/, kvorumctl("get", ["KEY"], { rev: "REVISION" })],
-  [/\.KV\//, kvorumctl("get")],
-  [/\.Lease\//, kvorumctl("lease list")],
-  [/\.(Cluster|Replicas)\//, kvorumctl("member list")],
-  [/Auth\/User/, kvorumctl("user get")],
-  [/Auth\/Role/, kvorumctl("role get")],
-  [/\.Auth\//, kvorumctl("auth status")],
-  [/\/Alarm$/, kvorumctl("alarm list")],
-  [/\.Settings\//, kvorumctl("config list")],
-  [/Traffic\/Limit/, kvorumctl("limit list")],
-  [/Traffic\/Protection/, kvorumctl("protect list")],
-  [/\.History\//, kvorumctl("history")],
-  [/\.Certificates\//, kvorumctl("cert status")],
-  [/\.Backup\//, kvorumctl("backup status")],
-];
 
 /** Groups endpoints with the same failure on one line. */
 function faultLines(faults: readonly EndpointFault[]): string[] {
@@ -111,9 +92,9 @@ function remedyLines(error: CallError): string[] {
   // A live restore finds out its outcome, and its own message states it.
   if (!error.isOutcomeUnknown || error.method === Backup.restore.path) return [];
   if (error.message.startsWith(WRITE_APPLIED)) return [];
-  const check = CHECKS.find(([pattern]) => pattern.test(error.method))?.[1] ?? kvorumctl("status");
   return [
-    `the outcome is unknown: the change may have been applied, or may still be; check with ${String(check)}`,
+    ...(error.hasEpochChanged ? [EPOCH_CHANGED] : []),
+    `the outcome is unknown: the change may have been applied, or may still be; ${adviseOnOutcome(error)}`,
   ];
 }
 

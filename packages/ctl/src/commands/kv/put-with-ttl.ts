@@ -1,5 +1,13 @@
 /** `put --ttl`: grants a lease for one key, and revokes it if the key was certainly not written. */
-import { type CallOptions, type Client, isOutcomeUnknown, randomLeaseId } from "@kvorum/client";
+import {
+  CallError,
+  type CallOptions,
+  type Client,
+  isOutcomeUnknown,
+  NoLeaderError,
+  randomLeaseId,
+  UnreachableError,
+} from "@kvorum/client";
 import { EtcdError, EtcdErrors, type PutRequest, PutResponse } from "@kvorum/proto";
 import type { CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
@@ -30,6 +38,12 @@ async function findPut(
   return { header: header && { ...header, revision }, prevKv: before?.kvs[0] };
 }
 
+/** A revocation would only wait for another timeout. */
+function isClusterDown(error: unknown): boolean {
+  const cause = error instanceof CallError ? error.cause : undefined;
+  return cause instanceof NoLeaderError || cause instanceof UnreachableError;
+}
+
 class KeyLease {
   readonly id = randomLeaseId();
   readonly #session: Session;
@@ -55,11 +69,14 @@ class KeyLease {
       this.#ttl = TTL;
       return TTL;
     } catch (error) {
-      if (!isOutcomeUnknown(error)) throw error;
-      await this.revoke();
-      // The cause would report an unknown outcome, although the put was never sent.
+      if (!(error instanceof CallError && error.isOutcomeUnknown)) throw error;
+      // A failure needs no warning: the lease may not exist, has no keys, and expires.
+      if (!isClusterDown(error)) await this.#revoke().catch(() => undefined);
+      // The command's outcome is known, because the put was never sent.
+      const { method, faults } = error;
+      const cause = new CallError(error, { method, faults, isOutcomeUnknown: false }, error.cause);
       const text = `failed to grant lease (${formatError(error)}); the key was not written`;
-      throw new CtlError(ExitCode.error, text);
+      throw new CtlError(ExitCode.error, text, { cause });
     }
   }
 
@@ -74,6 +91,7 @@ class KeyLease {
     } catch (error) {
       // Even a lease without keys is kept, because the put may be applied just before the revocation.
       if (isOutcomeUnknown(error)) this.#warn("is kept, because revoking it could delete the key");
+      else if (isClusterDown(error)) this.#warn("has no keys");
       else await this.revoke();
       throw error;
     }
@@ -81,13 +99,17 @@ class KeyLease {
 
   /** Never rejects, so that the command reports the error that made the lease useless. */
   async revoke(): Promise<void> {
-    const { client, call } = this.#session;
     try {
-      await backOff(() => call((options) => client.lease.revoke(this.id, options)));
+      await this.#revoke();
     } catch (error) {
       if (error instanceof EtcdError && error.is(EtcdErrors.leaseNotFound)) return;
       this.#warn(`has no keys, but could not be revoked (${formatError(error)})`);
     }
+  }
+
+  async #revoke(): Promise<void> {
+    const { client, call } = this.#session;
+    await backOff(() => call((options) => client.lease.revoke(this.id, options)));
   }
 
   #warn(state: string): void {

@@ -99,7 +99,7 @@ export const leaseKeepAlive: Command = async ({ path, args, flags, session, prin
       // A cluster without a leader expires no lease.
       const text =
         error instanceof CallError
-          ? `no renewal succeeded within the TTL, so the lease may have expired; check with ${kvorumctl("lease timetolive")}`
+          ? `no renewal succeeded within the TTL, so the lease may have expired; check with ${kvorumctl("lease timetolive", [id.toString(16)])}`
           : "the lease is lost, and so are its keys; grant a new one";
       throw new CtlError(ExitCode.error, text, { cause: error });
     }
