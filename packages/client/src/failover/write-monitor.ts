@@ -188,6 +188,8 @@ export class AttemptTimer {
       return isUrgent || silentMs > this.#bytes / UPLOAD_BYTES_PER_MS_MIN || monitor.isDown(route);
     }
     if (isSilent && (this.#hasFault() || this.#latency.stalledAt > this.#sentAt)) return true;
+    // The same member would only do the work of an expensive request twice.
+    if (monitor.router.endpoints.isDirect) return false;
     const now = performance.now();
     // A proxy that balances requests may give a hedge to the same failed member.
     const isBalanced = monitor.router.endpoints.balancesRequests(route.connection);
