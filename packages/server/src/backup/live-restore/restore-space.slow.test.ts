@@ -52,6 +52,9 @@ function run(t: TestContext, body: (scenario: Scenario) => Promise<void>): Promi
     source.machines[0]!.retire();
     const flags = { settings: { snapshotCount: 10_000, walSegmentBytes: MIB } };
     const cluster = await world.startCluster(flags, flags, flags);
+    // Simulated followers exchange no messages, so only the leader counts every member as connected.
+    if (!cluster.machines[0]!.member!.isLeader)
+      await cluster.leader.maintenance.transferLeadership(cluster.api.id);
     await put(cluster.api, "a", "own");
     const step: Scenario["step"] = (fields) =>
       cluster.api.features.backup.restores.step(
