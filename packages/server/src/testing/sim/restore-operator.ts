@@ -19,6 +19,8 @@ import type { SimMember, SimApi } from "./sim-member.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 
 export interface RestoreOperatorOptions {
+  /** Aborts every restore once it is prepared. */
+  readonly forcesAbort?: boolean;
   readonly members: () => readonly SimMember[];
   readonly clock: SimClock;
   readonly prng: Prng;
@@ -72,7 +74,8 @@ export class RestoreOperator {
       await clock.sleep(prng.nextFloat() * PAUSE_MS_MAX);
       this.#files.push(await this.#retry(saveSnapshot));
       await clock.sleep(prng.nextFloat() * PAUSE_MS_MAX);
-      const plan = prng.chance(0.6) ? "commit" : PLANS[prng.nextInt(PLANS.length)]!;
+      const drawn = prng.chance(0.6) ? "commit" : PLANS[prng.nextInt(PLANS.length)]!;
+      const plan = this.#options.forcesAbort === true ? "abort" : drawn;
       if (this.#running) await this.#restore(plan, strike);
     }
     // The leader would take minutes to abort an abandoned restore.
