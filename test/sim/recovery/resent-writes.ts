@@ -33,7 +33,7 @@ async function send(world: World, write: Write, machine: Machine | undefined): P
   };
   const request = toPutRequest({ key: "/resent", value: write.id });
   const response = await world.requestAt(machine, (api) =>
-    api.withCall({ isCanceled: false, write: attempt }).put(request),
+    api.withCall({ isCanceled: false, writeAttempt: attempt }).put(request),
   );
   if (response === undefined) return false;
   // Reverted disks bring back an earlier epoch, and lose a write together with its record.

@@ -72,7 +72,7 @@ class WriteCall implements CallState, WriteAttempt {
     return this.#call.isCanceled;
   }
 
-  get write(): WriteAttempt {
+  get writeAttempt(): WriteAttempt {
     return this;
   }
 

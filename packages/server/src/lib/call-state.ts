@@ -7,7 +7,7 @@ export interface CallState {
   /** True once the client has canceled the call or disconnected, or its deadline has passed. */
   readonly isCanceled: boolean;
   /** Present if the call has a write ID. It must then make only that write. */
-  readonly write?: WriteAttempt | undefined;
+  readonly writeAttempt?: WriteAttempt | undefined;
 }
 
 /** Shared, because a client can cancel thousands of calls at once, and none of them receives the error. */

@@ -225,7 +225,7 @@ export class MemberApi implements MemberInterface {
 
   /** True for a resend whose result is recorded. A quota that the first attempt has used up must not reject it. */
   #isRecorded(kind: "put" | "txn" | "leaseGrant", message: object): boolean {
-    const write = this.#call?.write;
+    const write = this.#call?.writeAttempt;
     if (write?.isResend !== true) return false;
     const request = { kind, message, caller: ANONYMOUS } as RaftRequest;
     const { writeResults } = this.#member.core.state;

@@ -36,7 +36,7 @@ export function createMigrationRules(host: RulesHost, role?: MixedRole): Cluster
       const { etcdMinor } = state.cluster;
       if (etcdMinor === undefined) return request;
       // An etcd leader would append a duplicate.
-      if (request.caller.call?.write !== undefined) throw EtcdError.from(WRITE_ID_EXPIRED);
+      if (request.caller.call?.writeAttempt !== undefined) throw EtcdError.from(WRITE_ID_EXPIRED);
       return { ...request, etcdMinor };
     },
     checkRequest(request) {

@@ -39,7 +39,7 @@ async function start(world: SimWorld, settings: Flags["settings"] = {}) {
     const attempt = (api: MemberInterface = apis()[world.prng.nextInt(3)]!): MemberInterface => {
       const onRecordedError = (): void => void attempt.recordedErrors++;
       const write = { id, isResend: attempt.count++ > 0, onRecordedError };
-      return api.withCall({ isCanceled: false, write });
+      return api.withCall({ isCanceled: false, writeAttempt: write });
     };
     attempt.count = 0;
     attempt.recordedErrors = 0;

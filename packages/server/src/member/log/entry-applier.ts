@@ -158,7 +158,7 @@ export class EntryApplier {
       // A rejection is part of the replicated result. Any other error is a bug and is fatal.
       if (!(error instanceof EtcdError)) throw error;
       if (hasWriteMark(data) && recordResult(state, { data, request, revisionBefore }, error)) {
-        pending?.request?.caller.call?.write?.onRecordedError();
+        pending?.request?.caller.call?.writeAttempt?.onRecordedError();
       }
       if (pending !== undefined) proposals.settle(pending, undefined, error);
       return undefined;

@@ -134,7 +134,7 @@ export class Proposals {
     const id = ids.next();
     const timeMs = Math.floor(clock.wallMs());
     const request = rules.prepareRequest({ kind, message, caller, timeMs } as RaftRequest);
-    const write = caller.call?.write;
+    const write = caller.call?.writeAttempt;
     const data = write
       ? encodeMarkedRequest(id, request, write.id)
       : encodeRaftRequest(id, request);

@@ -122,7 +122,7 @@ export function repeatResult(
   try {
     return decodeResult(state, request, result);
   } catch (error) {
-    request.caller.call?.write?.onRecordedError();
+    request.caller.call?.writeAttempt?.onRecordedError();
     throw error;
   }
 }

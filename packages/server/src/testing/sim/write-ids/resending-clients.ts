@@ -99,7 +99,7 @@ export class ResendingClients {
         : member.api!.withCredentials({ token: undefined, certificateName: user });
     const call = {
       isCanceled: false,
-      write: { id: parseWriteId(write.id), isResend, onRecordedError },
+      writeAttempt: { id: parseWriteId(write.id), isResend, onRecordedError },
     };
     const { reads } = member.member!.core;
     await member.whenIdle();
