@@ -135,7 +135,11 @@ class Simulation {
     if (prng.chance(RESTORE_SHARE) || options.forcesBackup === true) {
       const parts = { clock: this.#clock, history: this.#history, prng, report };
       const forcesAbort = options.plant === "keeps-staged-stores";
-      this.#restores = new RestoreOperator({ ...parts, forcesAbort, members: () => this.#liveMembers() });
+      this.#restores = new RestoreOperator({
+        ...parts,
+        forcesAbort,
+        members: () => this.#liveMembers(),
+      });
     }
     this.#hasReplicas = new Prng(options.seed + 2 ** 30).chance(REPLICA_SHARE);
     const linkPrng = new Prng(options.seed + 2 ** 29);
