@@ -12,7 +12,7 @@ const WARM_UP_PUTS = 50;
 
 const [checkout = "", list = "", count = "", key = ""] = process.argv.slice(2);
 const { createClient } = await importLibrary(checkout);
-const members = list.split(",");
+const endpoints = list.split(",");
 let [puts, failed] = [0, 0];
 
 /** Repeats a put until it succeeds, and resolves to the time that this took. */
@@ -34,9 +34,7 @@ async function write(client: Client): Promise<number> {
 
 let warmingUp = Number(count);
 
-async function runWriter(_: unknown, position: number): Promise<number> {
-  // Each member comes first for some client, so that no order of the endpoints avoids the fault.
-  const endpoints = members.map((_member, i) => members[(position + i) % members.length]!);
+async function runWriter(): Promise<number> {
   const client = createClient({ endpoints });
   for (let i = 0; i < WARM_UP_PUTS; i++) await write(client);
   if (--warmingUp === 0) console.log("ready");

@@ -19,14 +19,7 @@ import { libraryCommand } from "../library/library-command.ts";
 import { LoadProcess } from "../load-process.ts";
 import { settle } from "../measure.ts";
 import { cpuSeconds } from "../process-usage.ts";
-import {
-  findMember,
-  type SecureTarget,
-  startPlain,
-  startSecure,
-  type Target,
-  withTargets,
-} from "../target.ts";
+import { type SecureTarget, startPlain, startSecure, type Target, withTargets } from "../target.ts";
 
 interface Slice {
   readonly puts: number;
@@ -38,14 +31,17 @@ const CONCURRENT: Slice = { puts: 2000, inFlight: 100 };
 const SEQUENTIAL: Slice = { puts: 100, inFlight: 1 };
 const WARM_UP_SLICES = 20;
 
-async function startPuts(target: Target | SecureTarget): Promise<LoadProcess> {
+function startPuts(target: Target | SecureTarget): LoadProcess {
   const command = libraryCommand(target.cluster.kind, "puts");
   if (!("deployment" in target)) return new LoadProcess([...command, target.cluster.endpoints]);
   const { endpoints, caFile, appFiles } = target.deployment;
-  // The client uses its first endpoint, and a put costs more through a follower.
-  const leader = await findMember("leader", target);
-  const list = [...new Set([`https://${leader.endpoint}`, ...endpoints])].join();
-  return new LoadProcess([...command, list, caFile, appFiles.certFile, appFiles.keyFile]);
+  return new LoadProcess([
+    ...command,
+    endpoints.join(),
+    caFile,
+    appFiles.certFile,
+    appFiles.keyFile,
+  ]);
 }
 
 async function runSlice(loads: readonly LoadProcess[], { puts, inFlight }: Slice): Promise<void> {
@@ -116,7 +112,7 @@ async function run(config: RunConfig): Promise<Metric[]> {
     ["3 members, mTLS", startSecure, [CONCURRENT, SEQUENTIAL]],
   ] as const) {
     await withTargets(start, async (targets) => {
-      const loads = await Promise.all(targets.map(startPuts));
+      const loads = targets.map(startPuts);
       await warmUp(targets, loads);
       for (const slice of slices) {
         const samples = await measure(targets, loads, slice, config);
