@@ -1,6 +1,6 @@
 /**
- * Generates one packages/proto/src/gen/*.ts file for each packages/proto/proto/*.proto file, and an index. Run it after
- * changing a .proto file, and commit the result.
+ * Generates one packages/proto/src/gen/*.ts file for each packages/proto/proto/*.proto file, an index, and the
+ * client's exports. Run it after changing a .proto file, and commit the result.
  *
  * protobufjs is used only to parse the schema. The generated code is static and imports only packages/proto/src/wire.
  */
@@ -8,12 +8,14 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "nod
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import protobuf from "protobufjs";
+import { emitClientExports } from "./client-exports.ts";
 import { checkRoutes, readOptions } from "./proto-options.ts";
 
 type Field = protobuf.Field;
 
 const protoDir = join(import.meta.dirname, "../packages/proto/proto");
 const genDir = join(import.meta.dirname, "../packages/proto/src/gen");
+const clientExports = join(import.meta.dirname, "../packages/client/src/protocol.ts");
 /** Describes RPCs to the generator, and has no messages that are ever sent. */
 const OPTIONS_FILE = "options.proto";
 const HEADER = "// Written by scripts/generate-proto.ts. Do not edit: change the .proto file.\n";
@@ -441,6 +443,7 @@ function generate(): void {
   rmSync(genDir, { recursive: true, force: true });
   mkdirSync(genDir, { recursive: true });
   for (const [name, text] of modules) writeFileSync(join(genDir, name), text);
+  writeFileSync(clientExports, HEADER + emitClientExports(allServices, typeName));
 }
 
 generate();

@@ -1,6 +1,7 @@
 import { Auth, EtcdError, EtcdErrors, type MethodDefinition } from "@kvorum/proto";
 import { Namespace } from "./namespace.ts";
 import { parseEndpoint } from "./net/endpoint.ts";
+import { AuthClient } from "./rpc/auth-client.ts";
 import { ClusterClient } from "./rpc/cluster-client.ts";
 import { BackupClient } from "./rpc/backup-client.ts";
 import { MaintenanceClient } from "./rpc/maintenance-client.ts";
@@ -31,6 +32,7 @@ export interface ClientOptions extends TransportOptions {
  * canceled" or a gRPC message.
  */
 export class Client extends Namespace {
+  readonly auth: AuthClient;
   readonly cluster: ClusterClient;
   readonly maintenance: MaintenanceClient;
   readonly backup: BackupClient;
@@ -43,6 +45,7 @@ export class Client extends Namespace {
     const invoker = new Invoker(options);
     super(invoker, new Uint8Array());
     this.#invoker = invoker;
+    this.auth = new AuthClient(invoker);
     this.cluster = new ClusterClient(invoker);
     this.maintenance = new MaintenanceClient(invoker);
     this.backup = new BackupClient(invoker);
@@ -86,7 +89,7 @@ export class Client extends Namespace {
     if (endpoints.length > 0) this.#invoker.setEndpoints(endpoints);
   }
 
-  /** Invokes any unary RPC, such as those of the auth, lock, election and health services. */
+  /** Invokes any unary RPC, such as `LockService.lock`. */
   call<Request, Response>(
     method: MethodDefinition<Request, Response>,
     request: Partial<Request>,
@@ -95,7 +98,7 @@ export class Client extends Namespace {
     return this.#invoker.unary(method, request, options?.retry ?? "nonRepeatable", options);
   }
 
-  /** Invokes any server-streaming RPC. */
+  /** Invokes any server-streaming RPC, such as `ElectionService.observe`. */
   stream<Request, Response>(
     method: MethodDefinition<Request, Response>,
     request: Partial<Request>,
@@ -111,6 +114,15 @@ export class Client extends Namespace {
   close(): void {
     clearInterval(this.#syncTimer);
     this.#invoker.close();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    this.close();
+    return Promise.resolve();
   }
 
   /** Logs a failure instead of throwing it, because the next attempt follows soon. */

@@ -1,26 +1,45 @@
 /** The etcd v3 client. grpc-js is loaded lazily, on the first RPC. */
 export {
   allKeys,
+  type ApiMethod,
+  type BinaryReader,
+  type BinaryWriter,
   type Bytes,
+  classifyError,
   compare,
   type CompareFields,
   type CompareOperator,
   deleteOp,
   type DeleteRangeInput,
+  type ErrorClass,
+  EtcdError,
+  EtcdErrors,
+  type EtcdStatus,
+  type FieldInfo,
+  type FieldKind,
   fromKey,
   getOp,
+  GrpcCode,
+  grpcCodeName,
+  isTransient,
   keyExists,
   keyMissing,
   type KeyRange,
   keyRange,
   type KeyTarget,
+  type MessageType,
+  type MethodDefinition,
+  type MethodOptions,
   prefixEnd,
   prefixRange,
   type PutInput,
   putOp,
   type RangeInput,
+  toBytes,
   toText,
   txnOp,
+  type WatchInput,
+  type WithStringBytes,
 } from "@kvorum/proto";
 export {
   Client,
@@ -54,6 +73,7 @@ export type { Isolation, StmTransaction } from "./concurrency/stm-transaction.ts
 export type { WaitOptions } from "./concurrency/wait.ts";
 export type { LockOptions } from "./concurrency/with-session.ts";
 export {
+  type CallDetails,
   CallError,
   type EndpointFailure,
   type EndpointFault,
@@ -61,20 +81,28 @@ export {
   NoLeaderError,
   UnreachableError,
   type UnreachableReason,
+  type WriteTarget,
 } from "./diagnostics/errors.ts";
 export { type Namespace, Session } from "./namespace.ts";
 export { type Endpoint, parseEndpoint } from "./net/endpoint.ts";
-export { type Proxy, proxyFor } from "./net/proxy.ts";
-export { lookUpService, type ServiceAddress } from "./net/look-up-service.ts";
+export { type Environment, type Proxy, proxyFor } from "./net/proxy.ts";
+export { lookUpService, type ServiceAddress, type SrvResolver } from "./net/look-up-service.ts";
 export { type TlsOptions, verifyHost } from "./net/verify-host.ts";
+export * from "./protocol.ts";
+export type { Access, AuthClient } from "./rpc/auth-client.ts";
 export type { ClusterClient, Identity } from "./rpc/cluster-client.ts";
 export type { ChangesInput, HistoryClient, RangeAtInput } from "./rpc/history-client.ts";
 export type { KeepAliveOptions } from "./rpc/keep-alive.ts";
+export type { KeyspaceClient } from "./rpc/keyspace-client.ts";
 export type { KvClient } from "./rpc/kv-client.ts";
 export { type LeaseClient, randomLeaseId } from "./rpc/lease-client.ts";
 export type { LimitInput, TrafficClient } from "./rpc/traffic-client.ts";
 export type { BackupClient } from "./rpc/backup-client.ts";
-export type { MaintenanceClient } from "./rpc/maintenance-client.ts";
+export type {
+  MaintenanceClient,
+  SnapshotOptions,
+  StatusOptions,
+} from "./rpc/maintenance-client.ts";
 export type { TxnBuilder } from "./rpc/txn-builder.ts";
 export { WatchCompactedError, Watcher, type WatchOptions } from "./rpc/watcher.ts";
 export type {
@@ -83,5 +111,6 @@ export type {
   ClientLog,
   EndpointCheck,
   RetryPolicy,
+  TransportOptions,
   WriteOptions,
 } from "./transport/options.ts";

@@ -14,7 +14,7 @@ const REASONS: Readonly<Record<string, string>> = {
   ETIMEOUT: "i/o timeout",
 };
 
-type SrvResolver = Pick<Resolver, "resolveSrv">;
+export type SrvResolver = Pick<Resolver, "resolveSrv">;
 
 async function resolveRecords(name: string, resolver?: SrvResolver): Promise<SrvRecord[]> {
   const { resolveSrv } = resolver ?? (await import("node:dns/promises"));

@@ -1,4 +1,4 @@
-import { Auth, EtcdError, EtcdErrors } from "@kvorum/proto";
+import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { CallOptions, Client } from "@kvorum/client";
 import type { Command } from "../../command.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -13,19 +13,19 @@ function rejectArguments(args: readonly string[], command: string): void {
 export const authStatus: Command = async ({ args, session }) => {
   rejectArguments(args, "status");
   const { client, call } = await session();
-  const response = await call((options) => client.call(Auth.authStatus, {}, options));
+  const response = await call((options) => client.auth.status(options));
   return { kind: "authStatus", response };
 };
 
 /** Enables authentication. If the root user lacks the root role, creates and grants the role first. */
 async function enable(client: Client, options: CallOptions): Promise<void> {
   try {
-    await client.call(Auth.authEnable, {}, options);
+    await client.auth.enable(options);
   } catch (error) {
     if (!(error instanceof EtcdError && error.is(EtcdErrors.rootRoleNotExist))) throw error;
-    await client.call(Auth.roleAdd, { name: ROOT }, options);
-    await client.call(Auth.userGrantRole, { user: ROOT, role: ROOT }, options);
-    await client.call(Auth.authEnable, {}, options);
+    await client.auth.roleAdd(ROOT, options);
+    await client.auth.userGrantRole(ROOT, ROOT, options);
+    await client.auth.enable(options);
   }
 }
 
@@ -40,7 +40,7 @@ export const authEnable: Command = async ({ args, io, session }) => {
 export const authDisable: Command = async ({ args, io, session }) => {
   rejectArguments(args, "disable");
   const { client, call } = await session();
-  await call((options) => client.call(Auth.authDisable, {}, options));
+  await call((options) => client.auth.disable(options));
   io.out("Authentication Disabled\n");
   return undefined;
 };

@@ -1,4 +1,4 @@
-import { Auth, Permission, Permission_Type } from "@kvorum/proto";
+import { Permission_Type } from "@kvorum/proto";
 import { fromBytes } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
@@ -21,28 +21,28 @@ function parseRoleName(args: readonly string[], command: string): string {
 export const roleAdd: Command = async ({ args, session }) => {
   const name = parseRoleName(args, "add");
   const { client, call } = await session();
-  const response = await call((options) => client.call(Auth.roleAdd, { name }, options));
+  const response = await call((options) => client.auth.roleAdd(name, options));
   return { kind: "authChange", text: `Role ${name} created`, response };
 };
 
 export const roleDelete: Command = async ({ args, session }) => {
   const role = parseRoleName(args, "delete");
   const { client, call } = await session();
-  const response = await call((options) => client.call(Auth.roleDelete, { role }, options));
+  const response = await call((options) => client.auth.roleDelete(role, options));
   return { kind: "authChange", text: `Role ${role} deleted`, response };
 };
 
 export const roleGet: Command = async ({ args, session }) => {
   const role = parseRoleName(args, "get");
   const { client, call } = await session();
-  const response = await call((options) => client.call(Auth.roleGet, { role }, options));
+  const response = await call((options) => client.auth.roleGet(role, options));
   return { kind: "roleGet", role, response };
 };
 
 export const roleList: Command = async ({ args, session }) => {
   if (args.length !== 0) throw badArguments("role list command requires no arguments");
   const { client, call } = await session();
-  const response = await call((options) => client.call(Auth.roleList, {}, options));
+  const response = await call((options) => client.auth.roleList(options));
   return { kind: "roleList", response };
 };
 
@@ -72,12 +72,12 @@ export const roleGrantPermission: Command = async ({ args, flags, session }) => 
   const types: Readonly<Record<string, number>> = Permission_Type;
   const permType = types[typeName.toUpperCase()];
   if (permType === undefined) throw badArguments(`invalid permission type: ${typeName}`);
-  const perm = Permission.create({ permType, ...parsePermissionRange(keys, flags) });
+  const range = parsePermissionRange(keys, flags);
   const [key = "", end = ""] = keys;
   if (!flags.bool("range")) checkRangeWords(key, end);
   const { client, call } = await session();
   const response = await call((options) =>
-    client.call(Auth.roleGrantPermission, { name, perm }, options),
+    client.auth.roleGrantPermission(name, permType, range, options),
   );
   return { kind: "authChange", text: `Role ${name} updated`, response };
 };
@@ -98,8 +98,6 @@ export const roleRevokePermission: Command = async ({ args, flags, session }) =>
   }
   const range = parsePermissionRange([key, ...more], flags);
   const { client, call } = await session();
-  const response = await call((options) =>
-    client.call(Auth.roleRevokePermission, { role, ...range }, options),
-  );
+  const response = await call((options) => client.auth.roleRevokePermission(role, range, options));
   return { kind: "authChange", text: formatRevoked(role, key, range.rangeEnd), response };
 };

@@ -1,4 +1,3 @@
-import { Auth, UserAddOptions } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import type { Io } from "../../io/io.ts";
@@ -27,11 +26,11 @@ async function readNewPassword(io: Io, flags: FlagValues, name: string): Promise
 
 interface NewUser {
   readonly name: string;
-  readonly password: string;
+  readonly password: string | null;
 }
 
 async function readNewUser(io: Io, flags: FlagValues, argument: string): Promise<NewUser> {
-  if (flags.bool("no-password")) return { name: argument, password: "" };
+  if (flags.bool("no-password")) return { name: argument, password: null };
   const given = flags.string("new-user-password");
   if (given !== "") return { name: argument, password: given };
   const colon = argument.indexOf(":");
@@ -42,31 +41,28 @@ async function readNewUser(io: Io, flags: FlagValues, argument: string): Promise
 
 export const userAdd: Command = async ({ args, flags, io, session }) => {
   const user = await readNewUser(io, flags, parseUserName(args, "add"));
-  const options = UserAddOptions.create({ noPassword: flags.bool("no-password") });
   const { client, call } = await session();
-  const response = await call((callOptions) =>
-    client.call(Auth.userAdd, { ...user, options }, callOptions),
-  );
+  const response = await call((options) => client.auth.userAdd(user.name, user.password, options));
   return { kind: "authChange", text: `User ${user.name} created`, response };
 };
 
 export const userDelete: Command = async ({ args, session }) => {
   const name = parseUserName(args, "delete");
   const { client, call } = await session();
-  const response = await call((options) => client.call(Auth.userDelete, { name }, options));
+  const response = await call((options) => client.auth.userDelete(name, options));
   return { kind: "authChange", text: `User ${name} deleted`, response };
 };
 
 export const userGet: Command = async ({ args, flags, io, session, print }) => {
   const name = parseUserName(args, "get");
   const { client, call, printer } = await session();
-  const response = await call((options) => client.call(Auth.userGet, { name }, options));
+  const response = await call((options) => client.auth.userGet(name, options));
   if (!flags.bool("detail")) return { kind: "userGet", name, response };
   const printText = (text: string): void =>
     printer.isStructured === true ? undefined : io.out(text);
   printText(`User: ${name}\n`);
   for (const role of response.roles) {
-    const permissions = await call((options) => client.call(Auth.roleGet, { role }, options));
+    const permissions = await call((options) => client.auth.roleGet(role, options));
     printText("\n");
     await print({ kind: "roleGet", role, response: permissions });
   }
@@ -76,7 +72,7 @@ export const userGet: Command = async ({ args, flags, io, session, print }) => {
 export const userList: Command = async ({ args, session }) => {
   if (args.length !== 0) throw badArguments("user list command requires no arguments");
   const { client, call } = await session();
-  const response = await call((options) => client.call(Auth.userList, {}, options));
+  const response = await call((options) => client.auth.userList(options));
   return { kind: "userList", response };
 };
 
@@ -84,9 +80,7 @@ export const userPasswd: Command = async ({ args, flags, io, session }) => {
   const name = parseUserName(args, "passwd");
   const password = await readNewPassword(io, flags, name);
   const { client, call } = await session();
-  const response = await call((options) =>
-    client.call(Auth.userChangePassword, { name, password }, options),
-  );
+  const response = await call((options) => client.auth.userChangePassword(name, password, options));
   return { kind: "authChange", text: "Password updated", response };
 };
 
@@ -99,17 +93,13 @@ function parseUserAndRole(args: readonly string[], command: string): [string, st
 export const userGrantRole: Command = async ({ args, session }) => {
   const [user, role] = parseUserAndRole(args, "grant command");
   const { client, call } = await session();
-  const response = await call((options) =>
-    client.call(Auth.userGrantRole, { user, role }, options),
-  );
+  const response = await call((options) => client.auth.userGrantRole(user, role, options));
   return { kind: "authChange", text: `Role ${role} is granted to user ${user}`, response };
 };
 
 export const userRevokeRole: Command = async ({ args, session }) => {
   const [name, role] = parseUserAndRole(args, "revoke-role");
   const { client, call } = await session();
-  const response = await call((options) =>
-    client.call(Auth.userRevokeRole, { name, role }, options),
-  );
+  const response = await call((options) => client.auth.userRevokeRole(name, role, options));
   return { kind: "authChange", text: `Role ${role} is revoked from user ${name}`, response };
 };
