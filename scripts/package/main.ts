@@ -5,11 +5,9 @@
  * `npm pack` runs this first, as does `npm install` of the repository URL. In a checkout, the launchers also run the
  * bundles, unless a module has been compiled since they were built.
  */
-import { mkdirSync, readdirSync, renameSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { readdirSync, renameSync, rmSync, utimesSync } from "node:fs";
 import { join } from "node:path";
-import { copyDeclarations } from "./declarations.ts";
-import { thirdPartyNotices } from "./notices.ts";
-import { buildPrograms } from "./programs.ts";
+import { buildDist } from "./dist.ts";
 
 const root = join(import.meta.dirname, "../..");
 // The launchers must not see a partial build.
@@ -17,12 +15,7 @@ const target = join(root, `dist.${process.pid}`);
 process.once("exit", () => rmSync(target, { recursive: true, force: true }));
 
 const startTime = new Date();
-mkdirSync(target, { recursive: true });
-const inputs = await buildPrograms(root, target);
-for (const entry of ["server/dist/embed/index.d.ts", "client/dist/index.d.ts"]) {
-  copyDeclarations(join(root, "packages"), entry, join(target, "types"));
-}
-writeFileSync(join(target, "THIRD-PARTY-NOTICES.txt"), thirdPartyNotices(root, new Set(inputs)));
+await buildDist(root, target);
 // A module that was compiled during the build makes the bundles stale.
 for (const name of readdirSync(target)) utimesSync(join(target, name), startTime, startTime);
 rmSync(join(root, "dist"), { recursive: true, force: true });

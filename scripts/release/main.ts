@@ -17,13 +17,13 @@ import {
   checkLibrary,
   checkRocksdb,
   INSTALLERS,
-  packClient,
   packTarball,
 } from "../../test/package/installed.ts";
 import { checkArchive, checkPackage } from "../../test/package/standalone.ts";
 import type { Runtime } from "../archive/runtime.ts";
 import { packSystemPackage } from "../archive/system-package.ts";
 import { buildTree, packArchive, SBOM_FILE } from "../archive/tree.ts";
+import { packClient } from "../package/tarballs.ts";
 import { type Candidate, readCandidate, RELEASES_FILE } from "./candidate.ts";
 import { packChart } from "./chart.ts";
 import { type Options, readOptions } from "./options.ts";
@@ -92,7 +92,7 @@ async function release({ isDryRun, runtimes, image, skipped }: Options): Promise
   interfaces();
   console.log(`packing ${candidate.version} from ${candidate.commit}`);
   const files = image === undefined ? [] : [await packChart(root, candidate.version, image)];
-  const [server, client] = [await packTarball(), await packClient()];
+  const [server, client] = [await packTarball(), await packClient(makeTempDir("tarball"))];
   console.log("installing and running the packages");
   await verify(server, client);
   for (const runtime of runtimes) files.push(...(await packStandalone(runtime)));

@@ -1,14 +1,10 @@
 /** Runs the examples in the library's README unmodified. */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { Cluster } from "../harness/cluster.ts";
-import { runCommand } from "../harness/run-command.ts";
+import { readExamples, runExample } from "../harness/code-examples.ts";
 
-const root = join(import.meta.dirname, "../..");
-const readme = readFileSync(join(root, "packages/client/README.md"), "utf8");
-const examples = [...readme.matchAll(/^## (.*)\n(?:(?!^#).*\n)*?```js\n([\s\S]*?)^```/gm)];
+const examples = readExamples("packages/client/README.md").filter(({ isRun }) => isRun);
 
 const OUTPUTS: Readonly<Record<string, string>> = {
   "Keys and values": "wash\n2 [ 'jobs/1', 'jobs/2' ]\n",
@@ -33,16 +29,15 @@ describe("README examples", () => {
 
   test("every example has an expected output", () => {
     assert.deepEqual(
-      examples.map(([, title]) => title),
+      examples.map(({ title }) => title),
       Object.keys(OUTPUTS),
     );
   });
 
-  for (const [, title = "", code = ""] of examples) {
+  for (const { title, code } of examples) {
     test(title, async () => {
       const input = code.replaceAll("127.0.0.1:2379", cluster.member(0).endpoint);
-      const flags = ["--conditions=source", "--import", "tsx", "--input-type=module"];
-      const result = await runCommand(process.execPath, flags, { cwd: root, input });
+      const result = await runExample(input);
       assert.deepEqual(
         [result.code, result.stdout, result.stderr],
         [0, OUTPUTS[title], ""],

@@ -6,6 +6,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { VERSION } from "@kvorum/proto/version";
+import { packClient } from "../../scripts/package/tarballs.ts";
 import { Screen } from "../ctl/screen.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
@@ -60,13 +61,6 @@ export async function packTarball(): Promise<string> {
   const name = /"filename": "([^"]+)"/.exec(stdout)?.[1];
   assert.ok(name !== undefined, `npm pack reported no file:\n${stdout}`);
   return join(dir, name);
-}
-
-/** Builds the tarball of the standalone client from the compiler's output, and returns its path. */
-export async function packClient(): Promise<string> {
-  const dir = makeTempDir("tarball");
-  const build = ["--conditions=source", "--import", "tsx", "scripts/package/client.ts", dir];
-  return join(dir, (await mustRun("node", build, { cwd: root })).stdout.trim());
 }
 
 /** pnpm needs explicit permission to build a package from a URL. The tarball is already built. */
@@ -203,7 +197,9 @@ export async function checkLibrary(binDir: string, client?: string): Promise<voi
   const dir = join(dirname(binDir), "..");
   // Do this first: the standalone client package installs grpc-js, which would hide a dependency on its types.
   await compile(dir, 'export * as server from "kvorum"; export * from "kvorum/client";');
-  await mustRun("npm", ["install", client ?? (await packClient())], { cwd: dir });
+  await mustRun("npm", ["install", client ?? (await packClient(makeTempDir("tarball")))], {
+    cwd: dir,
+  });
   await compile(dir, LIBRARY);
   const { stdout } = await mustRun("node", ["library.mjs"], { cwd: dir });
   assert.equal(stdout, "b\nb\n");
