@@ -228,6 +228,14 @@ const inCtlExcept =
 
 const BANS: readonly Ban[] = [
   {
+    pattern:
+      /\binstanceof (?:(?:Type|Range|Aggregate)?Error|\w*Array(?:Buffer)?|Promise|Object|Function|Date)\b/,
+    message:
+      "Node's own values fail this test under Jest: use isError, isBytes or isPromise of @kvorum/proto",
+    appliesTo: (file) =>
+      /^packages\/(?!ctl\/|proto\/src\/realm\.ts)/.test(relativePath(file)) && !isTesting(file),
+  },
+  {
     pattern: /(?:["'`:] *|\b(?:run|see|use|with) )kvorumctl (?!and |--decode)[a-z$-]/,
     message: "suggest a command through advice/suggested-command.ts, so that it names its cluster",
     appliesTo: (file) =>

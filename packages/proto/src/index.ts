@@ -20,6 +20,7 @@ export * from "./dry-run-summary.ts";
 export * from "./migration-details.ts";
 export * from "./queue.ts";
 export * from "./quorum.ts";
+export { isBytes, isError, isPromise } from "./realm.ts";
 export * from "./requests/bytes.ts";
 export * from "./requests/compare.ts";
 export * from "./requests/is-mutation.ts";

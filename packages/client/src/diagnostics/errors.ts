@@ -1,4 +1,4 @@
-import { EtcdError } from "@kvorum/proto";
+import { EtcdError, isError } from "@kvorum/proto";
 import { type Endpoint, shortAddress } from "../net/endpoint.ts";
 
 /** Why an endpoint cannot be reached. */
@@ -136,5 +136,5 @@ export class CallError extends EtcdError implements CallDetails {
 /** Reports whether a write that failed with this error may have been applied, or may still be. */
 export function isOutcomeUnknown(error: unknown): boolean {
   if (error instanceof CallError) return error.isOutcomeUnknown;
-  return error instanceof Error && isOutcomeUnknown(error.cause);
+  return isError(error) && isOutcomeUnknown(error.cause);
 }

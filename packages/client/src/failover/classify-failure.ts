@@ -6,6 +6,7 @@ import {
   EtcdErrors,
   FAILOVER_REFUSAL,
   GrpcCode,
+  isError,
   isOutcomeUnknown,
 } from "@kvorum/proto";
 import { NO_RESPONSE } from "../diagnostics/errors.ts";
@@ -54,7 +55,7 @@ export function mayBeApplied(error: EtcdError, elapsedMs: number): boolean {
 
 /** A server rejects a large request with the same status, so only grpc-js's own text shows that it was the response. */
 function isResponseTooLarge({ cause }: EtcdError): boolean {
-  return cause instanceof Error && cause.message.includes("Received message larger than max");
+  return isError(cause) && cause.message.includes("Received message larger than max");
 }
 
 /** True if the stream or its connection ended without a status from the server. */

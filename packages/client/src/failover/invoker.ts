@@ -9,6 +9,7 @@ import {
   Election,
   EtcdError,
   GrpcCode,
+  isError,
   isMutation,
   Lock,
   type MemberListRequest,
@@ -231,7 +232,7 @@ function encodeOnce<Request, Response>(
     const bytes = method.requestType.encode(message);
     return { ...method, requestType: { ...method.requestType, encode: () => bytes } };
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = isError(cause) ? cause.message : String(cause);
     throw new EtcdError(GrpcCode.Internal, `Request message serialization failure: ${reason}`, {
       cause,
     });

@@ -10,6 +10,7 @@ import {
   EtcdError,
   EtcdErrors,
   GrpcCode,
+  isPromise,
   KV,
   quorumSize,
   type ResponseHeader,
@@ -251,7 +252,7 @@ export class RetryingCall<Result> {
         this.#router.monitor.race(route.health, check(connection.endpoint.text, hasChoice)),
       );
       // A check in JavaScript may resolve to anything.
-      return passed && passed.pending instanceof Promise ? passed : undefined;
+      return passed && isPromise(passed.pending) ? passed : undefined;
     } catch (error) {
       const canMove = (hasChoice || route.health?.isRetired === true) && count < ATTEMPTS_MAX;
       if (!canMove || !(error instanceof EtcdError && isEndpointFailure(error))) throw error;

@@ -1,5 +1,5 @@
 import type { ServiceError } from "@grpc/grpc-js";
-import { EtcdError, EtcdErrors, GrpcCode, WRITE_RECORDED_METADATA } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, GrpcCode, isError, WRITE_RECORDED_METADATA } from "@kvorum/proto";
 
 /**
  * Converts a grpc-js error. Errors that originate in grpc-js get the messages of grpc-go, which scripts match.
@@ -9,7 +9,7 @@ export function toEtcdError(error: unknown): EtcdError {
   if (error instanceof EtcdError) return error;
   const { code, details } = error as Partial<ServiceError>;
   // A connection can be replaced between its choice and the call.
-  if (error instanceof Error && error.message === "Channel has been shut down") {
+  if (isError(error) && error.message === "Channel has been shut down") {
     return new EtcdError(GrpcCode.Unavailable, "Channel closed before call started");
   }
   if (typeof code !== "number") {

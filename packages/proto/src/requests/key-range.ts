@@ -2,6 +2,7 @@
  * Key ranges in wire form: a key and an exclusive end. An empty end selects the key alone, and the end "\0"
  * selects all keys from the key onward.
  */
+import { isBytes } from "../realm.ts";
 import { EMPTY_BYTES } from "../wire/reader.ts";
 import { type Bytes, toBytes } from "./bytes.ts";
 
@@ -53,7 +54,7 @@ export function allKeys(): KeyRange {
 }
 
 export function toKeyRange(target: KeyTarget): KeyRange {
-  return typeof target === "string" || target instanceof Uint8Array
+  return typeof target === "string" || isBytes(target)
     ? { key: toBytes(target), rangeEnd: EMPTY_BYTES }
     : target;
 }

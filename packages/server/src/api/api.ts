@@ -1,5 +1,5 @@
 /** Assembles a member's gRPC API: the methods, interceptors and error mapping for an RPC server. */
-import { EtcdError, EtcdErrors, type MemberDetails } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, isError, type MemberDetails } from "@kvorum/proto";
 import type { Clock, Log } from "../env/env.ts";
 import { InvariantError } from "../lib/assert.ts";
 import type { ApiExtension, MemberInterface } from "../member/interfaces.ts";
@@ -88,7 +88,7 @@ function errorToStatus(error: unknown, options: ApiOptions): RpcError {
   if (error instanceof EtcdError) return new RpcError(error.code, error.message);
   if (error instanceof RpcError) return error;
   if (error instanceof InvariantError) options.onInvariantViolation(error);
-  const stack = error instanceof Error ? error.stack : undefined;
+  const stack = isError(error) ? error.stack : undefined;
   options.log.warn("unexpected error while serving a request", { error, stacktrace: stack });
   return RpcError.from(error);
 }

@@ -1,5 +1,6 @@
 import {
   type FieldInfo,
+  isBytes,
   KV,
   type MessageType,
   type MethodDefinition,
@@ -142,7 +143,7 @@ export function formatRequest<T>(
 }
 
 function isSet(value: unknown): boolean {
-  if (value instanceof Uint8Array) return value.length > 0;
+  if (isBytes(value)) return value.length > 0;
   return Boolean(value);
 }
 
@@ -151,7 +152,7 @@ function formatField(field: FieldInfo, value: unknown, lengthMax: number): strin
   if (messageType !== undefined) {
     return `${name}:{${formatRequest(messageType, value, lengthMax - name.length)}}`;
   }
-  if (value instanceof Uint8Array) {
+  if (isBytes(value)) {
     if (name === "value") return `value_size:${value.length}`;
     const shown = value.subarray(0, lengthMax);
     return `${name}:${quote(shown)}${shown.length < value.length ? "..." : ""}`;

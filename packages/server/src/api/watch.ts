@@ -5,6 +5,7 @@
 import {
   EtcdError,
   GrpcCode,
+  isError,
   MEMORY_REFUSAL,
   Watch,
   type WatchCancelRequest,
@@ -71,7 +72,7 @@ interface Stream {
 /** Returns the cancel reason for a watcher that could not be created. Rethrows unexpected errors. */
 function toCancelReason(error: unknown): string {
   if (error instanceof EtcdError) return error.toRpcString();
-  if (error instanceof Error && error.name === "WatchCreateError") return error.message;
+  if (isError(error) && error.name === "WatchCreateError") return error.message;
   throw error;
 }
 

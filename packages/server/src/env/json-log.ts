@@ -2,6 +2,7 @@
  * Writes etcd's two log formats. `json`: an object with `level`, `ts`, `caller`, `msg` and then the fields.
  * `console`: time, level, caller and message separated by tabs, followed by the fields as JSON with spaces.
  */
+import { isBytes, isError } from "@kvorum/proto";
 import { type CallSite, captureCallSite } from "../lib/call-site.ts";
 import { redact, redactArguments } from "../lib/redact.ts";
 import { formatCaller } from "./caller.ts";
@@ -94,14 +95,14 @@ function jsonReplacer(this: Record<string, unknown>, name: string, value: unknow
   if (typeof value === "bigint") return value.toString();
   if (typeof value === "string") return redact(value);
   if (name === "args" && Array.isArray(value)) return redactArguments(value.map(String));
-  if (value instanceof Error) {
+  if (isError(value)) {
     const { message, cause } = value;
     return redact(cause === undefined ? message : `${message}: ${formatCause(cause)}`);
   }
   const raw = this[name];
-  return raw instanceof Uint8Array ? Buffer.from(raw).toString("base64") : value;
+  return isBytes(raw) ? Buffer.from(raw).toString("base64") : value;
 }
 
 function formatCause(cause: unknown): string {
-  return cause instanceof Error ? cause.message : String(cause);
+  return isError(cause) ? cause.message : String(cause);
 }

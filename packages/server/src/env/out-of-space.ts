@@ -1,3 +1,4 @@
+import { isError } from "@kvorum/proto";
 import { errorCode } from "../lib/error-code.ts";
 
 const OUT_OF_SPACE_CODES: ReadonlySet<string | undefined> = new Set(["ENOSPC", "EDQUOT"]);
@@ -6,7 +7,7 @@ const OUT_OF_SPACE_MESSAGE = /No space left on device|Disk quota exceeded/;
 
 /** Reports whether the error, or its cause, was raised because the disk is full. */
 export function isOutOfSpace(error: unknown): boolean {
-  if (!(error instanceof Error)) return false;
+  if (!isError(error)) return false;
   return (
     OUT_OF_SPACE_CODES.has(errorCode(error)) ||
     OUT_OF_SPACE_MESSAGE.test(error.message) ||

@@ -2,7 +2,7 @@
  * Member health in etcd's format: `/health` for load balancers, and `/livez` and `/readyz` with individual
  * checks for orchestrators. Every check queries the member; results are never cached.
  */
-import { AlarmRequest, AlarmType, type MemberFault, RangeRequest } from "@kvorum/proto";
+import { AlarmRequest, AlarmType, isError, type MemberFault, RangeRequest } from "@kvorum/proto";
 import type { MemberInterface } from "../member/interfaces.ts";
 
 export interface HealthReport {
@@ -69,7 +69,7 @@ export async function checkHealth(
   try {
     await probeRead(member, serializable);
   } catch (error) {
-    return unhealthy(`RANGE ERROR:${error instanceof Error ? error.message : String(error)}`);
+    return unhealthy(`RANGE ERROR:${isError(error) ? error.message : String(error)}`);
   }
   return HEALTHY;
 }
@@ -125,7 +125,7 @@ export async function runChecks(
     } catch (error) {
       ok = false;
       onResult(name, false);
-      lines += `[-]${name} failed: ${error instanceof Error ? error.message : String(error)}\n`;
+      lines += `[-]${name} failed: ${isError(error) ? error.message : String(error)}\n`;
     }
   }
   return { ok, lines };

@@ -9,6 +9,7 @@ import {
   EtcdError,
   EtcdErrors,
   GrpcCode,
+  isError,
   isUnspecifiedHost,
   type Setting,
   Settings,
@@ -104,7 +105,7 @@ export async function enableAuth(
 /** The client reports a failed TLS handshake as a timeout, with the reason as its cause. */
 function explainRejection(error: unknown): Error {
   const { cause } = toError(error);
-  if (!(error instanceof EtcdError) || !(cause instanceof Error)) return toError(error);
+  if (!(error instanceof EtcdError) || !isError(cause)) return toError(error);
   return new Error(
     `cannot connect to the new member (${cause.message}): ` +
       "if you gave --ca-file, it must hold a valid CA and its whole chain up to the root",

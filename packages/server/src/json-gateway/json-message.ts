@@ -2,7 +2,7 @@
  * Encodes messages as protobuf JSON like etcd's gateway: field names as in the .proto files, 64-bit integers
  * as strings, bytes as base64, and fields with default values omitted.
  */
-import type { FieldInfo, MessageType } from "@kvorum/proto";
+import { type FieldInfo, isBytes, type MessageType } from "@kvorum/proto";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -35,7 +35,7 @@ function shouldEmit(field: FieldInfo, value: unknown): boolean {
 }
 
 function isDefault(value: unknown): boolean {
-  if (value instanceof Uint8Array) return value.length === 0;
+  if (isBytes(value)) return value.length === 0;
   return value === 0 || value === 0n || value === "" || value === false;
 }
 

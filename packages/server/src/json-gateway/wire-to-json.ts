@@ -1,5 +1,5 @@
 /** Converts a message from wire format to JSON piece by piece, so that a large one is never decoded as a whole. */
-import type { FieldInfo, MessageType } from "@kvorum/proto";
+import { type FieldInfo, isBytes, type MessageType } from "@kvorum/proto";
 import { assert } from "../lib/assert.ts";
 import type { LongMessage } from "../lib/long-message.ts";
 import { getSchema, toJson } from "./json-message.ts";
@@ -83,7 +83,7 @@ class WireSource {
   #offset = 0;
 
   constructor(message: Uint8Array | LongMessage) {
-    if (message instanceof Uint8Array) {
+    if (isBytes(message)) {
       this.#bytes = message;
     } else {
       this.#long = message;

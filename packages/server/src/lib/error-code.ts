@@ -1,11 +1,13 @@
+import { isError } from "@kvorum/proto";
+
 /** The `code` of a system error (`ENOENT`, `EIO`, …); `undefined` for anything else. */
 export function errorCode(error: unknown): string | undefined {
-  if (error instanceof Error && "code" in error && typeof error.code === "string") {
+  if (isError(error) && "code" in error && typeof error.code === "string") {
     return error.code;
   }
   return undefined;
 }
 
 export function toError(thrown: unknown): Error {
-  return thrown instanceof Error ? thrown : new Error(String(thrown));
+  return isError(thrown) ? thrown : new Error(String(thrown));
 }

@@ -1,3 +1,5 @@
+import { isBytes } from "@kvorum/proto";
+
 /** Memory that must not be reused until the bytes borrowed from it have been sent. */
 export interface BorrowedMemory {
   readonly retainedBytes: number;
@@ -32,16 +34,16 @@ export interface LongMessage {
 export type LazyMessage = LongMessage & Required<Pick<LongMessage, "load">>;
 
 export function isLazy(message: Uint8Array | LongMessage | undefined): message is LazyMessage {
-  return !(message instanceof Uint8Array) && message?.load !== undefined;
+  return !isBytes(message) && message?.load !== undefined;
 }
 
 export function getRetainedBytes(message: Uint8Array | LongMessage): number {
-  return message instanceof Uint8Array ? message.length : message.retainedBytes;
+  return isBytes(message) ? message.length : message.retainedBytes;
 }
 
 /** Returns the whole message as one buffer. None of it may have been consumed yet. */
 export function toBytes(message: Uint8Array | LongMessage): Uint8Array {
-  if (message instanceof Uint8Array) return message;
+  if (isBytes(message)) return message;
   const bytes = Buffer.allocUnsafe(message.length);
   message.take(bytes, 0, bytes.length);
   return bytes;
@@ -102,7 +104,7 @@ export class ConcatenatedMessage implements LongMessage {
     for (let at = start; at < end; ) {
       const part = this.#parts[this.#next]!;
       const count = Math.min(end - at, part.length - this.#offset);
-      if (part instanceof Uint8Array) {
+      if (isBytes(part)) {
         target.set(part.subarray(this.#offset, this.#offset + count), at);
       } else {
         part.take(target, at, at + count);

@@ -1,4 +1,4 @@
-import { BinaryReader, Event } from "@kvorum/proto";
+import { BinaryReader, Event, isBytes } from "@kvorum/proto";
 import { ConcatenatedMessage, type LongMessage } from "./long-message.ts";
 
 const EVENTS_TAG = 0x5a;
@@ -9,8 +9,7 @@ const LENGTH_DELIMITED = 2;
 
 /** Decodes the events of a watch response one by one, for a watcher within the process. Rejects if `load` does. */
 export async function* readEvents(encoded: Uint8Array | LongMessage): AsyncGenerator<Event> {
-  const message: LongMessage =
-    encoded instanceof Uint8Array ? new ConcatenatedMessage([encoded]) : encoded;
+  const message: LongMessage = isBytes(encoded) ? new ConcatenatedMessage([encoded]) : encoded;
   let untaken = message.length;
   let bytes = Buffer.alloc(0);
   const fill = async (length: number): Promise<void> => {

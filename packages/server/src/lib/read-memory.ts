@@ -3,6 +3,7 @@
  * memory incrementally. If the memory is not available, the read discards its work and is retried once it is admitted.
  * A queued read therefore holds no memory and pins no revision, and reads cannot deadlock.
  */
+import { isPromise } from "@kvorum/proto";
 import type { AsyncResult } from "./reply.ts";
 
 export interface ReadMemory {
@@ -36,7 +37,7 @@ export function runWithAdmission<T>(read: () => T | AsyncResult<T>): T | AsyncRe
 export function runWithAdmission<T>(read: () => T | AsyncResult<T>): T | AsyncResult<T> {
   try {
     const result = read();
-    return result instanceof Promise ? result.catch((error) => retry(error, read)) : result;
+    return isPromise(result) ? result.catch((error) => retry(error, read)) : result;
   } catch (error) {
     return retry(error, read);
   }

@@ -1,3 +1,5 @@
+import { isPromise } from "@kvorum/proto";
+
 export interface ReplyListener<T> {
   onReply(value: T): void;
   onFailure(error: unknown): void;
@@ -72,7 +74,7 @@ export class Reply<T> implements PromiseLike<T> {
 export type AsyncResult<T> = Promise<T> | Reply<T>;
 
 export function isAsyncResult<T>(value: T | AsyncResult<T>): value is AsyncResult<T> {
-  return value instanceof Reply || value instanceof Promise;
+  return value instanceof Reply || isPromise(value);
 }
 
 /** Passes the outcome of `pending` to `listener`, synchronously in the case of a `Reply`. */

@@ -1,5 +1,5 @@
 /** Errors are sent between peers as a JSON body with a gRPC code and a message. */
-import { EtcdError, GrpcCode } from "@kvorum/proto";
+import { EtcdError, GrpcCode, isError } from "@kvorum/proto";
 import type { PeerReply } from "./peer-client.ts";
 import { HEADERS, STATUS_NOT_FOUND, STATUS_REMOVED } from "./protocol.ts";
 
@@ -7,7 +7,7 @@ const STATUS_OK = 200;
 
 export function toPeerError(error: unknown): { code: number; message: string } {
   const code = error instanceof EtcdError ? error.code : GrpcCode.Unknown;
-  return { code, message: error instanceof Error ? error.message : String(error) };
+  return { code, message: isError(error) ? error.message : String(error) };
 }
 
 export function encodePeerError(error: unknown): string {

@@ -1,3 +1,4 @@
+import { isError } from "@kvorum/proto";
 import { trackUnsentBytes } from "./http1-memory.ts";
 import type { ResponseWriter } from "./http1-response.ts";
 import type { Delivery } from "./read-admission.ts";
@@ -18,7 +19,7 @@ export class Http1Delivery implements Delivery {
     const bytes = Buffer.from(text);
     const { length } = bytes;
     const isWritable = this.#response.write(bytes, (error) => {
-      if (error instanceof Error) return;
+      if (isError(error)) return;
       this.#progress += length;
       trackUnsentBytes(this.#response, this.#queuedBytes);
       onSent?.();

@@ -3,6 +3,7 @@ import type { RequestListener } from "node:http";
 import type { Socket } from "node:net";
 import { findMethod, Lease } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
+import { toError } from "../lib/error-code.ts";
 import { type CallContext, type ServerCallOptions, ServerCall } from "./call.ts";
 import { Connections } from "./connections.ts";
 import { Deadlines } from "./deadlines.ts";
@@ -70,7 +71,7 @@ function forward(stream: Http2Stream, head: RequestHead, options: ForwardOptions
   try {
     return new ForwardedRequest(stream, head, options);
   } catch (error) {
-    if (!(error instanceof TypeError)) throw error;
+    if (toError(error).name !== "TypeError") throw error;
     stream.host.sendTrailers(stream, BAD_REQUEST);
     return NOOP_OWNER;
   }

@@ -1,4 +1,4 @@
-import { GrpcCode } from "@kvorum/proto";
+import { GrpcCode, isError } from "@kvorum/proto";
 
 /** A non-OK gRPC status. The message is sent to the client verbatim. */
 export class RpcError extends Error {
@@ -16,7 +16,7 @@ export class RpcError extends Error {
    */
   static from(error: unknown): RpcError {
     if (error instanceof RpcError) return error;
-    const message = error instanceof Error ? error.message : String(error);
+    const message = isError(error) ? error.message : String(error);
     return new RpcError(GrpcCode.Unknown, message, { cause: error });
   }
 }

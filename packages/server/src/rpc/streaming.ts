@@ -1,4 +1,4 @@
-import { GrpcCode } from "@kvorum/proto";
+import { GrpcCode, isError } from "@kvorum/proto";
 import { FifoQueue, type QueueItem } from "../lib/fifo-queue.ts";
 import type { LongMessage } from "../lib/long-message.ts";
 import { isAsyncResult, type AsyncResult, listenTo, type ReplyListener } from "../lib/reply.ts";
@@ -251,7 +251,7 @@ export class StreamingCall
     try {
       return this.#registration.method.requestType.decode(bytes);
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = isError(error) ? error.message : String(error);
       const text = `grpc: failed to unmarshal the received message: ${reason}`;
       throw new RpcError(GrpcCode.Internal, text);
     }

@@ -1,4 +1,4 @@
-import { GrpcCode } from "@kvorum/proto";
+import { GrpcCode, isError } from "@kvorum/proto";
 import type { LongMessage } from "../lib/long-message.ts";
 import { isAsyncResult, type AsyncResult, listenTo, type ReplyListener } from "../lib/reply.ts";
 import { type ServerCallOptions, ServerCall } from "./call.ts";
@@ -127,7 +127,7 @@ export class UnaryCall
     try {
       return this.#registration.method.requestType.decode(bytes);
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = isError(error) ? error.message : String(error);
       throw new RpcError(GrpcCode.Internal, `grpc: error unmarshalling request: ${reason}`);
     }
   }

@@ -6,6 +6,7 @@
 import { once } from "node:events";
 import { platform, setPriority } from "node:os";
 import { parentPort, workerData } from "node:worker_threads";
+import { isBytes } from "@kvorum/proto";
 import type { BucketSource } from "./bolt/bucket-source.ts";
 import { openSnapshotStream, type SnapshotStream } from "./snapshot-stream.ts";
 import { nodeClock } from "../env/node-env.ts";
@@ -54,7 +55,7 @@ const shutdown = new AbortController();
 const mayHaveOpen = workerData as Int32Array;
 
 port.on("message", (message: FileRequest | StopRequest | Uint8Array) => {
-  if (message instanceof Uint8Array) {
+  if (isBytes(message)) {
     chunksInFlight--;
     release(Buffer.from(message.buffer));
   } else if (message === "stop") {

@@ -1,5 +1,6 @@
 /** Encryption in the age format. The library is loaded on the first call. */
 import type { Decrypter } from "age-encryption";
+import { isError } from "@kvorum/proto";
 import { ValueError } from "../../lib/value-error.ts";
 import { loadEncrypter } from "./age-encrypter.ts";
 import { copySlices, encryptInThread } from "./age-stream.ts";
@@ -118,6 +119,6 @@ async function* decryptStream(
 
 /** The library's errors have no codes. */
 function decryptionError(cause: unknown): DecryptionError {
-  const isWrongKey = cause instanceof Error && cause.message.startsWith("no identity matched");
+  const isWrongKey = isError(cause) && cause.message.startsWith("no identity matched");
   return new DecryptionError(isWrongKey, { cause });
 }

@@ -1,5 +1,6 @@
 import { constants } from "node:os";
 import { DiskSpaceError } from "@kvorum/proto/disk";
+import { isError } from "@kvorum/proto";
 import { isOutOfSpace } from "../../env/out-of-space.ts";
 import { errorCode, toError } from "../../lib/error-code.ts";
 import { DISK_TIMEOUT_MS, DiskTimeoutError } from "./disk-calls.ts";
@@ -11,7 +12,7 @@ import { ObjectStoreError, type ObjectStoreErrorKind } from "./object-store.ts";
  */
 export function isStaleHandle(error: unknown): boolean {
   if (errorCode(error) === "ESTALE") return true;
-  return error instanceof Error && "errno" in error && error.errno === -constants.errno.ESTALE;
+  return isError(error) && "errno" in error && error.errno === -constants.errno.ESTALE;
 }
 
 /** Explains a file system error. `action` is a verb with a location, and `uid` is the current user. */

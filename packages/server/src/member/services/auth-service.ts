@@ -234,7 +234,12 @@ function getHash(auth: AuthStore, name: string): string {
 }
 
 function isNoPassword(options: unknown): boolean {
-  return options instanceof Object && "noPassword" in options && options.noPassword === true;
+  return (
+    typeof options === "object" &&
+    options !== null &&
+    "noPassword" in options &&
+    options.noPassword === true
+  );
 }
 
 function isOldAuthRevision(error: unknown): boolean {

@@ -3,7 +3,7 @@
  * order. Kvorum stores metadata and records separately so that startup reads no values. This module joins
  * them for hashes and snapshot files, and splits the records of a restored snapshot.
  */
-import { KeyValue } from "@kvorum/proto";
+import { isPromise, KeyValue } from "@kvorum/proto";
 import { keyToBytes } from "../../lib/bytes.ts";
 import { EntrySlice } from "../../lib/entry-slice.ts";
 import type { FrozenView, RecordScanner } from "../../storage/backend.ts";
@@ -182,7 +182,7 @@ async function* walkRecords<R>(
             bumpedRevision = Infinity;
           }
           const record = meta.isTombstone ? undefined : records.find(meta.main, meta.sub);
-          mapped.push(mapRecord(record instanceof Promise ? await record : record, meta));
+          mapped.push(mapRecord(isPromise(record) ? await record : record, meta));
         }
         yield mapped;
       }

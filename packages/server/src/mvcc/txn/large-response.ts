@@ -1,6 +1,7 @@
 /** Responses of transactions and deletes that are too large to encode in one event-loop iteration. */
 import {
   DeleteRangeResponse,
+  isBytes,
   type KeyValue,
   type RangeResponse,
   type ResponseHeader,
@@ -92,7 +93,7 @@ function* addResponses(parts: Part[], { responses }: TxnResponse, meter: Meter):
     const at = parts.push(Buffer.alloc(0)) - 1;
     const add = (part: Part): number => {
       parts.push(part);
-      meter.count(1, part instanceof Uint8Array ? part.length : 0);
+      meter.count(1, isBytes(part) ? part.length : 0);
       return part.length;
     };
     let tag: number | undefined;

@@ -5,6 +5,8 @@
 import {
   EtcdError,
   EtcdErrors,
+  isError,
+  isPromise,
   type RangeResponse,
   type TxnRequest,
   TxnResponse,
@@ -80,7 +82,7 @@ export class ResponseReads {
         ? readRangeSync(state, plan)
         : readRange({ state, plan, slicer, memory: share });
       // Each `await` lets all other requests run, after which this one would find its slice expired.
-      const result = read instanceof Promise ? await read : read;
+      const result = isPromise(read) ? await read : read;
       const bytes = retainedBytes(result);
       if (plan.range.isPoint) slicer.count(RECORD_READ_KEYS, bytes);
       share?.reserve(bytes, bytes);
@@ -159,7 +161,7 @@ export class PendingResponse {
 
   /** The client must not take a failed read for a failed write. */
   #describeFailure(error: unknown): unknown {
-    const isRejection = error instanceof Error && "code" in error && typeof error.code === "number";
+    const isRejection = isError(error) && "code" in error && typeof error.code === "number";
     if (this.#appliedAt === undefined || !isRejection) return error;
     return new ResponseUnavailableError(this.#appliedAt, error);
   }
@@ -196,7 +198,7 @@ export function readTxn(
   const reads = new ResponseReads();
   const attempt = async (view: ReadView): Promise<TxnResponse> => {
     const branch = runSliced(chooseBranch(view, request), slicer);
-    const { succeeded, ops } = branch instanceof Promise ? await branch : branch;
+    const { succeeded, ops } = isPromise(branch) ? await branch : branch;
     const header = ResponseHeader.create({ revision: view.revision });
     reads.clear();
     const responses = ops.map(({ requestRange }) => {

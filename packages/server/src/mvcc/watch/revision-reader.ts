@@ -1,3 +1,4 @@
+import { isPromise } from "@kvorum/proto";
 import { assert } from "../../lib/assert.ts";
 import type { LazyMessage } from "../../lib/long-message.ts";
 import type { LargeRevision } from "./large-revision.ts";
@@ -51,7 +52,7 @@ export class RevisionReader {
     while (this.#loadedBytes < count && this.#next < chunks.length) {
       if (this.#isClosed) return Promise.reject(new Error("the watch stream is closed"));
       const encoded = this.#revision.get(chunks[this.#next]!);
-      if (encoded instanceof Promise) {
+      if (isPromise(encoded)) {
         return encoded.then((bytes) => {
           if (!this.#isClosed) this.#copy(bytes, count);
           return this.#load(count);

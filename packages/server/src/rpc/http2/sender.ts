@@ -3,6 +3,7 @@
  * is written immediately if possible. Otherwise it is queued on its stream, and the streams are served
  * round-robin, one frame each.
  */
+import { isBytes } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
 import { FifoQueue } from "../../lib/fifo-queue.ts";
 import { getRetainedBytes, isLazy, type LongMessage } from "../../lib/long-message.ts";
@@ -101,7 +102,7 @@ export class Sender {
   /** Sends a message with its prefix. Its bytes must not change until they are sent. */
   message(stream: Http2Stream, message: Uint8Array | LongMessage): void {
     const total = PREFIX_BYTES + message.length;
-    if (!(message instanceof Uint8Array) || !this.#canSend(stream, total)) {
+    if (!isBytes(message) || !this.#canSend(stream, total)) {
       this.#enqueue(stream, messagePrefix(message.length));
       if (message.length > 0) this.#enqueue(stream, message);
       this.pump();
@@ -327,7 +328,7 @@ export class Sender {
       if (stream.queueOffset < bytes.length) break;
       stream.queueOffset = 0;
       this.#addRetained(stream, -getRetainedBytes(bytes));
-      if (!(bytes instanceof Uint8Array)) this.#releaseWhenSent(bytes);
+      if (!isBytes(bytes)) this.#releaseWhenSent(bytes);
       sent += 1;
     }
     queue.splice(0, sent);
@@ -348,7 +349,7 @@ export class Sender {
 
   #writeToOutput(bytes: Uint8Array | LongMessage, start: number, count: number): void {
     const { output } = this.#writer;
-    if (bytes instanceof Uint8Array) output.append(bytes.subarray(start, start + count));
+    if (isBytes(bytes)) output.append(bytes.subarray(start, start + count));
     else output.appendFrom(bytes, count);
   }
 

@@ -11,6 +11,7 @@ import {
   type DeleteRangeResponse,
   EtcdError,
   EtcdErrors,
+  isError,
   LeaseGrantResponse,
   ResponseHeader,
   type TxnRequest,
@@ -142,7 +143,7 @@ function decodeResult(
       return rebuildResponse(state, request, { revision, changedAt }, reader);
     } catch (error) {
       // Two requests of a client that reuses its ID can have the same key, so the summary may not fit either.
-      throw error instanceof Error ? lostResponse(changedAt, error) : error;
+      throw isError(error) ? lostResponse(changedAt, error) : error;
     }
   }
   const header = ResponseHeader.create({ revision });

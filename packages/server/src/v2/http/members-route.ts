@@ -1,5 +1,5 @@
 /** `/v2/members` and `/v2/machines`: cluster membership. */
-import { EtcdError, EtcdErrors, type EtcdStatus, type Member } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, type EtcdStatus, isError, type Member } from "@kvorum/proto";
 import { parseUrl } from "../../lib/member-url.ts";
 import { ValueError } from "../../lib/value-error.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
@@ -72,7 +72,7 @@ function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {
-    throw new ValueError(error instanceof Error ? error.message : String(error));
+    throw new ValueError(isError(error) ? error.message : String(error));
   }
 }
 

@@ -1,7 +1,7 @@
 /** Verifies that the responding cluster is the one that issued the token, before any secret is sent. */
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { createClient, type TlsOptions } from "@kvorum/client";
-import { type GreetResponse, Invitations } from "@kvorum/proto";
+import { type GreetResponse, Invitations, isError } from "@kvorum/proto";
 import type { Config } from "../../../config/config.ts";
 import type { Env } from "../../../env/env.ts";
 import { errorCode } from "../../../lib/error-code.ts";
@@ -75,7 +75,7 @@ async function fetchCa(
 
 /** The client reports the reason for a connection failure as the `cause` of its error. */
 function unwrapCause(failure: unknown): unknown {
-  return failure instanceof Error ? (failure.cause ?? failure) : failure;
+  return isError(failure) ? (failure.cause ?? failure) : failure;
 }
 
 /** Returns only the certificate with this fingerprint. The rest of the unverified response must not be trusted. */

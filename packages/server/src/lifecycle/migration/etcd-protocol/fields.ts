@@ -1,5 +1,5 @@
 /** Reads and writes protobuf without a schema, for envelopes and for entries whose type is not yet known. */
-import { BinaryReader, BinaryWriter, DecodeError } from "@kvorum/proto";
+import { BinaryReader, BinaryWriter, DecodeError, isBytes } from "@kvorum/proto";
 import { EMPTY_BYTES } from "../../../raft/messages.ts";
 
 const VARINT = 0;
@@ -73,7 +73,7 @@ function writeFields(fields: readonly FieldValue[]): void {
     writer.uint32(field * 8 + (typeof value === "object" ? LENGTH_DELIMITED : VARINT));
     if (typeof value === "bigint") writer.bigint(value);
     else if (typeof value === "number") writer.uint64Number(value);
-    else if (value instanceof Uint8Array) writer.bytes(value);
+    else if (isBytes(value)) writer.bytes(value);
     else {
       const mark = writer.fork(256);
       writeFields(value);
