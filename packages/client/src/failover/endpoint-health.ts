@@ -1,5 +1,6 @@
 /** Tracks the health of the connection to one endpoint. Any failure takes it out of use, and only a probe puts it back. */
 import { Backoff, EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
+import { activeNow } from "../transport/active-time.ts";
 import { CallScope } from "../transport/call-scope.ts";
 import type { Connection } from "../transport/connection.ts";
 import type { TransportOptions } from "../transport/options.ts";
@@ -68,14 +69,15 @@ export class EndpointHealth {
   #isPresumedHealthy = false;
   #wasReady = false;
   #hasSampledMembers = false;
-  #identifyingSince: number | undefined;
   #hasIdentifyFailed = false;
+  // These three are in active time, so that a stall of this process is not taken for the endpoint's.
+  #identifyingSince: number | undefined;
   #probeStartedAt: number | undefined;
+  #transferAt = -Infinity;
   #probedAt = -Infinity;
   #nextProbeAt = 0;
   #latencyMs = Infinity;
   #bytesRead = 0;
-  #transferAt = -Infinity;
 
   constructor(connection: Connection, options: HealthOptions) {
     this.connection = connection;
@@ -117,9 +119,9 @@ export class EndpointHealth {
     return this.#latencyMs;
   }
 
-  /** When a large response was last seen arriving. */
-  get transferAt(): number {
-    return this.#transferAt;
+  /** The time since a large response was last seen arriving. */
+  get sinceTransferMs(): number {
+    return activeNow() - this.#transferAt;
   }
 
   get isIdentifying(): boolean {
@@ -130,7 +132,7 @@ export class EndpointHealth {
   get isDown(): boolean {
     if (this.rank === Rank.unresponsive && this.#fault?.confirmedAt !== undefined) return true;
     if (this.clusterId !== undefined) return false;
-    return this.#hasIdentifyFailed || this.isOverdue(performance.now());
+    return this.#hasIdentifyFailed || this.isOverdue();
   }
 
   /** True once another connection to the endpoint has replaced this one. */
@@ -138,7 +140,8 @@ export class EndpointHealth {
     return this.#retired.signal.aborted;
   }
 
-  isOverdue(now: number): boolean {
+  isOverdue(): boolean {
+    const now = activeNow();
     return this.#isLate(this.#probeStartedAt ?? this.#identifyingSince ?? now, now);
   }
 
@@ -149,16 +152,16 @@ export class EndpointHealth {
 
   /** Sends one more request. A round-robin proxy could otherwise give every probe to one member, and every call to another. */
   shiftRotation(): void {
-    const scope = new CallScope(PROBE_TIMEOUT_MS, this.#options.closed, this.#retired.signal);
+    const scope = this.#probeScope();
     this.#probe.identify(scope, undefined).catch(() => undefined);
   }
 
   /** Finds out, once, whether a proxy balances the requests. Before a login, etcd's responses to probes name no member. */
   sampleMembers(): void {
-    const { tokens, closed, onChange } = this.#options;
+    const { tokens, onChange } = this.#options;
     if (this.#hasSampledMembers || tokens.current || this.connection.position.epoch) return;
     this.#hasSampledMembers = true;
-    const scope = new CallScope(PROBE_TIMEOUT_MS, closed, this.#retired.signal);
+    const scope = this.#probeScope();
     // Three requests reach two members although one has failed.
     for (let count = 0; count < 3; count++) {
       readHeaderAnonymously(this.connection, {}, scope).then(
@@ -198,13 +201,14 @@ export class EndpointHealth {
     const now = performance.now();
     const dueAt = Math.max(this.#probedAt + intervalMs, this.#nextProbeAt);
     if (this.#probeStartedAt !== undefined || now < dueAt) return;
-    const scope = new CallScope(PROBE_TIMEOUT_MS, this.#options.closed, this.#retired.signal);
+    const scope = this.#probeScope();
     if (this.clusterId === undefined && !this.isIdentifying) void this.#identify(scope);
-    void this.#check(scope, now);
+    void this.#check(scope, activeNow());
   }
 
   /** Detects a probe that is overdue. Returns true while a probe is in flight. */
-  tick(now: number): boolean {
+  tick(): boolean {
+    const now = activeNow();
     const { bytesRead } = this.connection;
     if (Math.abs(bytesRead - this.#bytesRead) >= TRANSFER_BYTES_MIN) {
       this.#bytesRead = bytesRead;
@@ -219,6 +223,10 @@ export class EndpointHealth {
     return true;
   }
 
+  #probeScope(): CallScope {
+    return new CallScope(PROBE_TIMEOUT_MS, this.#options.closed, this.#retired.signal).unref();
+  }
+
   /** A probe's response may be queued behind a large one, which is progress too. */
   #isLate(startedAt: number, now: number): boolean {
     return now - Math.max(startedAt, this.#transferAt) > this.#options.probeLimitMs();
@@ -229,7 +237,7 @@ export class EndpointHealth {
     try {
       // A member that has refused on suspicion gets the chance to complete the read, which settles the matter.
       this.record(await this.#probe.check(scope, !this.#fault));
-      const now = performance.now();
+      const now = activeNow();
       this.#latencyMs = now - startedAt;
       if (this.#isLate(startedAt, now)) throw EtcdError.from(EtcdErrors.contextDeadlineExceeded);
       if (this.failures > 0 && this.failures % 2 === 0) this.shiftRotation();
@@ -247,7 +255,7 @@ export class EndpointHealth {
   }
 
   async #identify(scope: CallScope): Promise<void> {
-    this.#identifyingSince = performance.now();
+    this.#identifyingSince = activeNow();
     // The check that runs beside this reports a failure, and the next probe asks again.
     const report = await this.#probe
       .identify(scope, this.#options.expectedId())

@@ -19,6 +19,10 @@ const PROBE_LIMIT_FACTOR = 4;
 const QUORUM_VALID_MS = 3000;
 
 export class EndpointSet {
+  /** The cluster of the last response to the application. */
+  lastClusterId = 0n;
+  /** The highest revision in those responses, before or after a restore. */
+  revisionMax = 0;
   readonly #options: TransportOptions;
   readonly #pool: ConnectionPool;
   readonly #balancer: Balancer;
@@ -178,6 +182,8 @@ export class EndpointSet {
     // Only a proxy omits the cluster ID, and its own response does not show that it has a backend.
     if (header?.clusterId === 0n) health.hasProxyResponse = true;
     if (!header?.clusterId) return;
+    this.lastClusterId = header.clusterId;
+    this.revisionMax = Math.max(this.revisionMax, header.revision);
     if (header.clusterId === health.clusterId && header.memberId === (health.memberId ?? 0n))
       return;
     health.record(header);

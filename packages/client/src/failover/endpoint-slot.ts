@@ -75,8 +75,8 @@ export class EndpointSlot {
   }
 
   /** Returns true while a spare is open. */
-  tick(now: number): boolean {
-    this.#spare?.tick(now);
+  tick(): boolean {
+    this.#spare?.tick();
     this.#advance();
     return this.#spare !== undefined;
   }
@@ -116,7 +116,7 @@ export class EndpointSlot {
       if (isProbed && this.#isBetter(spare)) return this.#promote(spare);
       if (isProbed || spare.connection.hasFailed) this.#closeSpare();
       // A spare whose probe is overdue may still pass it, until the next one is due.
-      else if (!spare.isOverdue(now)) return spare.probe(UNWANTED_MS);
+      else if (!spare.isOverdue()) return spare.probe(UNWANTED_MS);
     }
     if (this.#isDue(search, now)) this.#dial(search, now);
   }

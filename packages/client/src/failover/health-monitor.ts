@@ -2,6 +2,7 @@
  * Probes the endpoints in use, and tells a call or stream when to move. It moves only to an endpoint that has done
  * better since the fault began, so a cluster that is slow as a whole causes no moves.
  */
+import { ACTIVE_TICK_MS } from "../transport/active-time.ts";
 import { type EndpointHealth, Rank } from "./endpoint-health.ts";
 import type { EndpointSet } from "./endpoint-set.ts";
 import { HedgeBudget } from "./hedge-policy.ts";
@@ -21,7 +22,6 @@ export interface Activity {
   readonly move?: (() => void) | undefined;
 }
 
-const TICK_MS = 250;
 /** A wait of this length triggers a probe. It is also the interval between probes while the wait or a fault lasts. */
 const SLOW_RESPONSE_MS = 500;
 /** For how long after its last call an endpoint is still probed. */
@@ -72,7 +72,7 @@ export class HealthMonitor {
   start(): void {
     if (this.#timer !== undefined || this.#closed.aborted) return;
     this.#startedAt = performance.now();
-    this.#timer = setInterval(() => this.#tick(), TICK_MS).unref();
+    this.#timer = setInterval(() => this.#tick(), ACTIVE_TICK_MS).unref();
   }
 
   #tick(): void {
@@ -80,10 +80,10 @@ export class HealthMonitor {
     const { isDirect, slots } = this.#endpoints;
     let isNeeded = false;
     for (const slot of slots) {
-      isNeeded = slot.tick(now) || isNeeded;
+      isNeeded = slot.tick() || isNeeded;
       const health = slot.current;
       const isInUse = now - health.usedAt < IN_USE_MS || this.#activities.has(health);
-      isNeeded = health.tick(now) || isInUse || isNeeded;
+      isNeeded = health.tick() || isInUse || isNeeded;
       if (isInUse && now - this.#startedAt >= this.#intervalMs) {
         // Each member behind an HTTP/2 proxy gets about as many probes as it would in a list.
         const members = slot.backends.balancesRequests ? slot.backends.memberCount + 1 : 1;
@@ -104,7 +104,7 @@ export class HealthMonitor {
     if (health.fault !== undefined || health.connection.isClosed) {
       for (const other of this.#endpoints.inOrder()) other.probe(SLOW_RESPONSE_MS);
     }
-    const isTransferring = now - health.transferAt < SLOW_RESPONSE_MS;
+    const isTransferring = health.sinceTransferMs < SLOW_RESPONSE_MS;
     // Hedges come first there, so that a round-robin proxy gives each of them to another member.
     const slowMs = SLOW_RESPONSE_MS * (this.#endpoints.balancesRequests(health.connection) ? 3 : 1);
     const { hasChoice, isDirect, slots } = this.#endpoints;

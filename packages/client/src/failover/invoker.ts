@@ -67,6 +67,13 @@ export class Invoker {
     return !this.#router.endpoints.isDirect;
   }
 
+  /** Describes the cluster from which the application may have learned `revision`, or returns undefined. @internal */
+  findOrigin(revision: number): Pick<ResponseHeader, "clusterId" | "revision"> | undefined {
+    const { clusterId, lastClusterId, revisionMax } = this.#router.endpoints;
+    if (revision < 1 || revision > revisionMax) return undefined;
+    return { clusterId: clusterId === lastClusterId ? lastClusterId : 0n, revision };
+  }
+
   /** At least one endpoint is required. */
   setEndpoints(endpoints: readonly string[]): void {
     this.#router.endpoints.replace(endpoints);
@@ -94,7 +101,9 @@ export class Invoker {
 
   scope(options: CallOptions, defaultTimeoutMs?: number): CallScope {
     const timeoutMs = options.timeoutMs ?? defaultTimeoutMs;
-    return new CallScope(timeoutMs, options.signal, this.#closed.signal);
+    const { parent, signal } = options;
+    const closed = this.#closed.signal;
+    return parent?.child(timeoutMs, signal, closed) ?? new CallScope(timeoutMs, signal, closed);
   }
 
   /** @internal */

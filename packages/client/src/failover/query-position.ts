@@ -37,7 +37,7 @@ export async function queryPosition(
     const round = scope.limit(waitMs);
     const query =
       position.query ??
-      position.share(check(connection, new CallScope(QUERIES_MAX * slowMs, closed)));
+      position.share(check(connection, new CallScope(QUERIES_MAX * slowMs, closed).unref()));
     const error = await round.race(query).catch(toEtcdError);
     scope.throwIfDone();
     if (position.query === query) position.query = undefined;

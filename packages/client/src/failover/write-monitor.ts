@@ -82,7 +82,7 @@ export class WriteMonitor {
     // An upload fills the link's queues, which the probes of the other endpoints measure.
     const probesMs = [...endpoints.known].map(({ latencyMs }) => latencyMs).filter(Number.isFinite);
     const roundTripMs = Math.max(connection.handshakeMs, ...probesMs);
-    const scope = new CallScope(CHECK_TIMEOUT_MS_MIN + 6 * roundTripMs, this.closed);
+    const scope = new CallScope(CHECK_TIMEOUT_MS_MIN + 6 * roundTripMs, this.closed).unref();
     const pool = new ConnectionPool(options);
     const expectedAt = performance.now() + 3 * connection.handshakeMs;
     try {
@@ -165,7 +165,7 @@ export class AttemptTimer {
 
   /** Timers run before I/O, so after a pause of this process the response may be waiting in the socket. */
   #schedule(delayMs: number): void {
-    this.#timer = setTimeout(() => setImmediate(() => void this.#poll()), delayMs);
+    this.#timer = setTimeout(() => setImmediate(() => void this.#poll()), delayMs).unref();
   }
 
   async #poll(): Promise<void> {

@@ -62,15 +62,13 @@ describe("CallScope", () => {
     assert.equal(endCount, 1);
   });
 
-  test("callOptions returns the remaining time and the combined signal", () => {
-    assert.deepEqual(new CallScope(undefined).callOptions(), {
-      timeoutMs: undefined,
-      signal: undefined,
-    });
+  test("callOptions passes on the remaining time, the signals and the background flag", () => {
+    assert.equal(new CallScope(undefined).callOptions().timeoutMs, undefined);
     const stop = new AbortController();
-    const { timeoutMs = 0, signal } = new CallScope(60_000, stop.signal, stop.signal).callOptions();
+    const { timeoutMs = 0, parent } = new CallScope(60_000, stop.signal).unref().callOptions();
     assert.ok(timeoutMs > 0 && timeoutMs <= 60_000);
+    const child = parent.child(timeoutMs);
     stop.abort();
-    assert.equal(signal?.aborted, true);
+    assert.deepEqual([child.isAborted, child.isBackground], [true, true]);
   });
 });

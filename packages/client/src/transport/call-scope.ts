@@ -23,15 +23,7 @@ export class Canceler {
   }
 }
 
-type Signal = AbortSignal | Canceler;
-
-function toAbortSignal(signal: Signal): AbortSignal {
-  if (!(signal instanceof Canceler)) return signal;
-  if (signal.aborted) return AbortSignal.abort();
-  const controller = new AbortController();
-  signal.listeners.add(() => controller.abort());
-  return controller.signal;
-}
+export type Signal = AbortSignal | Canceler;
 
 function addAbortListener(signal: Signal, listener: () => void): void {
   if (signal.aborted) return;
@@ -58,11 +50,17 @@ export class CallScope {
   /** The deadline on the monotonic clock, since the wall clock may jump. Infinity if there is none. */
   #expiresAt: number;
   readonly #signals: readonly Signal[];
+  #isBackground = false;
 
   constructor(timeoutMs: number | undefined, ...signals: (Signal | undefined)[]) {
     const isLimited = timeoutMs !== undefined && timeoutMs > 0;
     this.#expiresAt = isLimited ? performance.now() + timeoutMs : Infinity;
     this.#signals = signals.filter((signal) => signal !== undefined);
+  }
+
+  /** True if the scope's calls and timers let the process exit. */
+  get isBackground(): boolean {
+    return this.#isBackground;
   }
 
   get isAborted(): boolean {
@@ -78,9 +76,22 @@ export class CallScope {
     return Math.max(0, Math.ceil(this.#expiresAt - performance.now()));
   }
 
-  /** The deadline as a wall-clock time. gRPC converts it to a timeout immediately. */
+  get isDone(): boolean {
+    return this.isAborted || this.isExpired;
+  }
+
+  /**
+   * The deadline for grpc-js, as a wall-clock time, which it converts to a timeout immediately. Its timer would keep the
+   * process alive, so a background call has none, and ends through `onCancel`.
+   */
   get deadline(): number {
-    return Date.now() + this.remainingMs;
+    return this.#isBackground ? Infinity : Date.now() + this.remainingMs;
+  }
+
+  /** Makes this a background scope, like `unref` of a timer. */
+  unref(): this {
+    this.#isBackground = true;
+    return this;
   }
 
   throwIfDone(): void {
@@ -88,16 +99,23 @@ export class CallScope {
     if (this.isExpired) throw EtcdError.from(EtcdErrors.contextDeadlineExceeded);
   }
 
+  /** Returns a scope with its own timeout, which `signals` also abort. */
+  child(timeoutMs: number | undefined, ...signals: (Signal | undefined)[]): CallScope {
+    const child = new CallScope(timeoutMs, ...this.#signals, ...signals);
+    child.#isBackground = this.#isBackground;
+    return child;
+  }
+
   /** Returns a scope that `signal` also aborts, with the current deadline of `timing`. */
-  fork(signal: Signal, timing: CallScope): CallScope {
-    const child = new CallScope(undefined, ...this.#signals, signal);
+  fork(signal: Signal, timing: CallScope = this): CallScope {
+    const child = this.child(undefined, signal);
     child.#expiresAt = timing.#expiresAt;
     return child;
   }
 
   /** Returns a scope that expires after `timeoutMs` at the latest. */
   limit(timeoutMs: number): CallScope {
-    const child = new CallScope(timeoutMs, ...this.#signals);
+    const child = this.child(timeoutMs);
     child.#expiresAt = Math.min(child.#expiresAt, this.#expiresAt);
     return child;
   }
@@ -129,6 +147,17 @@ export class CallScope {
     };
   }
 
+  /** Calls `cancel` when a gRPC call with `deadline` must be canceled. Returns a function that removes it. */
+  onCancel(cancel: () => void): () => void {
+    return this.#isBackground ? this.onEnd(cancel) : this.onAbort(cancel);
+  }
+
+  /** Reports the cancellation of a background call at its deadline as the timeout that it is. */
+  explain(error: EtcdError): EtcdError {
+    const isTimeout = this.#isBackground && !this.isAborted && this.isExpired;
+    return isTimeout ? EtcdError.from(EtcdErrors.contextDeadlineExceeded) : error;
+  }
+
   /**
    * Calls `listener` once, on abort or at the deadline; immediately if the scope is already aborted. Returns a
    * function that removes the listener.
@@ -145,18 +174,16 @@ export class CallScope {
     // A timer may fire up to a millisecond early.
     const remainingMs = this.remainingMs + 1;
     const timer = remainingMs > TIMER_MS_MAX ? undefined : setTimeout(end, remainingMs);
+    if (this.#isBackground) timer?.unref();
     const unsubscribeAbort = this.onAbort(end);
     if (this.isAborted) end();
     return unsubscribe;
   }
 
   /** Options for a call within this scope. Without a deadline, the client's default timeout applies. */
-  callOptions(): { timeoutMs: number | undefined; signal: AbortSignal | undefined } {
-    const signals = this.#signals.map(toAbortSignal);
-    return {
-      timeoutMs: this.#expiresAt === Infinity ? undefined : Math.max(1, this.remainingMs),
-      signal: signals.length > 1 ? AbortSignal.any(signals) : signals[0],
-    };
+  callOptions(): { timeoutMs: number | undefined; parent: CallScope } {
+    const timeoutMs = this.#expiresAt === Infinity ? undefined : Math.max(1, this.remainingMs);
+    return { timeoutMs, parent: this };
   }
 
   /** Resolves after the delay, or as soon as the scope is aborted or expires. Never rejects. */
@@ -168,6 +195,7 @@ export class CallScope {
         resolve();
       };
       const timer = setTimeout(finish, Math.min(milliseconds, this.remainingMs));
+      if (this.#isBackground) timer.unref();
       const unsubscribe = this.onAbort(finish);
       if (this.isAborted) finish();
     });

@@ -14,6 +14,7 @@ import type { GrpcJs } from "./grpc-js.ts";
 import { LogPosition } from "./log-position.ts";
 import type { TransportOptions } from "./options.ts";
 import { rotateTarget, type Rotation } from "./rotating-resolver.ts";
+import { SocketRefs } from "./socket-refs.ts";
 
 export const API_VERSION = "3.7";
 
@@ -39,6 +40,7 @@ export interface DialOptions extends TransportOptions {
 export class Channel {
   readonly client: Client;
   readonly position: LogPosition = new LogPosition();
+  readonly sockets: SocketRefs = new SocketRefs();
   /** The duration of the TLS and HTTP/2 handshakes, which take at least one round trip. */
   handshakeMs = 0;
   lacksHealthService = false;
@@ -118,12 +120,14 @@ export class Channel {
     if (this.#isClosed) throw new Error("the channel is closed");
     if (this.#readyAt !== undefined) throw new Error("the channel has a connection");
     this.#socket = socket;
+    this.sockets.add(socket);
     this.#acceptedAt = performance.now();
     const handshake: Handshake = { startedAt: performance.now() };
     this.#handshaking.set(socket, handshake);
     socket.once("close", () => this.#handshaking.delete(socket));
     return (secured) => {
       handshake.secured = secured;
+      this.sockets.add(secured);
       if (this.#options.expectsWrites?.() !== true) return;
       // grpc-js creates the session in a later microtask.
       setImmediate(() => {

@@ -83,9 +83,10 @@ export class ConnectionPool {
     const connections = choice.connections();
     const timeoutMs =
       this.#options.failFast === true ? FAIL_FAST_DIAGNOSIS_TIMEOUT_MS : DIAGNOSIS_TIMEOUT_MS;
-    const failures = connections.some(isReady)
-      ? []
-      : await diagnoseFailures(connections, timeoutMs);
+    const failures =
+      scope.isBackground || connections.some(isReady)
+        ? []
+        : await diagnoseFailures(connections, timeoutMs);
     const options = failures.length === 0 ? {} : { cause: new UnreachableError(failures) };
     throw EtcdError.from(EtcdErrors.contextDeadlineExceeded, options);
   }
@@ -145,13 +146,14 @@ async function waitForChoice<T>(
     wake();
   };
   const timer = setInterval(wake, POLL_MS);
+  if (scope.isBackground) timer.unref();
   const subscriptions = [subscribe(wake), scope.onEnd(wake)];
   try {
     while (!state.isOver && !scope.isAborted && !scope.isExpired) {
       const result = pick();
       if (result !== undefined) return result;
       if (performance.now() >= dialDeadline && !connections().some(isReady)) break;
-      if (failFast) void diagnose();
+      if (failFast && !scope.isBackground) void diagnose();
       await new Promise<void>((resolve) => (state.wake = resolve));
     }
     return undefined;

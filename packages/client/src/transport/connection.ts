@@ -184,7 +184,7 @@ export class Connection {
         (error, response) => {
           clearTimeout(timer);
           unsubscribe();
-          const failure = error && toEtcdError(error);
+          const failure = error && scope.explain(toEtcdError(error));
           channel.lacksHealthService ||=
             failure?.code === GrpcCode.Unimplemented && method.path === Health.check.path;
           headers ??= error?.metadata;
@@ -201,8 +201,8 @@ export class Connection {
         headers = received;
         onHeaders?.(headers);
       });
-      this.#count(call);
-      const unsubscribe = scope.onAbort(() => call.cancel());
+      this.#count(call, scope);
+      const unsubscribe = scope.onCancel(() => call.cancel());
       const expireAfter = (ms: number, bytesBefore = channel.bytesRead): NodeJS.Timeout =>
         setTimeout(() => {
           if (channel.bytesRead - bytesBefore >= PROGRESS_BYTES_MIN) {
@@ -233,7 +233,7 @@ export class Connection {
       this.#encode(metadata),
       options,
     );
-    return this.#count(stream);
+    return this.#count(stream, scope);
   }
 
   bidiStream<Request, Response>(
@@ -256,7 +256,7 @@ export class Connection {
     stream.on("metadata", (headers: Metadata) => {
       if (!String(headers.get("content-type")[0]).startsWith("application/grpc")) stream.end();
     });
-    return this.#count(stream);
+    return this.#count(stream, scope);
   }
 
   /** Sends one request on a bidirectional stream, and resolves to the first response. */
@@ -308,9 +308,12 @@ export class Connection {
     if (this.#calls === 0 || !this.isReady) this.close();
   }
 
-  #count<Call extends EventEmitter>(call: Call): Call {
+  #count<Call extends EventEmitter>(call: Call, scope: CallScope): Call {
+    const sockets = scope.isBackground ? undefined : this.#channel.sockets;
+    sockets?.ref();
     this.#calls++;
     return call.on("status", () => {
+      sockets?.unref();
       if (--this.#calls === 0 && this.#isClosed) this.close();
     });
   }

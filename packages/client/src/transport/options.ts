@@ -1,6 +1,7 @@
 import type { MemberListResponse } from "@kvorum/proto";
 import type { NoLeaderError, UnreachableError } from "../diagnostics/errors.ts";
 import type { TlsOptions } from "../net/verify-host.ts";
+import type { CallScope } from "./call-scope.ts";
 
 export type Balancing = "roundRobin" | "pinned" | "ordered";
 
@@ -120,6 +121,8 @@ export interface CallOptions {
   readonly endpoint?: string | undefined;
   /** Omits the auth token. */
   readonly withoutToken?: boolean | undefined;
+  /** Aborts the call like `signal`. Combining signals with `AbortSignal.any` leaks memory on Node.js 20. @internal */
+  readonly parent?: CallScope | undefined;
 }
 
 export interface WriteOptions extends CallOptions {

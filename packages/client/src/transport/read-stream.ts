@@ -19,17 +19,21 @@ async function* iterateResponses<Request, Response>(
   stream: ClientReadableStream<Response> | ClientDuplexStream<Request, Response>,
   scope: CallScope,
 ): AsyncGenerator<Response, void, void> {
-  const cancel = (): void => stream.cancel();
-  const unsubscribe = scope.onAbort(cancel);
+  let unsubscribe: (() => void) | undefined = undefined;
+  // A consumer that has stopped reading never gets to the `finally` block.
+  const cancel = (): void => {
+    unsubscribe?.();
+    stream.cancel();
+  };
+  unsubscribe = scope.onCancel(cancel);
   if (scope.isAborted) cancel();
   try {
     for await (const response of stream) {
       yield response as Response;
     }
   } catch (error) {
-    throw toEtcdError(error);
+    throw scope.explain(toEtcdError(error));
   } finally {
-    unsubscribe();
     cancel();
   }
 }
