@@ -79,7 +79,7 @@ test("a wait-queue entry that is created late is removed", async (t) => {
   const slowClient = connect(t, cluster);
   const mutex = new Mutex(await slowClient.session(), "late");
   const member = stall(slowClient);
-  await assert.rejects(mutex.lock(), isTimeout);
+  await assert.rejects(mutex.lock({ timeoutMs: 50 }), isTimeout);
   member.failOver();
   await member.received[0]?.();
   const other = new Mutex(await client.session(), "late");

@@ -48,6 +48,9 @@ export {
   type Credentials,
   passwordToken,
 } from "./client.ts";
+export type { CacheChange, CacheEvent } from "./concurrency/cache/key-set.ts";
+export type { CacheOptions, PrefixCache } from "./concurrency/cache/prefix-cache.ts";
+export type { Fence } from "./concurrency/held-key.ts";
 export { Group, type JoinOptions } from "./concurrency/group/group.ts";
 export type { GroupMember } from "./concurrency/group/group-keys.ts";
 export type { GroupChange } from "./concurrency/group/group-state.ts";
@@ -66,12 +69,12 @@ export { DoubleBarrier } from "./concurrency/recipes/double-barrier.ts";
 export { type AddOptions, Queue } from "./concurrency/recipes/queue.ts";
 export { RwLock } from "./concurrency/recipes/rw-lock.ts";
 export { Semaphore } from "./concurrency/recipes/semaphore.ts";
-export { type RetryLimits, retryTransient } from "./concurrency/retry.ts";
-export type { SessionOptions } from "./concurrency/session.ts";
+export { type RetryLimits, retryTransient } from "./rpc/retry.ts";
+export type { SessionOptions } from "./concurrency/obtain-lease.ts";
 export { StmConflictError, type StmOptions, type StmResult } from "./concurrency/stm.ts";
 export type { Isolation, StmTransaction } from "./concurrency/stm-transaction.ts";
 export type { WaitOptions } from "./concurrency/wait.ts";
-export type { LockOptions } from "./concurrency/with-session.ts";
+export type { LockOptions, LockWork } from "./concurrency/with-session.ts";
 export {
   type CallDetails,
   CallError,
@@ -90,6 +93,7 @@ export { lookUpService, type ServiceAddress, type SrvResolver } from "./net/look
 export { type TlsOptions, verifyHost } from "./net/verify-host.ts";
 export * from "./protocol.ts";
 export type { Access, AuthClient } from "./rpc/auth-client.ts";
+export type { DisposableGenerator } from "./rpc/cancelable.ts";
 export type { ClusterClient, Identity } from "./rpc/cluster-client.ts";
 export type { ChangesInput, HistoryClient, RangeAtInput } from "./rpc/history-client.ts";
 export type { KeepAliveOptions } from "./rpc/keep-alive.ts";

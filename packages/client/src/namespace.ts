@@ -1,16 +1,18 @@
 import { type Bytes, toBytes } from "@kvorum/proto";
+import { type CacheOptions, PrefixCache } from "./concurrency/cache/prefix-cache.ts";
 import {
   type LeadershipOptions,
   type LeaderWork,
   withLeadership,
 } from "./concurrency/leader/with-leadership.ts";
 import { Mutex } from "./concurrency/mutex.ts";
+import type { SessionOptions } from "./concurrency/obtain-lease.ts";
 import { RwLock } from "./concurrency/recipes/rw-lock.ts";
 import { Semaphore } from "./concurrency/recipes/semaphore.ts";
-import { Session as GenericSession, type SessionOptions } from "./concurrency/session.ts";
+import { Session as GenericSession } from "./concurrency/session.ts";
 import { runStm, type StmOptions, type StmResult } from "./concurrency/stm.ts";
 import type { StmTransaction } from "./concurrency/stm-transaction.ts";
-import { type LockOptions, withLock } from "./concurrency/with-session.ts";
+import { type LockOptions, type LockWork, withLock } from "./concurrency/with-session.ts";
 import { KeyspaceClient } from "./rpc/keyspace-client.ts";
 import type { LeaseClient } from "./rpc/lease-client.ts";
 import type { Invoker } from "./failover/invoker.ts";
@@ -46,19 +48,23 @@ export class Namespace extends KeyspaceClient {
     return Session.create<Namespace>(this, options);
   }
 
-  /** Runs `work` while holding the lock `name` in a dedicated session. The signal aborts if the lock is lost. */
-  withLock<Result>(
-    name: Bytes,
-    work: (signal: AbortSignal) => Promise<Result>,
-    options?: LockOptions,
-  ): Promise<Result> {
+  /** Reads the keys with this prefix, and keeps the copy current until it is closed. */
+  cache(prefix: Bytes, options?: CacheOptions): Promise<PrefixCache> {
+    return PrefixCache.open(this, prefix, options);
+  }
+
+  /**
+   * Runs `work` while holding the lock `name` in a dedicated session. If the lock is lost, the signal aborts, and the call
+   * throws `sessionExpired` even if `work` resolves.
+   */
+  withLock<Result>(name: Bytes, work: LockWork<Result>, options?: LockOptions): Promise<Result> {
     return withLock(this, (session) => new Mutex(session, name), work, options);
   }
 
   /** Like `withLock`, for the shared side of an `RwLock`. */
   withReadLock<Result>(
     name: Bytes,
-    work: (signal: AbortSignal) => Promise<Result>,
+    work: LockWork<Result>,
     options?: LockOptions,
   ): Promise<Result> {
     return withLock(this, (session) => new RwLock(session, name).read, work, options);
@@ -67,7 +73,7 @@ export class Namespace extends KeyspaceClient {
   /** Like `withLock`, for the exclusive side of an `RwLock`. */
   withWriteLock<Result>(
     name: Bytes,
-    work: (signal: AbortSignal) => Promise<Result>,
+    work: LockWork<Result>,
     options?: LockOptions,
   ): Promise<Result> {
     return withLock(this, (session) => new RwLock(session, name).write, work, options);
@@ -77,14 +83,14 @@ export class Namespace extends KeyspaceClient {
   withSemaphore<Result>(
     name: Bytes,
     limit: number,
-    work: (signal: AbortSignal) => Promise<Result>,
+    work: LockWork<Result>,
     options?: LockOptions,
   ): Promise<Result> {
     return withLock(this, (session) => new Semaphore(session, name, limit), work, options);
   }
 
   /**
-   * Runs `work` as the leader of the election `name`, in a dedicated session. The signal aborts if leadership is lost.
+   * Runs `work` as the leader of the election `name`, in a dedicated session. It reports a loss like `withLock`.
    */
   withLeadership<Result>(
     name: Bytes,

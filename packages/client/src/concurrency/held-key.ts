@@ -1,62 +1,151 @@
-import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import { CallScope } from "../transport/call-scope.ts";
+import {
+  Backoff,
+  type Compare,
+  EtcdError,
+  EtcdErrors,
+  type Event,
+  Event_EventType,
+  isInQueue,
+  type KeyValue,
+  type ResponseHeader,
+} from "@kvorum/proto";
+import { retryThroughOutage } from "../rpc/retry.ts";
+import type { CallScope } from "../transport/call-scope.ts";
+import type { CallOptions } from "../transport/options.ts";
+import { Lifetime } from "./lifetime.ts";
 import type { Session } from "./session.ts";
-import { waitForDelete } from "./wait.ts";
+import { waitForChange } from "./wait.ts";
 
-const RETRY_DELAY_MS = 500;
+/** A key that is held for less than this needs no watch. A later watch misses nothing, because it starts at a revision. */
+const WATCH_DELAY_MS = 20;
+const RETRY_INITIAL_MS = 500;
+const RETRY_MS_MAX = 5000;
+
+/** Protects a resource from a holder that has lost its lock or leadership without knowing it yet. */
+export interface Fence {
+  /**
+   * The fencing token, which is the create revision of the holder's key. It is higher than that of every earlier exclusive
+   * holder, so a resource can reject a token below the highest that it has seen.
+   */
+  readonly token: number;
+  /** Returns a transaction condition that is true for as long as the holder's key exists. */
+  readonly isOwner: () => Compare;
+}
+
+export interface HeldKeyOptions {
+  readonly key: Uint8Array;
+  readonly createRevision: number;
+  /** The header of a response that has shown the key to be held. */
+  readonly header?: ResponseHeader | undefined;
+  /** Counts the key as lost if a put detaches it from the session's lease. */
+  readonly needsLease?: boolean;
+  /** A restore can bring back older keys, and so put the holder back in the wait queue. */
+  readonly isAtHead?: (options: CallOptions) => Promise<boolean>;
+  /** Called if the key is lost while the session is alive. */
+  readonly onLost?: () => void;
+}
 
 /**
- * The key through which a session holds a lock, a leadership or a claim. The session alone would notice a revoked
- * lease only at its next renewal, and a deleted key never.
+ * The key through which a session holds a lock, a leadership, a membership or a claim. The session alone would notice a
+ * revoked lease only at its next renewal, and a deleted key never.
  */
 export class HeldKey {
   readonly createRevision: number;
+  readonly fence: Fence;
+  readonly lifetime: Lifetime;
+  /** True if the cluster has shown the key to be lost, as opposed to a lease that may have expired. */
+  wasDeleted = false;
   readonly #session: Session;
-  readonly #key: Uint8Array;
-  readonly #ended = new AbortController();
-  #isWatching = false;
+  readonly #options: HeldKeyOptions;
+  readonly #scope: CallScope;
+  #modRevision = 0;
 
-  constructor(session: Session, key: Uint8Array, createRevision: number) {
+  constructor(session: Session, options: HeldKeyOptions) {
+    const { key, createRevision } = options;
     this.#session = session;
-    this.#key = key;
+    this.#options = options;
     this.createRevision = createRevision;
+    this.fence = { token: createRevision, isOwner: () => isInQueue(key, createRevision) };
+    this.lifetime = new Lifetime(() => session.lifetime.reason);
+    this.#scope = session.scope().fork(this.lifetime.ended);
+    this.#scope.onEnd(() =>
+      this.lifetime.end(this.lifetime.reason ?? EtcdError.from(EtcdErrors.contextCanceled)),
+    );
+    void this.#watch();
   }
 
   /** Returns the signal of `held`, or an aborted one if nothing is held. */
   static signalOf(held: HeldKey | undefined): AbortSignal {
-    return held?.signal ?? AbortSignal.abort(EtcdError.from(EtcdErrors.lockReleased));
-  }
-
-  /** Aborts when the key is lost or released. The key is watched from the first use on. */
-  get signal(): AbortSignal {
-    if (!this.#isWatching) void this.#watch();
-    return this.#ended.signal;
+    return held?.lifetime.signal ?? AbortSignal.abort(EtcdError.from(EtcdErrors.lockReleased));
   }
 
   get isHeld(): boolean {
-    return this.#session.isAlive && !this.#ended.signal.aborted;
+    return this.lifetime.reason === undefined;
   }
 
+  /** Throws `sessionExpired` if the key was lost rather than released. */
+  throwIfLost(): void {
+    const cause = this.lifetime.reason;
+    if (cause === undefined || cause.is(EtcdErrors.lockReleased)) return;
+    throw cause.is(EtcdErrors.sessionExpired)
+      ? cause
+      : EtcdError.from(EtcdErrors.sessionExpired, { cause });
+  }
+
+  /** Stops holding the key, but does not delete it. */
   release(): void {
-    this.#ended.abort(EtcdError.from(EtcdErrors.lockReleased));
+    this.lifetime.end(this.lifetime.reason ?? EtcdError.from(EtcdErrors.lockReleased));
+  }
+
+  lose(): void {
+    if (!this.isHeld) return;
+    const cause = new Error(
+      "the key was deleted, its lease was revoked, or the cluster was restored",
+    );
+    this.wasDeleted = true;
+    this.#options.onLost?.();
+    this.lifetime.end(EtcdError.from(EtcdErrors.sessionExpired, { cause }));
+  }
+
+  /** Reads the key, because the watch may not have reported its deletion yet. Resolves to the header of the read. */
+  async verify(): Promise<ResponseHeader | undefined> {
+    const modRevision = this.#modRevision;
+    const { kvs, header } = await retryThroughOutage(this.#scope, (options) =>
+      this.#session.client.kv.range({ key: this.#options.key }, options),
+    );
+    // A restore may have kept the key, but with a value that the holder has replaced since.
+    if ((kvs[0]?.modRevision ?? 0) < modRevision) this.lose();
+    else this.#accept(kvs[0]);
+    return header;
+  }
+
+  #accept(kv: KeyValue | undefined): void {
+    const isDetached = this.#options.needsLease === true && kv?.lease !== this.#session.leaseId;
+    if (kv?.createRevision !== this.createRevision || isDetached) this.lose();
+    else this.#modRevision = Math.max(this.#modRevision, kv.modRevision);
   }
 
   /** Never rejects: if the key cannot be read, the session still detects a lost lease. */
   async #watch(): Promise<void> {
-    this.#isWatching = true;
-    const { client, signal } = this.#session;
-    const scope = new CallScope(undefined, signal, this.#ended.signal);
-    scope.onEnd(() => this.#ended.abort(signal.reason));
-    const read = { key: this.#key, keysOnly: true };
-    while (!scope.isAborted) {
+    const scope = this.#scope;
+    const { key, isAtHead } = this.#options;
+    const backoff = new Backoff(RETRY_INITIAL_MS, RETRY_MS_MAX);
+    const isRelevant = ({ type, kv }: Event): boolean => {
+      this.#accept(type === Event_EventType.PUT ? kv : undefined);
+      return false;
+    };
+    await scope.sleep(WATCH_DELAY_MS);
+    for (let after = this.#options.header; !scope.isAborted; after = undefined) {
       try {
-        const { kvs, header } = await client.kv.range(read, { signal: this.#ended.signal });
-        if (kvs[0]?.createRevision !== this.createRevision) break;
-        await waitForDelete(client, kvs[0], header?.revision ?? 0, scope);
+        if (after === undefined) {
+          after = await this.verify();
+          if (isAtHead !== undefined && !(await retryThroughOutage(scope, isAtHead))) this.lose();
+        }
+        await waitForChange(this.#session.client, { after, watches: [{ key }], isRelevant }, scope);
+        backoff.reset();
       } catch {
-        await scope.sleep(RETRY_DELAY_MS);
+        await scope.sleep(backoff.nextMs());
       }
     }
-    this.#ended.abort(EtcdError.from(EtcdErrors.sessionExpired));
   }
 }

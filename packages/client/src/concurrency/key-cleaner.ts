@@ -1,9 +1,12 @@
-import { leaveQueue, type TxnResponse } from "@kvorum/proto";
-import { CallScope } from "../transport/call-scope.ts";
+import { Backoff, classifyError, leaveQueue, type ResponseHeader } from "@kvorum/proto";
+import { retryThroughOutage } from "../rpc/retry.ts";
+import { type CallScope, Canceler } from "../transport/call-scope.ts";
 import { keyToString } from "./keys.ts";
-import { repeatableOptions, retryTransient } from "./retry.ts";
 import type { Session } from "./session.ts";
 import { waitForChange } from "./wait.ts";
+
+const RETRY_INITIAL_MS = 500;
+const RETRY_MS_MAX = 10_000;
 
 /** Indexed by session and key, because several lock objects can share one key. */
 const cleaners = new WeakMap<Session, Map<string, KeyCleaner>>();
@@ -22,9 +25,10 @@ export class KeyCleaner {
   #mayExist = false;
   /** True if a delayed put may still create the key. */
   #expectsLatePut = false;
-  #stop = new AbortController();
-  /** The background cleanup task. Never rejects. */
-  #cleaning: Promise<void> = Promise.resolve();
+  /** The create revision of the key while it is in use, or 0 while it is being put. */
+  #usedRevision: number | undefined;
+  #wasPut = false;
+  #stop = new Canceler();
 
   private constructor(session: Session, key: Uint8Array) {
     this.#session = session;
@@ -42,78 +46,105 @@ export class KeyCleaner {
 
   /** Records that a put got no response and may still be applied. */
   expectLatePut(): void {
-    this.#expectsLatePut = true;
+    this.#expectsLatePut = this.#wasPut = true;
   }
 
   /** Finishes any pending cleanup, so that the cleanup cannot delete the key that the session is about to put. */
   async finishCleanup(scope: CallScope): Promise<void> {
     this.#stop.abort();
-    await this.#cleaning;
+    this.#usedRevision ??= 0;
     if (this.#mayExist) await this.#remove(scope);
-    this.#evictIfIdle();
   }
 
-  /** Deletes the key, if it is still the one put at `createRevision`. */
-  async leave(createRevision: number, scope: CallScope): Promise<TxnResponse> {
-    this.#mayExist = true;
-    const response = await this.#delete(createRevision, scope);
-    this.#mayExist = false;
-    if (this.#expectsLatePut) this.cleanInBackground();
-    this.#evictIfIdle();
-    return response;
+  markInUse(createRevision: number): void {
+    this.#usedRevision = createRevision;
+    this.#wasPut = true;
+  }
+
+  /** Deletes the key, if it is still the one put at `createRevision`. After an error, that continues in the background. */
+  async leave(createRevision: number, scope: CallScope): Promise<ResponseHeader | undefined> {
+    if (!this.#isLatest(createRevision)) return this.#delete(createRevision, scope);
+    const stop = this.#abandon();
+    try {
+      const header = await this.#delete(createRevision, scope);
+      if (stop.aborted) return header;
+      this.#mayExist = false;
+      if (this.#expectsLatePut) this.cleanInBackground();
+      else this.#evict(header);
+      return header;
+    } catch (error) {
+      if (!stop.aborted) this.cleanInBackground();
+      throw error;
+    }
   }
 
   /**
-   * Deletes the key in the background. If a delayed put may arrive, keeps watching and deletes the key again, until the
-   * session requeues or expires.
+   * Deletes the key in the background, unless it was put again after `createRevision`. If a delayed put may arrive, keeps
+   * watching and deletes the key again, until the session requeues or expires.
    */
-  cleanInBackground(): void {
-    this.#stop.abort();
-    this.#stop = new AbortController();
-    this.#mayExist = true;
-    const scope = new CallScope(undefined, this.#session.signal, this.#stop.signal);
-    this.#cleaning = this.#cleanLoop(scope, this.#cleaning);
+  cleanInBackground(createRevision?: number): void {
+    if (createRevision !== undefined && !this.#isLatest(createRevision)) return;
+    void this.#cleanLoop(this.#session.scope().fork(this.#abandon()));
   }
 
-  async #cleanLoop(scope: CallScope, previous: Promise<void>): Promise<void> {
-    await previous;
-    try {
-      for (;;) {
+  #isLatest(createRevision: number): boolean {
+    return (this.#usedRevision ?? createRevision) === createRevision;
+  }
+
+  /** Returns a signal that aborts when a later use or cleanup takes over. */
+  #abandon(): Canceler {
+    this.#stop.abort();
+    this.#usedRevision = undefined;
+    this.#mayExist = true;
+    return (this.#stop = new Canceler());
+  }
+
+  async #cleanLoop(scope: CallScope): Promise<void> {
+    const backoff = new Backoff(RETRY_INITIAL_MS, RETRY_MS_MAX);
+    while (!scope.isAborted) {
+      try {
+        const after = await this.#remove(scope);
         scope.throwIfDone();
-        const startRevision = (await this.#remove(scope)) + 1;
-        if (!this.#expectsLatePut) break;
-        await waitForChange(this.#session.client, [{ key: this.#key, startRevision }], scope);
+        if (!this.#expectsLatePut) return this.#evict(after);
+        await waitForChange(this.#session.client, { after, watches: [{ key: this.#key }] }, scope);
+      } catch (error) {
+        // An operator may restore a permission. If the put was denied too, there is nothing to delete.
+        if (!this.#wasPut && !scope.isAborted && classifyError(error) === "permanent")
+          return this.#evict(undefined);
+        await scope.sleep(backoff.nextMs());
       }
-      this.#evictIfIdle();
-    } catch {
-      // Cleanup failed or was stopped. The key may remain until the session enters the queue again or expires.
     }
   }
 
-  /** Deletes the key if it exists. Resolves to the revision of the read. */
-  async #remove(scope: CallScope): Promise<number> {
+  /** Deletes the key if it exists. Resolves to the header of the read. */
+  async #remove(scope: CallScope): Promise<ResponseHeader | undefined> {
     const read = { key: this.#key, keysOnly: true };
-    const { kvs, header } = await retryTransient(scope, (options) =>
+    const { kvs, header } = await retryThroughOutage(scope, (options) =>
       this.#session.client.kv.range(read, options),
     );
+    scope.throwIfDone();
     const [found] = kvs;
     this.#mayExist = found !== undefined;
-    if (found !== undefined) {
-      await retryTransient(scope, () => this.#delete(found.createRevision, scope));
-      this.#mayExist = false;
-    }
-    return header?.revision ?? 0;
+    if (found === undefined) return header;
+    await this.#delete(found.createRevision, scope);
+    scope.throwIfDone();
+    this.#mayExist = false;
+    return header;
   }
 
-  #delete(createRevision: number, scope: CallScope): Promise<TxnResponse> {
-    return this.#session.client.kv.txn(
-      leaveQueue(this.#key, createRevision),
-      repeatableOptions(scope),
-    );
+  async #delete(createRevision: number, scope: CallScope): Promise<ResponseHeader | undefined> {
+    const request = leaveQueue(this.#key, createRevision);
+    return (
+      await retryThroughOutage(scope, (options) => this.#session.client.kv.txn(request, options))
+    ).header;
   }
 
-  #evictIfIdle(): void {
-    if (this.#mayExist || this.#expectsLatePut) return;
-    cleaners.get(this.#session)?.delete(keyToString(this.#key));
+  #evict(header: ResponseHeader | undefined): void {
+    const [session, id] = [this.#session, keyToString(this.#key)];
+    cleaners.get(session)?.delete(id);
+    session.sweeper.add(this.#key, header, (key) => {
+      const isIdle = keyToString(key) === id && cleaners.get(session)?.has(id) !== true;
+      if (isIdle) KeyCleaner.forKey(session, key).cleanInBackground();
+    });
   }
 }

@@ -2,7 +2,7 @@ import { compare, getOp, putOp, type TxnResponse } from "@kvorum/proto";
 import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
 import type { CallScope } from "../transport/call-scope.ts";
 import { LocalMutex } from "./local-mutex.ts";
-import { repeatableOptions } from "./retry.ts";
+import { repeatableOptions } from "../rpc/retry.ts";
 
 /**
  * Updates the value of a session's key, such as a leader's address.

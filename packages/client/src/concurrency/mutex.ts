@@ -8,7 +8,7 @@ import type { Session } from "./session.ts";
  * clientv3/concurrency: `<name>/<lease in hex>`.
  *
  * The session is the owner, so two Mutex objects with the same session and name do not exclude each other. Use
- * one session per owner, or `withLock`. The lock is released when its session expires: watch `session.signal`,
+ * one session per owner, or `withLock`. The lock is released when its session expires: watch `signal`,
  * and add `isOwner()` to transactions that must not be applied after that.
  */
 export class Mutex extends QueueLock {

@@ -1,137 +1,103 @@
-import { isTransient } from "@kvorum/proto";
-import { CallScope } from "../transport/call-scope.ts";
-import { toEtcdError } from "../transport/to-etcd-error.ts";
+import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
+import { CallScope, Canceler } from "../transport/call-scope.ts";
+import type { HeldKey } from "./held-key.ts";
+import { Listeners } from "./listeners.ts";
+import type { Session } from "./session.ts";
 import type { WaitOptions } from "./wait.ts";
+import {
+  type Acquire,
+  acquireInSession,
+  REACQUIRE_ERRORS,
+  type ScopedSessionOptions,
+} from "./with-session.ts";
 
-const RETRY_DELAY_MS = 500;
-
-/** A holder keeps trying through anything that a new session, or an operator, can resolve. */
-const RETRIED = ["misconfigured", "overloaded", "exhausted", "internal", "sessionLost"] as const;
-
-/** Work that must stop when `held` aborts, which signals the loss of ownership. */
-export type HeldWork<Result, Args extends unknown[]> = (
-  held: AbortSignal,
-  ...args: Args
-) => Promise<Result>;
-
-/** Acquires a resource, subject to the timeout and signal in `options`, and runs `work` while holding it. */
-export type Acquire<Result, Args extends unknown[]> = (
-  work: HeldWork<Result, Args>,
-  options: WaitOptions,
-) => Promise<Result>;
-
-/**
- * Acquires the resource and runs `work`. If the resource is lost before `work` finishes, reacquires it and reruns
- * `work`. The timeout applies to each acquisition. Retries while the cluster is unavailable. Throws errors from `work`
- * and permanent errors.
- */
-export async function reacquireLoop<Result, Args extends unknown[]>(
-  acquire: Acquire<Result, Args>,
-  work: HeldWork<Result, Args>,
-  { timeoutMs, signal }: WaitOptions,
-): Promise<Result> {
-  let scope = new CallScope(timeoutMs, signal);
-  for (;;) {
-    const state = { hasStarted: false, isLost: false };
-    const trackedWork: HeldWork<Result, Args> = async (held, ...args) => {
-      state.hasStarted = true;
-      try {
-        return await work(held, ...args);
-      } finally {
-        state.isLost = held.aborted;
-      }
-    };
-    try {
-      const result = await acquire(trackedWork, scope.callOptions());
-      if (!state.isLost) return result;
-    } catch (thrown) {
-      const canRetry =
-        !scope.isAborted && !scope.isExpired && isTransient(toEtcdError(thrown), ...RETRIED);
-      if (!state.isLost && (state.hasStarted || !canRetry)) throw thrown;
-    }
-    if (state.isLost) scope = new CallScope(timeoutMs, signal);
-    else await scope.sleep(RETRY_DELAY_MS);
-  }
-}
+export type OwnershipOptions = Omit<ScopedSessionOptions, keyof WaitOptions>;
 
 /** Holds a leadership or a group membership until closed, and reacquires it with a new session after each loss. */
 export class Ownership {
   /** Resolves after `close`, or with a permanent error such as a missing permission. Never rejects. */
   readonly done: Promise<Error | undefined>;
-  readonly #closed = new AbortController();
-  readonly #listeners = new Set<(isHeld: boolean) => void>();
-  #held: AbortSignal | undefined;
+  readonly changes: Listeners<[isHeld: boolean]> = new Listeners();
+  /** Also aborts after a permanent error. */
+  readonly #closed = new Canceler();
+  #session: Session | undefined;
+  #held: HeldKey | undefined;
+  #failure: Error | undefined;
 
-  constructor(acquire: Acquire<void, []>) {
-    this.done = this.#run(acquire);
+  constructor(client: KeyspaceClient, options: OwnershipOptions, acquire: Acquire<HeldKey>) {
+    this.done = this.#run(client, options, (session, limits) =>
+      acquire((this.#session = session), limits),
+    );
   }
 
-  /** A signal that aborts when ownership is lost, or undefined while the resource is not held. */
-  get held(): AbortSignal | undefined {
-    return this.#held?.aborted === false ? this.#held : undefined;
+  /** Undefined while the resource is not held. */
+  get held(): HeldKey | undefined {
+    return this.#held?.isHeld === true ? this.#held : undefined;
   }
 
-  /** Calls `listener` after each change. Returns a function that removes the listener. */
-  onChange(listener: (isHeld: boolean) => void): () => void {
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
-  }
-
-  /** Resolves to `held` once the resource is acquired. Throws on timeout, abort, `close` or a permanent error. */
-  async wait(options: WaitOptions): Promise<AbortSignal> {
-    const scope = new CallScope(options.timeoutMs, options.signal, this.#closed.signal);
+  /** Resolves once the resource is acquired. Throws on timeout, abort, `close` or a permanent error. */
+  async wait({ timeoutMs, signal }: WaitOptions): Promise<HeldKey> {
+    const scope = new CallScope(timeoutMs, signal, this.#closed);
     for (;;) {
+      if (this.#failure !== undefined) throw this.#failure;
       scope.throwIfDone();
-      if (this.held !== undefined) return this.held;
-      const failure = await this.#nextChange(scope);
-      if (failure !== undefined) throw failure;
+      const { held } = this;
+      if (held !== undefined) return held;
+      const changed = new Canceler();
+      const unsubscribe = this.changes.add(() => changed.abort());
+      await whenDone(scope.fork(changed));
+      unsubscribe();
     }
   }
 
-  /** Releases the resource or cancels its acquisition. Cleanup is complete when this resolves. */
-  async close(): Promise<void> {
+  /** Stops holding or acquiring the resource, and waits only briefly for the cleanup. Never rejects. */
+  async cancel(): Promise<void> {
+    this.#held?.release();
     this.#closed.abort();
     await this.done;
   }
 
-  async #run(acquire: Acquire<void, []>): Promise<Error | undefined> {
-    const { signal } = this.#closed;
+  /** With a timeout or a signal, waits for the cleanup and throws if that ends the wait. Otherwise, waits a few seconds. */
+  async close({ timeoutMs, signal }: WaitOptions = {}): Promise<void> {
+    const canceled = this.cancel();
+    if (timeoutMs === undefined && signal === undefined) await this.#session?.release();
+    else await this.#session?.close({ timeoutMs: timeoutMs ?? 0, signal });
+    await canceled;
+  }
+
+  async #run(
+    client: KeyspaceClient,
+    { ttlSeconds, graceSeconds }: OwnershipOptions,
+    acquire: Acquire<HeldKey>,
+  ): Promise<Error | undefined> {
+    const parent = new CallScope(undefined, this.#closed);
     try {
-      await reacquireLoop(acquire, (held) => this.#holdUntilLost(held), { signal });
-    } catch (thrown) {
-      if (!signal.aborted) return thrown as Error;
+      for (;;) {
+        const [session, held] = await acquireInSession(
+          client,
+          { ttlSeconds, graceSeconds, parent },
+          acquire,
+          REACQUIRE_ERRORS,
+        );
+        if (!parent.isAborted && held.isHeld) {
+          this.#held = held;
+          this.changes.emit(true);
+          await whenDone(parent.fork(held.lifetime.ended));
+          this.changes.emit(false);
+        }
+        // The grace period lets the application stop before another client takes over.
+        if (session.loss !== undefined)
+          await client.scope({ parent }).sleep(1000 * (graceSeconds ?? 0));
+        await session.release(parent);
+      }
+    } catch (error) {
+      if (!parent.isAborted) this.#failure = error as Error;
     }
-    return undefined;
+    this.#closed.abort();
+    return this.#failure;
   }
+}
 
-  /** Resolves when ownership is lost or `close` is called. */
-  async #holdUntilLost(held: AbortSignal): Promise<void> {
-    const combinedSignal = AbortSignal.any([held, this.#closed.signal]);
-    if (combinedSignal.aborted) return;
-    this.#held = combinedSignal;
-    this.#notify(true);
-    await new Promise<void>((resolve) => {
-      combinedSignal.addEventListener("abort", () => resolve(), { once: true });
-    });
-    this.#notify(false);
-  }
-
-  // A listener that throws must not stop the loop. Its error becomes an uncaught exception, as with any event.
-  #notify(isHeld: boolean): void {
-    for (const listener of this.#listeners) queueMicrotask(() => listener(isHeld));
-  }
-
-  /** Resolves on the next change or when the scope is done, or with the permanent error that stopped the loop. */
-  #nextChange(scope: CallScope): Promise<Error | undefined> {
-    return new Promise((resolve) => {
-      const finish = (failure?: Error): void => {
-        unsubscribeChange();
-        unsubscribeEnd();
-        resolve(failure);
-      };
-      const unsubscribeChange = this.onChange(() => finish());
-      const unsubscribeEnd = scope.onEnd(() => finish());
-      void this.done.then(finish);
-    });
-  }
+function whenDone(scope: CallScope): Promise<void> {
+  return new Promise((resolve) => void scope.onEnd(resolve));
 }

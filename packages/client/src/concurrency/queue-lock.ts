@@ -1,11 +1,9 @@
 import { type Compare, EtcdError, EtcdErrors, type ResponseHeader } from "@kvorum/proto";
-import { HeldKey } from "./held-key.ts";
+import type { CallScope } from "../transport/call-scope.ts";
+import { type Fence, HeldKey } from "./held-key.ts";
 import type { QueueWaiter } from "./queue-waiter.ts";
 import type { Session } from "./session.ts";
 import type { WaitOptions } from "./wait.ts";
-
-/** The create revision while the lock is not held. No key has it, so the `isOwner()` condition is false. */
-const NOT_HELD = -1;
 
 /**
  * A lock that a session acquires when its key reaches the head of a wait queue. Subclasses and RwLock define
@@ -14,7 +12,6 @@ const NOT_HELD = -1;
 export class QueueLock {
   readonly #session: Session;
   readonly #waiter: QueueWaiter;
-  #held: HeldKey | undefined;
   #header: ResponseHeader | undefined;
 
   constructor(session: Session, waiter: QueueWaiter) {
@@ -27,14 +24,19 @@ export class QueueLock {
     return this.#waiter.key;
   }
 
-  /** True after a successful `lock` or `tryLock`, until the lock is released or the session expires. */
+  /** True after a successful `lock` or `tryLock`, until the lock is released or lost. */
   get isLocked(): boolean {
-    return this.#held?.isHeld === true;
+    return this.#waiter.held !== undefined;
   }
 
   /** Aborts when the lock that is now held is released or lost, also by the deletion of its key. */
   get signal(): AbortSignal {
-    return HeldKey.signalOf(this.#held);
+    return HeldKey.signalOf(this.#waiter.acquired);
+  }
+
+  /** The fencing token of the lock, or undefined while it is not held. */
+  get fence(): Fence | undefined {
+    return this.#waiter.held?.fence;
   }
 
   /** The header of the response that granted the lock. */
@@ -46,49 +48,54 @@ export class QueueLock {
    * Acquires the lock. Throws `contextDeadlineExceeded` on timeout, `contextCanceled` on abort, and `sessionExpired` if
    * the session has expired. After an error the session does not hold the lock, even if it held it before.
    */
-  lock(options: WaitOptions = {}): Promise<void> {
-    return this.#waiter.attempt(options, async (scope) => {
-      this.#release();
-      const entry = await this.#waiter.enter(new Uint8Array(), scope);
-      this.#header = await this.#waiter.waitForHead(entry, scope);
-      this.#held = new HeldKey(this.#session, this.key, entry.createRevision);
-    });
+  async lock(options: WaitOptions = {}): Promise<void> {
+    await this.acquire(options);
   }
 
-  /** Acquires the lock if it is free. Resolves to true when the session then holds it. Throws like `lock`. */
-  tryLock(options: WaitOptions = {}): Promise<boolean> {
+  /** @internal */
+  acquire(options: WaitOptions): Promise<HeldKey> {
     return this.#waiter.attempt(options, async (scope) => {
-      this.#release();
       const entry = await this.#waiter.enter(new Uint8Array(), scope);
-      if (!entry.isHead) {
-        await this.#waiter.leave(entry.createRevision, scope);
-        return false;
-      }
-      this.#header = entry.header;
-      this.#held = new HeldKey(this.#session, this.key, entry.createRevision);
-      return true;
+      this.#header = await this.#waiter.waitForHead(entry, scope);
+      return this.#waiter.hold(entry.createRevision, this.#header);
     });
   }
 
   /**
-   * Releases the lock. Throws `lockReleased` if this object does not hold it. After any other error the lock is still
-   * held, and `unlock` may be called again. If the session has expired, the lock is already released.
+   * Acquires the lock if it is free. Resolves to true when the session then holds it. Throws like `lock`, and also if the
+   * cluster is unavailable for the client's timeout.
+   */
+  tryLock(options: WaitOptions = {}): Promise<boolean> {
+    const requestMs = options.timeoutMs ?? this.#session.client.commandTimeoutMs ?? 0;
+    const tryOnce = async (scope: CallScope): Promise<boolean> => {
+      const entry = await this.#waiter.enterOnce(new Uint8Array(), scope);
+      if (!entry.isHead) {
+        await this.#waiter.leave(entry.createRevision, scope.limit(requestMs));
+        return false;
+      }
+      this.#header = entry.header;
+      this.#waiter.hold(entry.createRevision, entry.header);
+      return true;
+    };
+    return this.#waiter.attempt(options, tryOnce, 2 * requestMs);
+  }
+
+  /**
+   * Releases the lock. Throws `lockReleased` if this object has not acquired it. After any other error, the key is deleted
+   * in the background, and another `unlock` waits for that. If the session has expired, the lock is already released.
    */
   async unlock(options: WaitOptions = {}): Promise<void> {
-    if (this.#held === undefined) throw EtcdError.from(EtcdErrors.lockReleased);
-    if (this.#session.isAlive) {
-      await this.#waiter.leave(this.#held.createRevision, this.#waiter.scope(options));
-    }
-    this.#release();
+    if (this.#waiter.acquired === undefined) throw EtcdError.from(EtcdErrors.lockReleased);
+    await this.#waiter.release(options);
+  }
+
+  /** Releases the lock, or stops waiting for it. Waits only a few seconds for the cluster, and never rejects. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#waiter.dispose();
   }
 
   /** Returns a transaction condition that is true as long as the lock is held. Use it for fencing. */
   isOwner(): Compare {
-    return this.#waiter.isHeld(this.#held?.createRevision ?? NOT_HELD);
-  }
-
-  #release(): void {
-    this.#held?.release();
-    this.#held = undefined;
+    return this.#waiter.isOwner();
   }
 }

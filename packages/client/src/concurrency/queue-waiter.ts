@@ -10,21 +10,33 @@ import {
   enterQueue,
   EtcdError,
   EtcdErrors,
+  type Event,
   isInQueue,
+  prefixRange,
   queueBefore,
   type QueueEntry,
   queueKey,
   queuePrefix,
+  type RangeResponse,
   type ResponseHeader,
   toQueueEntry,
-  type TxnRequest,
-  type TxnResponse,
 } from "@kvorum/proto";
-import { CallScope } from "../transport/call-scope.ts";
+import { RestoreDetector } from "../rpc/restore-detector.ts";
+import { repeatableOptions, retryThroughOutage } from "../rpc/retry.ts";
+import { CallScope, Canceler } from "../transport/call-scope.ts";
+import type { CallOptions } from "../transport/options.ts";
+import { toEtcdError } from "../transport/to-etcd-error.ts";
+import { HeldKey } from "./held-key.ts";
 import { KeyCleaner } from "./key-cleaner.ts";
-import { repeatableOptions } from "./retry.ts";
-import type { Session } from "./session.ts";
-import { waitForDeletes, waitForPermit, type WaitOptions } from "./wait.ts";
+import { keyToString } from "./keys.ts";
+import { CLEANUP_WAIT_MS, type Session } from "./session.ts";
+import { type Change, ONLY_DELETES, type WaitOptions, waitUntil } from "./wait.ts";
+
+/** The create revision while the key is not held. No key has it, so the `isOwner()` condition is false. */
+const NOT_HELD = -1;
+
+/** Makes `attempt` enter the queue again, because the key or its position may be gone. */
+class RestoredError extends Error {}
 
 export interface QueueOptions {
   /** Only older keys with this prefix block the waiter. Default: all keys of the same name. */
@@ -39,6 +51,10 @@ export class QueueWaiter {
   readonly #session: Session;
   readonly #competitors: Uint8Array;
   readonly #limit: number;
+  #restores = new RestoreDetector();
+  #held: HeldKey | undefined;
+  /** Aborts the attempts in progress. */
+  #disposed = new Canceler();
 
   constructor(session: Session, name: Bytes, { competitors, limit = 1 }: QueueOptions = {}) {
     this.#session = session;
@@ -48,78 +64,202 @@ export class QueueWaiter {
     this.key = queueKey(this.prefix, session.leaseId);
   }
 
-  /** Returns a scope with the caller's timeout and signal that also aborts when the session expires. */
-  scope(options: WaitOptions = {}): CallScope {
-    return new CallScope(options.timeoutMs, options.signal, this.#session.signal);
+  /** The key from its acquisition until `release` succeeds, even if it was lost meanwhile. */
+  get acquired(): HeldKey | undefined {
+    return this.#held;
+  }
+
+  get held(): HeldKey | undefined {
+    return this.#held?.isHeld === true ? this.#held : undefined;
+  }
+
+  /** Returns a transaction condition that is true while the acquired key exists and is held. */
+  isOwner(): Compare {
+    return isInQueue(
+      this.key,
+      this.#held?.wasDeleted === false ? this.#held.createRevision : NOT_HELD,
+    );
   }
 
   /**
    * Runs `work`, which enters the queue. On failure, deletes the key in the background so that it blocks no other
-   * session; the next attempt waits for that deletion. Throws `sessionExpired` if the session has expired.
+   * session; the next attempt waits for that deletion, for at most `cleanupMs` if that is set.
+   * Throws `sessionExpired` if the session has expired.
    */
   async attempt<Result>(
     options: WaitOptions,
     work: (scope: CallScope) => Promise<Result>,
+    cleanupMs = 0,
   ): Promise<Result> {
-    const scope = this.scope(options);
     try {
-      scope.throwIfDone();
-      await this.#cleaner.finishCleanup(scope);
-      return await work(scope);
+      return await this.#session.run(options, async (sessionScope) => {
+        const scope = sessionScope.fork(this.#disposed);
+        await this.#cleaner.finishCleanup(scope.limit(cleanupMs));
+        const result = await repeatAfterRestore(() => work(scope));
+        // The lease may have expired while the last response waited for the event loop.
+        if (!this.#session.isAlive) throw this.#session.lifetime.reason;
+        return result;
+      });
     } catch (error) {
-      if (!this.#session.isAlive) throw EtcdError.from(EtcdErrors.sessionExpired, { cause: error });
+      this.#forget();
       this.#cleaner.cleanInBackground();
       throw error;
     }
   }
 
-  /** Puts the key. A key that the session already has keeps its position and its value. */
-  async enter(value: Uint8Array, scope: CallScope): Promise<QueueEntry> {
+  /** Puts the key, retrying through an outage. A key that the session already has keeps its position and its value. */
+  enter(value: Uint8Array, scope: CallScope): Promise<QueueEntry> {
+    return retryThroughOutage(scope, () => this.enterOnce(value, scope));
+  }
+
+  async enterOnce(value: Uint8Array, scope: CallScope): Promise<QueueEntry> {
     const { client, leaseId: lease } = this.#session;
     const request = enterQueue(this.#competitors, this.key, { value, lease });
-    const entry = toQueueEntry(await this.#put(request, scope));
+    const onOutcomeUnknown = (): void => this.#cleaner.expectLatePut();
+    const entry = toQueueEntry(
+      await client.kv.txn(request, { ...repeatableOptions(scope), onOutcomeUnknown }),
+    );
+    const { createRevision, header } = entry;
+    this.#cleaner.markInUse(createRevision);
+    this.#restores = new RestoreDetector(header);
+    if (this.held?.createRevision !== createRevision) {
+      this.#held?.lose();
+      this.#forget();
+    }
     if (entry.isHead || this.#limit === 1) return entry;
-    const older = { ...queueBefore(this.#competitors, entry.createRevision), limit: this.#limit };
-    const { kvs } = await client.kv.range({ ...older, keysOnly: true }, scope.callOptions());
-    return { ...entry, isHead: kvs.length < this.#limit };
+    return { ...entry, isHead: await this.#isAtHead(createRevision, scope.callOptions()) };
+  }
+
+  /** Restarts the current `attempt` if the cluster was restored between `enter` and this response. */
+  checkHistory(header: ResponseHeader | undefined): void {
+    if (this.#restores.isRestored(header)) throw new RestoredError();
+    this.#restores.record(header);
   }
 
   /**
    * Waits until the key is at the head. Resolves to the header of the read that confirmed that the key still
    * exists. Throws `sessionExpired` if the key was deleted.
    */
-  async waitForHead(entry: QueueEntry, scope: CallScope): Promise<ResponseHeader | undefined> {
-    const { createRevision } = entry;
-    if (entry.isHead) return entry.header;
+  async waitForHead(
+    { createRevision, isHead, header }: QueueEntry,
+    scope: CallScope,
+  ): Promise<ResponseHeader | undefined> {
+    if (isHead) return header;
     const { client } = this.#session;
-    const [competitors, limit] = [this.#competitors, this.#limit];
-    if (limit === 1) await waitForDeletes(client, competitors, createRevision, scope);
-    else await waitForPermit(client, competitors, { createRevision, limit }, scope);
-    const { kvs, header } = await client.kv.range({ key: this.key }, scope.callOptions());
-    if (kvs[0]?.createRevision !== createRevision) throw EtcdError.from(EtcdErrors.sessionExpired);
-    return header;
-  }
-
-  /** A condition that holds while the key created at this revision exists. */
-  isHeld(createRevision: number): Compare {
-    return isInQueue(this.key, createRevision);
-  }
-
-  /** Deletes the key, if it is still the one put at `createRevision`. */
-  leave(createRevision: number, scope: CallScope): Promise<TxnResponse> {
-    return this.#cleaner.leave(createRevision, scope);
+    return waitUntil(client, scope, async (options) => {
+      const change = await this.findBlockers(createRevision, options);
+      this.checkHistory(change?.after);
+      if (change !== undefined) return change;
+      const own = await client.kv.range({ key: this.key }, scope.callOptions());
+      this.checkHistory(own.header);
+      if (own.kvs[0]?.createRevision !== createRevision)
+        throw EtcdError.from(EtcdErrors.sessionExpired);
+      return { result: own.header };
+    });
   }
 
   /**
-   * Sends the put, retrying if the member is unavailable. Tells the cleaner if a failed attempt may still be applied.
+   * Resolves to the deletions that a key with `createRevision` must wait for, if any. With a limit of 1, that is the newest
+   * of the older keys, so that a deletion wakes one waiter. Otherwise any may go next, so the waiter counts them.
    */
-  #put(request: TxnRequest, scope: CallScope): Promise<TxnResponse> {
-    const onOutcomeUnknown = (): void => this.#cleaner.expectLatePut();
-    return this.#session.client.kv.txn(request, { ...repeatableOptions(scope), onOutcomeUnknown });
+  async findBlockers(createRevision: number, options: CallOptions): Promise<Change | undefined> {
+    const limit = this.#limit;
+    const { kvs, header: after } = await this.#readOlder(
+      createRevision,
+      limit === 1 ? 1 : 0,
+      options,
+    );
+    if (kvs.length < limit) return undefined;
+    const remaining = new Set(kvs.map(({ key }) => keyToString(key)));
+    const range = limit === 1 ? { key: kvs[0]!.key } : prefixRange(this.#competitors);
+    const isRelevant = ({ kv }: Event): boolean =>
+      remaining.delete(keyToString(kv?.key ?? "")) && remaining.size < limit;
+    return { after, watches: [{ ...range, ...ONLY_DELETES }], isRelevant };
+  }
+
+  /** Starts to hold the key, or keeps holding it. With `isExclusive`, the holder must also stay at the head. */
+  hold(createRevision: number, header: ResponseHeader | undefined, isExclusive = true): HeldKey {
+    this.#cleaner.markInUse(createRevision);
+    return (this.#held =
+      this.held ??
+      new HeldKey(this.#session, {
+        key: this.key,
+        createRevision,
+        header,
+        isAtHead: async (options) => !isExclusive || this.#isAtHead(createRevision, options),
+        onLost: () => this.#cleaner.cleanInBackground(createRevision),
+      }));
+  }
+
+  /**
+   * Stops holding the key at once, because a deletion that fails may still be applied. After an error, the deletion
+   * continues in the background, and another call waits for it again. The default timeout is the client's.
+   */
+  async release({
+    timeoutMs = this.#session.client.commandTimeoutMs,
+    ...options
+  }: WaitOptions): Promise<ResponseHeader | undefined> {
+    const held = this.#held;
+    if (held === undefined) return undefined;
+    held.release();
+    let header: ResponseHeader | undefined;
+    try {
+      header = await this.leave(
+        held.createRevision,
+        this.#session.scope({ ...options, timeoutMs }),
+      );
+    } catch (error) {
+      // The key of a session that has ended expires with its lease.
+      if (this.#session.isAlive) throw error;
+    }
+    if (this.#held === held) this.#held = undefined;
+    return header;
+  }
+
+  /** Like `release`, but also cancels a wait for the key, waits only a few seconds, and never rejects. */
+  async dispose(): Promise<void> {
+    this.#disposed.abort();
+    this.#disposed = new Canceler();
+    const released = this.release({ timeoutMs: 0 });
+    await this.#session
+      .awaitCleanup(released, new CallScope(CLEANUP_WAIT_MS))
+      .catch(() => undefined);
+  }
+
+  /** Deletes the key, if it is still the one put at `createRevision`. */
+  leave(createRevision: number, scope: CallScope): Promise<ResponseHeader | undefined> {
+    return this.#cleaner.leave(createRevision, scope);
+  }
+
+  #forget(): void {
+    this.#held?.release();
+    this.#held = undefined;
+  }
+
+  async #isAtHead(createRevision: number, options: CallOptions): Promise<boolean> {
+    return (await this.#readOlder(createRevision, this.#limit, options)).kvs.length < this.#limit;
+  }
+
+  #readOlder(createRevision: number, limit: number, options: CallOptions): Promise<RangeResponse> {
+    const older = { ...queueBefore(this.#competitors, createRevision), limit, keysOnly: true };
+    return this.#session.client.kv.range(older, options);
   }
 
   /** Looked up on each use, because idle cleaners are evicted. */
   get #cleaner(): KeyCleaner {
     return KeyCleaner.forKey(this.#session, this.key);
+  }
+}
+
+async function repeatAfterRestore<Result>(work: () => Promise<Result>): Promise<Result> {
+  for (let isRestored = false; ; isRestored = true) {
+    try {
+      return await work();
+    } catch (cause) {
+      if (cause instanceof RestoredError) continue;
+      // The session learns only from its next renewal that the backup lacks its lease.
+      const isLost = isRestored && toEtcdError(cause).is(EtcdErrors.leaseNotFound);
+      throw isLost ? EtcdError.from(EtcdErrors.sessionExpired, { cause }) : cause;
+    }
   }
 }

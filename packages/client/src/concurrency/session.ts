@@ -1,30 +1,31 @@
-import { setMaxListeners } from "node:events";
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { type KeepAliveOptions, leaseExpiredError } from "../rpc/keep-alive.ts";
 import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
+import { retryThroughOutage } from "../rpc/retry.ts";
+import { CallScope } from "../transport/call-scope.ts";
 import type { CallOptions } from "../transport/options.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
+import { Lifetime } from "./lifetime.ts";
+import { Listeners } from "./listeners.ts";
+import { type GrantedLease, obtainLease, type SessionOptions } from "./obtain-lease.ts";
+import { RestoreSweeper } from "./restore-sweeper.ts";
+import type { WaitOptions } from "./wait.ts";
 
-const DEFAULT_TTL_SECONDS = 60;
-
-export interface SessionOptions extends CallOptions {
-  /** The lease TTL. Default: 60. Servers raise it to their minimum. */
-  readonly ttlSeconds?: number | undefined;
-  /**
-   * Time for the owner to stop its work between a reported loss and the earliest expiry of the lease. It is
-   * added to `ttlSeconds` for a new lease, and capped at half the TTL of an existing one. Default: 0.
-   */
-  readonly graceSeconds?: number | undefined;
-  /** An existing lease to resume instead of granting a new one, for example after a restart. */
-  readonly leaseId?: bigint | undefined;
-}
+/** Cleanup is awaited for this long, which covers an election, and then continues in the background. */
+export const CLEANUP_WAIT_MS = 4000;
+/** Cleanup is still awaited for this long after a timeout or an abort, because the application may close the client next. */
+const CLEANUP_GRACE_MS = 500;
+const CLEANUP_GRACE_ROUND_TRIPS = 4;
+/** `close` waits at least this long by default, even if the client's other calls do not. */
+const CLOSE_TIMEOUT_MS_MIN = 10_000;
 
 /**
  * A lease that is kept alive while its owner runs, as in clientv3/concurrency. Keys put with it are deleted
  * when the owner exits.
  *
  * The session is alive until it is orphaned, closed or lost. It is lost when its lease no longer exists, or
- * when no server has responded for a full TTL. The loss is reported before the cluster deletes the keys, unless
- * this process is stalled. The `signal` and `timeoutMs` options apply only to creating the session.
+ * when it has not been renewed for a full TTL. `isAlive` and `signal` report that before the cluster deletes the keys,
+ * also right after a stall of the event loop. The `signal` and `timeoutMs` options apply only to creating the session.
  */
 export class Session<Client extends KeyspaceClient = KeyspaceClient> {
   readonly client: Client;
@@ -33,17 +34,28 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
   readonly ttlSeconds: number;
   /** Resolves when the session is no longer alive, to the error if it was lost. Never rejects. */
   readonly done: Promise<EtcdError | undefined>;
-  readonly #ended = new AbortController();
-  readonly #stop = new AbortController();
-  #loss: EtcdError | undefined;
+  /** @internal */
+  readonly lifetime: Lifetime;
+  /** @internal */
+  readonly sweeper: RestoreSweeper;
+  readonly #listeners = new Listeners<[reason: EtcdError]>();
+  #expiresAt: number;
+  #latencyMs: number;
+  #isOrphaned = false;
+  #isDone = false;
+  #revoking: Promise<void> | undefined;
 
   private constructor(client: Client, lease: GrantedLease) {
     this.client = client;
     this.leaseId = lease.id;
     this.ttlSeconds = lease.ttlSeconds;
-    // Every wait adds a listener, and a session may have any number of them.
-    setMaxListeners(0, this.signal);
-    this.done = this.#keepAlive(lease);
+    this.#expiresAt = lease.expiresAt;
+    this.#latencyMs = lease.latencyMs;
+    this.lifetime = new Lifetime(() =>
+      performance.now() < this.#expiresAt ? undefined : leaseExpiredError(),
+    );
+    this.sweeper = new RestoreSweeper(client, lease.id, this.scope());
+    this.done = this.#keepAlive(lease.graceMs);
   }
 
   /** Throws `leaseNotFound` if `options.leaseId` names a lease that does not exist. */
@@ -56,16 +68,16 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
 
   /** Aborts when the session is no longer alive. Pass it to work that must not outlive it. */
   get signal(): AbortSignal {
-    return this.#ended.signal;
+    return this.lifetime.signal;
   }
 
   get isAlive(): boolean {
-    return !this.#ended.signal.aborted;
+    return this.lifetime.reason === undefined;
   }
 
   /** Why the session was lost, if it was. */
   get loss(): EtcdError | undefined {
-    return this.#loss;
+    return this.#isOrphaned ? undefined : this.lifetime.reason;
   }
 
   /**
@@ -73,13 +85,11 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
    * not count as a loss. Returns a function that removes the listener.
    */
   onLost(listener: (reason: EtcdError) => void): () => void {
-    let isSubscribed = true;
-    void this.done.then((reason) => {
-      if (isSubscribed && reason !== undefined) listener(reason);
-    });
-    return () => {
-      isSubscribed = false;
-    };
+    if (!this.#isDone) return this.#listeners.add(listener);
+    const late = new Listeners<[reason: EtcdError]>();
+    const unsubscribe = late.add(listener);
+    if (this.loss !== undefined) late.emit(this.loss);
+    return unsubscribe;
   }
 
   /**
@@ -87,51 +97,112 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
    * resumes the lease.
    */
   async orphan(): Promise<void> {
-    this.#stop.abort();
+    this.#isOrphaned ||= this.isAlive;
+    this.lifetime.end(EtcdError.from(EtcdErrors.sessionExpired));
     await this.done;
   }
 
-  /** Orphans the session and revokes the lease. Its keys are deleted when this resolves. */
-  async close(options?: CallOptions): Promise<void> {
+  /**
+   * Orphans the session and revokes the lease. Its keys are deleted when this resolves. After an error, the revocation
+   * continues in the background. The default timeout is the client's or 10 s, whichever is longer, and at most the TTL.
+   */
+  async close(options: CallOptions = {}): Promise<void> {
     await this.orphan();
-    const callOptions = { timeoutMs: this.ttlSeconds * 1000, ...options };
+    const usualMs = Math.max(this.client.commandTimeoutMs || Infinity, CLOSE_TIMEOUT_MS_MIN);
+    const { timeoutMs = Math.min(usualMs, this.ttlSeconds * 1000) } = options;
     try {
-      await this.client.lease.revoke(this.leaseId, callOptions);
+      await this.#revoke(this.client.scope({ ...options, timeoutMs }), options);
+      this.#revoking ??= Promise.resolve();
+    } catch (error) {
+      void this.#revokeInBackground();
+      throw error;
+    }
+  }
+
+  /** Like `close`, but waits only a few seconds and never rejects. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.release();
+  }
+
+  /** Closes the session, but waits for the revocation only briefly once `caller` is done. Never rejects. @internal */
+  async release(caller: CallScope = new CallScope(undefined)): Promise<void> {
+    await this.orphan();
+    await this.awaitCleanup(this.#revokeInBackground(), caller.limit(CLEANUP_WAIT_MS)).catch(
+      () => undefined,
+    );
+  }
+
+  /** Waits for `task` until `scope` is done, and then for a few round trips and `graceMs`. The task goes on. @internal */
+  async awaitCleanup<T>(
+    task: Promise<T>,
+    scope: CallScope,
+    graceMs: number = CLEANUP_GRACE_MS,
+  ): Promise<T> {
+    const settled = Promise.allSettled([task]);
+    try {
+      await scope.race(settled);
+    } catch (error) {
+      const grace = new CallScope(graceMs + CLEANUP_GRACE_ROUND_TRIPS * this.#latencyMs);
+      await grace.race(settled).catch(() => Promise.reject(error));
+    }
+    return task;
+  }
+
+  /** Returns a scope with the caller's timeout and signal that also aborts when the session ends. @internal */
+  scope(options?: WaitOptions): CallScope {
+    return this.client.scope(options).fork(this.lifetime.ended);
+  }
+
+  /** Runs `work` in such a scope, and throws `sessionExpired` if it fails after the session has ended. @internal */
+  async run<Result>(
+    options: WaitOptions,
+    work: (scope: CallScope) => Promise<Result>,
+  ): Promise<Result> {
+    const scope = this.scope(options);
+    try {
+      scope.throwIfDone();
+      return await work(scope);
+    } catch (error) {
+      if (!this.isAlive) throw EtcdError.from(EtcdErrors.sessionExpired, { cause: error });
+      throw error;
+    }
+  }
+
+  /** Goes on past the TTL, because a new Raft leader restarts the TTL of every lease. Never rejects. */
+  #revokeInBackground(): Promise<void> {
+    return (this.#revoking ??= this.#revoke(this.client.scope().unref()).catch(() => undefined));
+  }
+
+  async #revoke(scope: CallScope, options: CallOptions = {}): Promise<void> {
+    const revoke = (limits: CallOptions): Promise<unknown> =>
+      this.client.lease.revoke(this.leaseId, { ...options, ...limits });
+    try {
+      await (options.hasLeader === true
+        ? revoke(scope.callOptions())
+        : retryThroughOutage(scope, revoke));
     } catch (error) {
       if (!toEtcdError(error).is(EtcdErrors.leaseNotFound)) throw error;
     }
   }
 
-  async #keepAlive({ id, validUntilMs, graceMs }: GrantedLease): Promise<EtcdError | undefined> {
-    const firstResponseTimeoutMs = validUntilMs - performance.now();
-    const options = { signal: this.#stop.signal, firstResponseTimeoutMs, graceMs };
+  async #keepAlive(graceMs: number): Promise<EtcdError | undefined> {
+    const options: KeepAliveOptions = {
+      firstResponseTimeoutMs: this.#expiresAt - performance.now(),
+      graceMs,
+      onRenewed: ({ expiresAt, latencyMs }) => {
+        this.#expiresAt = expiresAt;
+        this.#latencyMs = Math.min(this.#latencyMs, latencyMs);
+      },
+    };
+    const renewals = this.client.lease.keepAlive(this.leaseId, options);
+    this.lifetime.ended.listeners.add(() => void renewals.return());
     try {
-      for await (const response of this.client.lease.keepAlive(id, options)) {
-        void response;
-      }
+      for await (const { header } of renewals) this.sweeper.observe(header);
     } catch (error) {
-      this.#loss = toEtcdError(error);
+      this.lifetime.end(toEtcdError(error));
     }
-    this.#ended.abort(this.#loss ?? EtcdError.from(EtcdErrors.sessionExpired));
-    return this.#loss;
+    this.#isDone = true;
+    if (this.loss !== undefined) this.#listeners.emit(this.loss);
+    return this.loss;
   }
-}
-
-interface GrantedLease {
-  readonly id: bigint;
-  readonly ttlSeconds: number;
-  /** The monotonic time until which the session is valid. The lease is valid for `graceMs` longer. */
-  readonly validUntilMs: number;
-  readonly graceMs: number;
-}
-
-async function obtainLease(client: KeyspaceClient, options: SessionOptions): Promise<GrantedLease> {
-  const { ttlSeconds = DEFAULT_TTL_SECONDS, graceSeconds = 0, leaseId, ...callOptions } = options;
-  const sentAt = performance.now();
-  const { ID, TTL } =
-    leaseId === undefined
-      ? await client.lease.grant({ TTL: ttlSeconds + graceSeconds }, callOptions)
-      : await client.lease.keepAliveOnce(leaseId, callOptions);
-  const graceMs = 1000 * (leaseId === undefined ? graceSeconds : Math.min(graceSeconds, TTL / 2));
-  return { id: ID, ttlSeconds: TTL, validUntilMs: sentAt + TTL * 1000 - graceMs, graceMs };
 }

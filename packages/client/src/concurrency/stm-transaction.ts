@@ -18,7 +18,7 @@ import {
 import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
 import type { CallScope } from "../transport/call-scope.ts";
 import { keyToString } from "./keys.ts";
-import { repeatableOptions } from "./retry.ts";
+import { repeatableOptions } from "../rpc/retry.ts";
 
 /**
  * The isolation levels of STM transactions, as in clientv3/concurrency:

@@ -1,137 +1,97 @@
+/** The one way in which recipes wait: read, watch for a change, and read again. */
 import {
+  EtcdError,
   type Event,
-  type KeyRange,
-  type KeyValue,
-  prefixRange,
-  queueBefore,
-  toKeyRange,
+  isTransient,
+  MEMORY_REFUSAL,
+  type ResponseHeader,
   WatchCreateRequest_FilterType,
 } from "@kvorum/proto";
 import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
-import type { Watcher, WatchOptions } from "../rpc/watcher.ts";
+import { OUTAGE_ERRORS, RETRY_DELAY_MS, retryThroughOutage, retryTransient } from "../rpc/retry.ts";
+import { WatchCompactedError, type Watcher, type WatchOptions } from "../rpc/watcher.ts";
 import type { CallScope } from "../transport/call-scope.ts";
-import type { CallOptions } from "../transport/options.ts";
-import { keyToString } from "./keys.ts";
-import { throwUnlessTransient, RETRY_DELAY_MS } from "./retry.ts";
+import type { CallOptions, WriteOptions } from "../transport/options.ts";
+
+/** A member that has refused a watch for lack of memory or by a limit gets time to recover. */
+const REFUSED_DELAY_MS = 1000;
+
+export const ONLY_DELETES: Pick<WatchOptions, "filters"> = {
+  filters: [WatchCreateRequest_FilterType.NOPUT],
+};
 
 /**
  * The timeout and signal for the whole wait. Without a timeout the wait is unlimited, regardless of the client's
  * default.
  */
-export type WaitOptions = Pick<CallOptions, "timeoutMs" | "signal">;
+export interface WaitOptions extends Pick<CallOptions, "timeoutMs" | "signal"> {
+  /** @internal */
+  readonly parent?: CallScope | undefined;
+}
 
-/**
- * Waits until no key under `prefix` is older than `createRevision`. Watches only the newest of the older keys, so that
- * a deletion wakes only one waiter. After that key is deleted, reads the queue again, because older keys may remain.
- * Throws when the scope is done.
- */
-export async function waitForDeletes(
+/** The changes after a read that make it worth repeating. */
+export interface Change {
+  readonly after: ResponseHeader | undefined;
+  readonly watches: readonly WatchOptions[];
+  /** Default: every event is. */
+  readonly isRelevant?: (event: Event) => boolean;
+}
+
+/** Repeats an idempotent `check` until it has a result, through outages, compactions and restores. */
+export async function waitUntil<Result>(
   client: KeyspaceClient,
-  prefix: Uint8Array,
-  createRevision: number,
   scope: CallScope,
-): Promise<void> {
-  const newest = queueBefore(prefix, createRevision);
-  for (;;) {
-    scope.throwIfDone();
-    const { kvs, header } = await client.kv.range(newest, scope.callOptions());
-    const [predecessor] = kvs;
-    if (predecessor === undefined) return;
-    await waitForDelete(client, predecessor, header?.revision ?? 0, scope);
+  check: (options: WriteOptions) => Promise<{ readonly result: Result } | Change>,
+): Promise<Result> {
+  scope.throwIfDone();
+  // A misconfiguration is reported at once, unless it appears during the wait.
+  let outcome = await retryTransient(scope, check, "overloaded");
+  while (!("result" in outcome)) {
+    await waitForChange(client, outcome, scope);
+    outcome = await retryThroughOutage(scope, check);
   }
+  return outcome.result;
 }
 
-/**
- * Waits until fewer than `limit` keys under `prefix` are older than `createRevision`. Any of them may be deleted next,
- * so every waiter watches all deletions, but reads the queue only once. Throws when the scope is done.
- */
-export async function waitForPermit(
-  client: KeyspaceClient,
-  prefix: Uint8Array,
-  { createRevision, limit }: { readonly createRevision: number; readonly limit: number },
-  scope: CallScope,
-): Promise<void> {
-  const older = { ...queueBefore(prefix, createRevision), limit: 0, keysOnly: true };
-  for (;;) {
-    scope.throwIfDone();
-    const { kvs, header } = await client.kv.range(older, scope.callOptions());
-    const remaining = new Set(kvs.map(({ key }) => keyToString(key)));
-    if (remaining.size < limit) return;
-    const range = prefixRange(prefix);
-    for await (const key of deletedKeys(client, range, header?.revision ?? 0, scope)) {
-      remaining.delete(keyToString(key));
-      if (remaining.size < limit) return;
-    }
-  }
-}
-
-/** Resolves after the deletion, or when the watch failed and the caller must read again. */
-export async function waitForDelete(
-  client: KeyspaceClient,
-  { key }: KeyValue,
-  revision: number,
-  scope: CallScope,
-): Promise<void> {
-  const deletions = deletedKeys(client, toKeyRange(key), revision, scope);
-  await deletions.next();
-  await deletions.return();
-}
-
-/**
- * Yields the keys of the range that are deleted after `revision`. Stops when the scope is done or after a
- * transient watch error, in which case the caller must read again.
- */
-async function* deletedKeys(
-  client: KeyspaceClient,
-  range: KeyRange,
-  revision: number,
-  scope: CallScope,
-): AsyncGenerator<Uint8Array, void, void> {
-  const filters = [WatchCreateRequest_FilterType.NOPUT];
-  const startRevision = revision + 1;
-  const watcher = client.watch({ ...range, startRevision, filters });
-  const unsubscribe = scope.onEnd(() => watcher.cancel());
-  try {
-    for await (const { kv } of watcher.events()) {
-      if (kv !== undefined) yield kv.key;
-    }
-  } catch (thrown) {
-    throwUnlessTransient(thrown);
-    await scope.sleep(RETRY_DELAY_MS);
-  } finally {
-    unsubscribe();
-  }
-}
-
-/**
- * Resolves after the first event of any watch, when the scope is done, or after a transient watch error. The
- * caller must read again in every case.
- */
+/** Resolves when the caller must read again. Throws when the scope is done, and after a permanent error. */
 export async function waitForChange(
   client: KeyspaceClient,
-  watches: readonly WatchOptions[],
+  { after, watches, isRelevant = () => true }: Change,
   scope: CallScope,
 ): Promise<void> {
-  const watchers = watches.map((options) => client.watch(options));
-  const cancel = (): void => {
-    for (const watcher of watchers) watcher.cancel();
-  };
-  const unsubscribe = scope.onEnd(cancel);
+  const watchers = watches.map((options) =>
+    client.watch({ ...options, after, reportsResume: true }),
+  );
   try {
-    await Promise.race(watchers.map(firstEvent));
-  } catch (thrown) {
-    throwUnlessTransient(thrown);
-    await scope.sleep(RETRY_DELAY_MS);
+    await scope.race(Promise.race(watchers.map((watcher) => waitForEvent(watcher, isRelevant))));
+  } catch (error) {
+    scope.throwIfDone();
+    await pauseAfterWatchError(error, scope);
   } finally {
-    unsubscribe();
-    cancel();
+    for (const watcher of watchers) watcher.cancel();
   }
+  scope.throwIfDone();
 }
 
-/** Resolves to undefined if the watcher is canceled. */
-async function firstEvent(watcher: Watcher): Promise<Event | undefined> {
-  for await (const { events } of watcher) {
-    if (events[0] !== undefined) return events[0];
+/** Rethrows the error unless a new read and a new watch can succeed. */
+export async function pauseAfterWatchError(error: unknown, scope: CallScope): Promise<void> {
+  if (error instanceof WatchCompactedError || isTransient(error))
+    return scope.sleep(RETRY_DELAY_MS);
+  if (!isTransient(error, ...OUTAGE_ERRORS) && !isMemoryRefusal(error)) throw error;
+  return scope.sleep(REFUSED_DELAY_MS);
+}
+
+function isMemoryRefusal(error: unknown): boolean {
+  return error instanceof EtcdError && error.message.startsWith(MEMORY_REFUSAL);
+}
+
+/** Also resolves when the watch resumes, because the headers of a restored etcd cluster may show no sign of it. */
+async function waitForEvent(
+  watcher: Watcher,
+  isRelevant: (event: Event) => boolean,
+): Promise<void> {
+  let streams = 0;
+  for await (const { created, events } of watcher) {
+    if ((created && ++streams > 1) || events.some(isRelevant)) return;
   }
-  return undefined;
 }

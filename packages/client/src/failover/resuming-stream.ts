@@ -31,7 +31,6 @@ const SHARED_OPENS_MAX = 8;
 
 export interface OpenStream<Request> {
   readonly write: (request: Request) => void;
-  readonly isFull: () => boolean;
   /** Treats the member as unresponsive, and reopens the stream. */
   readonly abandon: () => void;
 }
@@ -145,11 +144,16 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
         withoutLeaderSince: metadata.hasLeader === true ? undefined : performance.now(),
         move: abandon,
       });
+    // A consumer that has stopped reading never gets to the `finally` block.
+    const unsubscribe = scope.onAbort(() => {
+      untrack?.();
+      unsubscribe();
+    });
     try {
       const write = (request: Request): void => {
         if (!stream.writableEnded) stream.write(request);
       };
-      onOpen({ write, isFull: () => stream.writableNeedDrain, abandon });
+      onOpen({ write, abandon });
       for await (const response of responses) {
         if (health !== undefined && !connection.isClosed) {
           endpoints.observe(health, response.header);
@@ -165,6 +169,7 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
       throw reason ?? error;
     } finally {
       untrack?.();
+      unsubscribe();
       onClose();
     }
   }

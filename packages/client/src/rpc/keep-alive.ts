@@ -3,7 +3,8 @@
  *
  * Each lease is renewed after a third of its TTL. It has one request in flight, so a response is never taken for that of a
  * later request. If none arrives within another third of the TTL, or 1.5 times the last latency if that is longer, the
- * member is assumed to be stalled or partitioned, and the stream is reopened on another member. A lease is lost when the server reports a TTL of 0, or when a full TTL has elapsed since
+ * member is assumed to be stalled or partitioned, and the stream is reopened on another member. A stall of this process
+ * does not count toward that. A lease is lost when the server reports a TTL of 0, or when a full TTL has elapsed since
  * the last acknowledged request was sent.
  */
 import {
@@ -13,11 +14,12 @@ import {
   LeaseKeepAliveRequest,
   type LeaseKeepAliveResponse,
 } from "@kvorum/proto";
+import { ACTIVE_TICK_MS, activeNow } from "../transport/active-time.ts";
 import type { CallScope } from "../transport/call-scope.ts";
 import type { Invoker } from "../failover/invoker.ts";
 import type { OpenStream, ResumingStream } from "../failover/resuming-stream.ts";
+import { cancelable, type DisposableGenerator } from "./cancelable.ts";
 
-const TICK_MS = 250;
 const REOPEN_MS = 500;
 /** The timeout for the first response, while the TTL is unknown. */
 const FIRST_RESPONSE_TIMEOUT_MS = 10_000;
@@ -31,7 +33,12 @@ export interface KeepAliveOptions {
   readonly firstAnswerMs?: number | undefined;
   /** Reports the lease as lost this long before it can expire. Must be less than the TTL. Default: 0. */
   readonly graceMs?: number | undefined;
+  /** @internal */
+  readonly onRenewed?: RenewalListener | undefined;
 }
+
+/** `expiresAt` is the monotonic time at which the lease counts as lost. */
+type RenewalListener = (lease: Readonly<Pick<LeaseState, "expiresAt" | "latencyMs">>) => void;
 
 interface LeaseState {
   /** The TTL minus the grace period. */
@@ -40,11 +47,13 @@ interface LeaseState {
   nextSendAt: number;
   /** The send time of the latest request. */
   sentAt: number;
-  /** How long the last response took. */
+  /** The same in active time. */
+  activeSentAt: number;
+  /** How long the last response took, in active time. */
   latencyMs: number;
   isAcked: boolean;
   expiresAt: number;
-  readonly queues: Set<ResponseQueue<LeaseKeepAliveResponse>>;
+  readonly queues: Map<ResponseQueue<LeaseKeepAliveResponse>, RenewalListener | undefined>;
 }
 
 export class KeepAliveLoop {
@@ -53,6 +62,9 @@ export class KeepAliveLoop {
   #resuming: ResumingStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse> | undefined;
   #stream: OpenStream<LeaseKeepAliveRequest> | undefined;
   #stop: AbortController | undefined;
+  #tickedAt = 0;
+  /** The length of the event loop's last stall, until a tick is on time again. */
+  #stallMs = 0;
 
   constructor(invoker: Invoker) {
     this.#invoker = invoker;
@@ -66,33 +78,32 @@ export class KeepAliveLoop {
       firstAnswerMs = FIRST_RESPONSE_TIMEOUT_MS,
       firstResponseTimeoutMs = firstAnswerMs,
       graceMs = 0,
+      onRenewed,
     }: KeepAliveOptions,
-  ): AsyncGenerator<LeaseKeepAliveResponse, void, void> {
+  ): DisposableGenerator<LeaseKeepAliveResponse> {
     const queue = new ResponseQueue<LeaseKeepAliveResponse>(RESPONSE_BUFFER_SIZE);
     const end = (): void => {
+      signal?.removeEventListener("abort", end);
       queue.end();
       this.#removeConsumer(ID, queue);
     };
     signal?.addEventListener("abort", end, { once: true });
-    const unsubscribe = (): void => signal?.removeEventListener("abort", end);
     if (signal?.aborted === true) {
       queue.end();
     } else {
-      this.#addConsumer(ID, queue, { firstResponseTimeoutMs, graceMs });
+      this.#addConsumer(ID, queue, { firstResponseTimeoutMs, graceMs, onRenewed });
     }
-    return this.#responses(ID, queue, unsubscribe);
+    return cancelable(this.#responses(queue, end), end);
   }
 
   async *#responses(
-    ID: bigint,
     queue: ResponseQueue<LeaseKeepAliveResponse>,
-    unsubscribe: () => void,
+    end: () => void,
   ): AsyncGenerator<LeaseKeepAliveResponse, void, void> {
     try {
       yield* queue;
     } finally {
-      unsubscribe();
-      this.#removeConsumer(ID, queue);
+      end();
     }
   }
 
@@ -102,7 +113,8 @@ export class KeepAliveLoop {
     {
       firstResponseTimeoutMs,
       graceMs,
-    }: { readonly firstResponseTimeoutMs: number; readonly graceMs: number },
+      onRenewed,
+    }: KeepAliveOptions & { readonly firstResponseTimeoutMs: number; readonly graceMs: number },
   ): void {
     const now = performance.now();
     let lease = this.#leases.get(ID);
@@ -112,19 +124,20 @@ export class KeepAliveLoop {
         graceMs,
         nextSendAt: now,
         sentAt: now,
+        activeSentAt: 0,
         latencyMs: 0,
         isAcked: true,
         expiresAt: now + firstResponseTimeoutMs,
-        queues: new Set(),
+        queues: new Map(),
       };
       this.#leases.set(ID, lease);
     }
     lease.graceMs = Math.max(lease.graceMs, graceMs);
-    lease.queues.add(queue);
+    lease.queues.set(queue, onRenewed);
     if (this.#stop === undefined) {
       this.#start();
     } else {
-      this.#sendDue(now);
+      this.#sendIfDue(ID, lease, now);
     }
   }
 
@@ -140,7 +153,7 @@ export class KeepAliveLoop {
   }
 
   #fail(ID: bigint, error: EtcdError): void {
-    for (const queue of this.#leases.get(ID)?.queues ?? []) {
+    for (const queue of this.#leases.get(ID)?.queues.keys() ?? []) {
       queue.fail(error);
     }
     this.#remove(ID);
@@ -150,8 +163,9 @@ export class KeepAliveLoop {
     const stop = new AbortController();
     this.#stop = stop;
     const scope = this.#invoker.scope({ signal: stop.signal });
-    const timer = setInterval(() => this.#tick(), TICK_MS);
-    scope.onAbort(() => {
+    this.#tickedAt = performance.now();
+    const timer = setInterval(() => this.#tick(), ACTIVE_TICK_MS);
+    scope.onEnd(() => {
       clearInterval(timer);
       if (this.#stop === stop) this.#stop = undefined;
       this.#failAll();
@@ -181,7 +195,10 @@ export class KeepAliveLoop {
         onClose: () => {
           if (this.#stream === own) this.#stream = undefined;
         },
-        waitingSince: () => this.#oldestUnacked()?.[1].sentAt ?? Infinity,
+        waitingSince: () => {
+          const sentAt = this.#oldestUnacked()?.[1].activeSentAt ?? Infinity;
+          return performance.now() - (activeNow() - sentAt);
+        },
       },
     );
     this.#resuming = resuming;
@@ -224,30 +241,43 @@ export class KeepAliveLoop {
     lease.ttlMs = ttlMs;
     lease.nextSendAt = lease.sentAt + ttlMs / 3;
     lease.expiresAt = lease.sentAt + ttlMs;
-    lease.latencyMs = performance.now() - lease.sentAt;
+    lease.latencyMs = activeNow() - lease.activeSentAt;
     lease.isAcked = true;
-    for (const queue of lease.queues) {
+    for (const [queue, onRenewed] of lease.queues) {
+      onRenewed?.(lease);
       queue.push(response);
     }
+    // The response may have waited during a stall, and the next tick may follow another.
+    if (performance.now() - lease.sentAt > ACTIVE_TICK_MS)
+      this.#sendIfDue(response.ID, lease, performance.now());
   }
 
   #tick(): void {
     const now = performance.now();
-    for (const [ID, lease] of this.#leases) {
-      if (now >= lease.expiresAt) {
-        const cause = new Error("no keep-alive response within the lease TTL");
-        const error = EtcdError.from(EtcdErrors.leaseNotFound, { cause });
-        this.#fail(ID, this.#resuming?.explain(error) ?? error);
-      }
-    }
-    this.#cancelIfUnresponsive(now);
+    this.#stallMs = Math.max(0, now - this.#tickedAt - ACTIVE_TICK_MS);
+    this.#tickedAt = now;
     this.#sendDue(now);
+    this.#cancelIfUnresponsive(activeNow());
+    for (const [ID, { expiresAt }] of this.#leases) {
+      if (expiresAt >= now + ACTIVE_TICK_MS) continue;
+      // Timers run before I/O, so after a stall the response may be waiting in the socket.
+      const check = (): unknown => setImmediate(() => this.#failIfNotRenewed(ID, expiresAt));
+      if (expiresAt <= now) check();
+      else setTimeout(check, expiresAt - now).unref();
+    }
+  }
+
+  #failIfNotRenewed(ID: bigint, expiresAt: number): void {
+    if (this.#leases.get(ID)?.expiresAt !== expiresAt) return;
+    const error = leaseExpiredError();
+    this.#fail(ID, this.#resuming?.explain(error) ?? error);
   }
 
   #cancelIfUnresponsive(now: number): void {
     const isUnresponsive = [...this.#leases.values()].some(
       (lease) =>
-        !lease.isAcked && now - lease.sentAt > Math.max(lease.ttlMs / 3, 1.5 * lease.latencyMs),
+        !lease.isAcked &&
+        now - lease.activeSentAt > Math.max(lease.ttlMs / 3, 1.5 * lease.latencyMs),
     );
     if (isUnresponsive) {
       this.#stream?.abandon();
@@ -264,17 +294,23 @@ export class KeepAliveLoop {
   }
 
   #sendDue(now: number): void {
-    const stream = this.#stream;
-    if (stream === undefined) return;
-    for (const [ID, lease] of this.#leases) {
-      if (stream.isFull()) return;
-      if (lease.isAcked && now >= lease.nextSendAt) {
-        lease.sentAt = now;
-        lease.isAcked = false;
-        stream.write(LeaseKeepAliveRequest.create({ ID }));
-      }
-    }
+    for (const [ID, lease] of this.#leases) this.#sendIfDue(ID, lease, now);
   }
+
+  /** A renewal is sent early if another stall would make it late. */
+  #sendIfDue(ID: bigint, lease: LeaseState, now: number): void {
+    const isDue = lease.isAcked && now + this.#stallMs >= lease.nextSendAt && now < lease.expiresAt;
+    if (!isDue || this.#stream === undefined) return;
+    lease.sentAt = now;
+    lease.activeSentAt = activeNow();
+    lease.isAcked = false;
+    this.#stream.write(LeaseKeepAliveRequest.create({ ID }));
+  }
+}
+
+export function leaseExpiredError(): EtcdError {
+  const cause = new Error("no keep-alive response within the lease TTL");
+  return EtcdError.from(EtcdErrors.leaseNotFound, { cause });
 }
 
 /** A single-producer, single-consumer queue. Beyond `max` items, the oldest are dropped. */

@@ -1,4 +1,6 @@
 import type { Invoker } from "../failover/invoker.ts";
+import type { CallScope } from "../transport/call-scope.ts";
+import type { CallOptions } from "../transport/options.ts";
 import { HistoryClient } from "./history-client.ts";
 import { KeyPrefix } from "./key-prefix.ts";
 import { KvClient } from "./kv-client.ts";
@@ -30,6 +32,11 @@ export class KeyspaceClient {
   /** The timeout of calls that do not set their own, or undefined for no limit. */
   get commandTimeoutMs(): number | undefined {
     return this.#invoker.commandTimeoutMs;
+  }
+
+  /** Returns a scope that also aborts when the client closes. The default timeout does not apply. @internal */
+  scope(options: CallOptions = {}): CallScope {
+    return this.#invoker.scope(options);
   }
 
   /** Watches a key or a range. `Watcher` describes when the watch starts and how it ends. */

@@ -16,6 +16,7 @@ import {
 import { CallError } from "../diagnostics/errors.ts";
 import type { Invoker } from "../failover/invoker.ts";
 import type { CallOptions, WriteOptions } from "../transport/options.ts";
+import type { DisposableGenerator } from "./cancelable.ts";
 import { KeepAliveLoop, type KeepAliveOptions } from "./keep-alive.ts";
 import { KeyPrefix } from "./key-prefix.ts";
 
@@ -105,7 +106,7 @@ export class LeaseClient {
   keepAlive(
     ID: bigint,
     options: KeepAliveOptions = {},
-  ): AsyncGenerator<LeaseKeepAliveResponse, void, void> {
+  ): DisposableGenerator<LeaseKeepAliveResponse> {
     return this.#keepAlives.keepAlive(ID, options);
   }
 }

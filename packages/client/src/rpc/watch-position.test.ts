@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { Event, KeyValue, ResponseHeader, WatchResponse } from "@kvorum/proto";
 import fc from "fast-check";
-import { WatchPosition } from "./watcher.ts";
+import { WatchPosition } from "./watch-position.ts";
 
 function event(modRevision: number, key: string): Event {
   return Event.create({ kv: KeyValue.create({ key: Buffer.from(key), modRevision }) });

@@ -2,7 +2,10 @@ import {
   EtcdError,
   EtcdErrors,
   type Event,
+  isTransient,
   type KeyRange,
+  KV,
+  type ResponseHeader,
   toRangeFields,
   Watch,
   WatchCreateRequest,
@@ -10,12 +13,16 @@ import {
   WatchRequest,
   type WatchResponse,
 } from "@kvorum/proto";
-import type { CallScope } from "../transport/call-scope.ts";
+import { type CallScope, Canceler } from "../transport/call-scope.ts";
 import type { Invoker } from "../failover/invoker.ts";
 import type { OpenStream } from "../failover/resuming-stream.ts";
 import type { CallOptions } from "../transport/options.ts";
-import { parseCancelReason } from "../transport/to-etcd-error.ts";
+import { parseCancelReason, toEtcdError } from "../transport/to-etcd-error.ts";
+import { cancelable, type DisposableGenerator } from "./cancelable.ts";
 import type { KeyPrefix } from "./key-prefix.ts";
+import { RestoreDetector } from "./restore-detector.ts";
+import { OUTAGE_ERRORS, RETRY_DELAY_MS } from "./retry.ts";
+import { WatchPosition } from "./watch-position.ts";
 
 /** How often an idle watch asks for its progress, so that it can resume on another member after a compaction. */
 const PROGRESS_INTERVAL_MS = 5000;
@@ -25,16 +32,30 @@ const NO_WATCH_ID = -1;
 const FIRST_KEY: Uint8Array = Uint8Array.of(0);
 
 /** Options of a watch. Key, range and most other fields are those of the protocol. */
-export type WatchOptions = WatchInput & Pick<CallOptions, "endpoint" | "hasLeader" | "signal">;
+export type WatchOptions = WatchInput &
+  Pick<CallOptions, "endpoint" | "hasLeader" | "signal"> & {
+    /** The header of a read. The watch starts after its revision, and throws if the cluster was restored since. */
+    readonly after?: ResponseHeader | undefined;
+    /** @internal */
+    readonly parent?: CallScope | undefined;
+    /** Yields the `created` response of each later stream too. @internal */
+    readonly reportsResume?: boolean | undefined;
+  };
 
-/** The revision that the watch needs has been compacted. Only events from `compactRevision` onward can be watched. */
+/**
+ * The revision that the watch needs has been compacted, or was lost in a restore. Read the keys again. Only events from
+ * `compactRevision` onward can be watched.
+ */
 export class WatchCompactedError extends EtcdError {
   override readonly name: string = "WatchCompactedError";
   readonly compactRevision: number;
+  /** True if the cluster was restored, so that changes which the watch has delivered may be undone. */
+  readonly isRestored: boolean;
 
-  constructor(compactRevision: number) {
+  constructor(compactRevision: number, isRestored = false) {
     super(EtcdErrors.compacted.code, EtcdErrors.compacted.message);
     this.compactRevision = compactRevision;
+    this.isRestored = isRestored;
   }
 }
 
@@ -44,7 +65,7 @@ export class WatchCompactedError extends EtcdError {
  *
  * The watch starts on the first `next()`. The first response has `created` set. Later responses carry events, always
  * for complete revisions, even with `fragment`. Progress notifications have no events. Iteration stops after `cancel()`
- * or an abort. It throws WatchCompactedError if the required revision is compacted, and EtcdError on any other failure.
+ * or an abort. It throws WatchCompactedError after a compaction or a restore, and EtcdError on any other failure.
  * A slow consumer applies backpressure to the server, so responses do not accumulate in the client.
  */
 export class Watcher implements AsyncIterable<WatchResponse> {
@@ -53,7 +74,8 @@ export class Watcher implements AsyncIterable<WatchResponse> {
   readonly #options: WatchOptions;
   readonly #range: KeyRange;
   readonly #position: WatchPosition;
-  readonly #canceled = new AbortController();
+  readonly #canceled = new Canceler();
+  readonly #restores: RestoreDetector;
   readonly #scope: CallScope;
   readonly #responses: AsyncGenerator<WatchResponse, void, void>;
   #stream: OpenStream<WatchRequest> | undefined;
@@ -62,6 +84,7 @@ export class Watcher implements AsyncIterable<WatchResponse> {
   /** The consumer's progress requests that have had no response. */
   #progressRequests = 0;
   #idleIntervals = 0;
+  #isRestored = false;
 
   constructor(invoker: Invoker, prefix: KeyPrefix, options: WatchOptions) {
     this.#invoker = invoker;
@@ -69,9 +92,18 @@ export class Watcher implements AsyncIterable<WatchResponse> {
     this.#options = options;
     const { key, rangeEnd } = toRangeFields(options);
     this.#range = prefix.add({ key: key.length === 0 ? FIRST_KEY : key, rangeEnd });
-    this.#position = new WatchPosition(options.startRevision ?? 0);
-    this.#scope = invoker.scope({ signal: anySignal(this.#canceled, options.signal) });
-    this.#responses = this.#run();
+    const { after, startRevision = after ? after.revision + 1 : 0, signal, parent } = options;
+    const origin =
+      options.endpoint === undefined ? invoker.findOrigin(startRevision - 1) : undefined;
+    this.#restores = new RestoreDetector(after ?? (origin && { ...origin, raftTerm: 0 }));
+    this.#position = new WatchPosition(startRevision);
+    this.#scope = invoker.scope({ signal, parent }).fork(this.#canceled);
+    this.#responses = cancelable(this.#run(), () => this.cancel());
+  }
+
+  /** True while a member serves the watch. @internal */
+  get isOpen(): boolean {
+    return this.#stream !== undefined && this.#creatingSince === Infinity;
   }
 
   [Symbol.asyncIterator](): AsyncGenerator<WatchResponse, void, void> {
@@ -84,10 +116,8 @@ export class Watcher implements AsyncIterable<WatchResponse> {
   }
 
   /** Yields individual events. Stops and throws like the watcher. */
-  async *events(): AsyncGenerator<Event, void, void> {
-    for await (const { events } of this) {
-      yield* events;
-    }
+  events(): DisposableGenerator<Event> {
+    return cancelable(this.#events(), () => this.cancel());
   }
 
   /** Requests a progress notification, which reports the revision that the watch has reached. */
@@ -100,22 +130,30 @@ export class Watcher implements AsyncIterable<WatchResponse> {
     this.#canceled.abort();
   }
 
+  [Symbol.dispose](): void {
+    this.cancel();
+  }
+
+  async *#events(): AsyncGenerator<Event, void, void> {
+    for await (const { events } of this) yield* events;
+  }
+
   async *#run(): AsyncGenerator<WatchResponse, void, void> {
     const resuming = this.#invoker.bidiStream(Watch.watch, this.#options, {
       onOpen: (stream) => this.#sendCreate(stream),
       onClose: () => (this.#stream = undefined),
-      errorOf: canceledError,
+      errorOf: (response) => this.#errorOf(response),
       waitingSince: () => this.#creatingSince,
     });
     const timer = setInterval(() => this.#requestProgressIfIdle(), PROGRESS_INTERVAL_MS).unref();
-    const unsubscribe = this.#scope.onAbort(() => clearInterval(timer));
+    const unsubscribe = this.#scope.onEnd(() => clearInterval(timer));
     try {
       while (!this.#scope.isAborted) yield* this.#deliver(resuming.responses(this.#scope));
     } finally {
       clearInterval(timer);
       unsubscribe();
     }
-    if (this.#invoker.isClosed && !this.#canceled.signal.aborted) {
+    if (this.#invoker.isClosed && !this.#canceled.aborted) {
       throw EtcdError.from(EtcdErrors.contextCanceled);
     }
   }
@@ -125,14 +163,61 @@ export class Watcher implements AsyncIterable<WatchResponse> {
   ): AsyncGenerator<WatchResponse, void, void> {
     try {
       for await (const response of responses) {
+        if (response.created) await this.#checkHistory(response.header);
+        if (this.#scope.isAborted) return;
         const delivered = this.#accept(response);
         if (delivered === undefined) continue;
         this.#prefix.stripEvents(delivered.events);
         yield delivered;
       }
     } catch (error) {
-      if (!(error instanceof WatchCompactedError) || !this.#position.skipIdle()) throw error;
+      const isCompacted = error instanceof WatchCompactedError && !error.isRestored;
+      if (!isCompacted || !this.#position.skipIdle()) throw error;
     }
+  }
+
+  #errorOf({
+    canceled,
+    compactRevision,
+    cancelReason,
+    header,
+  }: WatchResponse): EtcdError | undefined {
+    if (!canceled) return undefined;
+    if (compactRevision <= 0) return parseCancelReason(cancelReason);
+    const isBumped =
+      header !== undefined && this.#restores.isBumped({ ...header, revision: compactRevision });
+    return new WatchCompactedError(compactRevision, this.#isRestored || isBumped);
+  }
+
+  /** Throws if a new stream leads to a restored cluster, which would wait silently for the old revision. */
+  async #checkHistory(header: ResponseHeader | undefined): Promise<void> {
+    const restores = this.#restores;
+    this.#creatingSince = Infinity;
+    if (header === undefined || !restores.isRestored(header)) return;
+    // The server is about to cancel the watch, with the exact revision.
+    this.#isRestored = restores.isBumped(header);
+    if (this.#isRestored) return;
+    const current = restores.isOtherCluster(header) ? header : await this.#readCurrentHeader();
+    if (current === undefined || !restores.isRestored(current)) return;
+    throw new WatchCompactedError(current.revision, true);
+  }
+
+  /** Resolves to undefined if the watch has ended, or the member serves no linearizable reads. */
+  async #readCurrentHeader(): Promise<ResponseHeader | undefined> {
+    const { endpoint, hasLeader } = this.#options;
+    const request = { key: this.#range.key, countOnly: true };
+    while (!this.#scope.isAborted) {
+      try {
+        const options = { endpoint, hasLeader, parent: this.#scope };
+        return (await this.#invoker.unary(KV.range, request, "repeatable", options)).header;
+      } catch (thrown) {
+        const error = toEtcdError(thrown);
+        if (hasLeader === true && error.is(EtcdErrors.noLeader)) throw error;
+        if (!isTransient(error, ...OUTAGE_ERRORS)) break;
+      }
+      await this.#scope.sleep(RETRY_DELAY_MS);
+    }
+    return undefined;
   }
 
   #sendCreate(stream: OpenStream<WatchRequest>): void {
@@ -161,8 +246,9 @@ export class Watcher implements AsyncIterable<WatchResponse> {
   #accept(response: WatchResponse): WatchResponse | undefined {
     const isProgress = !response.created && response.watchId === NO_WATCH_ID;
     this.#idleIntervals = isProgress || response.created ? 1 : 0;
+    if (response.header?.clusterId)
+      this.#restores.record(response.header, response.events.length > 0);
     if (response.created) {
-      this.#creatingSince = Infinity;
       this.#progressRequests = Math.min(1, this.#progressRequests);
       if (this.#progressRequests > 0) this.#sendProgressRequest();
     } else if (isProgress && this.#progressRequests === 0) {
@@ -171,94 +257,7 @@ export class Watcher implements AsyncIterable<WatchResponse> {
     } else if (isProgress) {
       this.#progressRequests--;
     }
-    return this.#position.accept(response);
-  }
-}
-
-function canceledError(response: WatchResponse): EtcdError | undefined {
-  if (!response.canceled) return undefined;
-  return response.compactRevision > 0
-    ? new WatchCompactedError(response.compactRevision)
-    : parseCancelReason(response.cancelReason);
-}
-
-function anySignal(
-  controller: AbortController,
-  callerSignal: AbortSignal | undefined,
-): AbortSignal {
-  return callerSignal === undefined
-    ? controller.signal
-    : AbortSignal.any([controller.signal, callerSignal]);
-}
-
-/**
- * Tracks the progress of a watch, so that it resumes after a broken stream without missing or repeating events.
- *
- * The server splits the events of one revision over several responses only if it marks them as fragments.
- * Fragments are held back until they are complete. Delivered events therefore always end with a whole
- * revision, and the watch resumes at the next one.
- */
-export class WatchPosition {
-  #nextRevision: number;
-  #idleRevision = 0;
-  #isCreated = false;
-  #fragments: Event[] = [];
-
-  /** With `startRevision` 0, the watch starts after the revision at which it is created. */
-  constructor(startRevision: number) {
-    this.#nextRevision = startRevision;
-  }
-
-  /** Returns the `startRevision` for the next create request, and discards the fragments of the previous stream. */
-  resume(): number {
-    this.#fragments = [];
-    return this.#nextRevision;
-  }
-
-  /**
-   * Records that the server has reported no further events up to `revision`. Older releases of etcd can report that
-   * ahead of events, so it is used only after a compaction, and any event voids it.
-   */
-  markIdle(revision: number): void {
-    this.#idleRevision = revision;
-  }
-
-  /** Advances past the revisions without events. Returns false if there are none. */
-  skipIdle(): boolean {
-    if (this.#idleRevision === 0 || this.#idleRevision < this.#nextRevision) return false;
-    this.#nextRevision = this.#idleRevision + 1;
-    return true;
-  }
-
-  /** Returns the part of a response that is new to the consumer, if any. */
-  accept(response: WatchResponse): WatchResponse | undefined {
-    if (response.created) return this.#onCreated(response);
-    if (response.events.length > 0) this.#idleRevision = 0;
-    if (response.fragment) {
-      this.#fragments.push(...response.events);
-      return undefined;
-    }
-    if (response.events.length === 0 && this.#fragments.length === 0) {
-      this.#nextRevision = Math.max(this.#nextRevision, (response.header?.revision ?? 0) + 1);
-      return response;
-    }
-    return this.#onEvents(response);
-  }
-
-  #onCreated(response: WatchResponse): WatchResponse | undefined {
-    if (this.#nextRevision <= 0) this.#nextRevision = (response.header?.revision ?? 0) + 1;
-    const isFirst = !this.#isCreated;
-    this.#isCreated = true;
-    return isFirst ? response : undefined;
-  }
-
-  #onEvents(response: WatchResponse): WatchResponse | undefined {
-    const all = [...this.#fragments, ...response.events];
-    this.#fragments = [];
-    const events = all.filter((event) => (event.kv?.modRevision ?? 0) >= this.#nextRevision);
-    const last = events.at(-1)?.kv?.modRevision;
-    if (last === undefined) return undefined;
-    this.#nextRevision = last + 1;
-    return events.length === response.events.length ? response : { ...response, events };
+    const accepted = this.#position.accept(response);
+    return response.created && this.#options.reportsResume === true ? response : accepted;
   }
 }

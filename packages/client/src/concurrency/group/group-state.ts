@@ -1,5 +1,6 @@
-/** A watcher's view of a group, updated from reads and events. */
-import { type Event, Event_EventType, type KeyValue } from "@kvorum/proto";
+/** A watcher's view of a group, updated from the changes of its keys. */
+import { Event_EventType } from "@kvorum/proto";
+import type { CacheChange } from "../cache/key-set.ts";
 import { type GroupMember, memberName, toMember } from "./group-keys.ts";
 
 /** The members of the group at one revision, and the changes since the previous update. */
@@ -16,65 +17,41 @@ export interface GroupChange {
 
 export class GroupState {
   readonly #prefix: Uint8Array;
-  /** Keyed by name, in join order. */
   readonly #members = new Map<string, GroupMember>();
-  #joined: GroupMember[] = [];
-  #left: GroupMember[] = [];
-  #changed: GroupMember[] = [];
   #isInitial = true;
 
   constructor(prefix: Uint8Array) {
     this.#prefix = prefix;
   }
 
-  /** Replaces the state with the result of a full read. */
-  load(kvs: readonly KeyValue[]): void {
-    const names = new Set(kvs.map(({ key }) => memberName(this.#prefix, key)));
-    for (const name of this.#members.keys()) {
-      if (!names.has(name)) this.#replace(name, undefined);
+  /** Returns undefined if no member has changed, except on the first call. */
+  apply({ revision, events }: CacheChange): GroupChange | undefined {
+    const [joined, left, changed]: [GroupMember[], GroupMember[], GroupMember[]] = [[], [], []];
+    for (const { type, kv } of events) {
+      const name = memberName(this.#prefix, kv.key);
+      const before = this.#members.get(name);
+      const next = type === Event_EventType.PUT ? toMember(this.#prefix, kv) : undefined;
+      const isUpdate = before?.createRevision === next?.createRevision;
+      if (before !== undefined && !isUpdate) {
+        this.#members.delete(name);
+        left.push(before);
+      }
+      if (next === undefined) continue;
+      this.#members.set(name, next);
+      (isUpdate ? changed : joined).push(next);
     }
-    for (const kv of kvs) this.#put(kv);
-  }
-
-  apply({ type, kv }: Event): void {
-    if (kv === undefined) return;
-    if (type === Event_EventType.PUT) this.#put(kv);
-    else this.#replace(memberName(this.#prefix, kv.key), undefined);
-  }
-
-  /** Returns all changes since the last call. */
-  take(revision: number): GroupChange {
-    const [joined, left, changed] = [this.#joined, this.#left, this.#changed];
-    this.#joined = [];
-    this.#left = [];
-    this.#changed = [];
+    if (!this.#isInitial && joined.length + left.length + changed.length === 0) return undefined;
     this.#isInitial = false;
-    return { revision, members: [...this.#members.values()], joined, left, changed };
+    return {
+      revision,
+      members: inJoinOrder(this.#members.values()),
+      joined: inJoinOrder(joined),
+      left,
+      changed,
+    };
   }
+}
 
-  /** True if something has changed since the last `take`, or if `take` has never been called. */
-  get hasChanges(): boolean {
-    return this.#isInitial || this.#joined.length + this.#left.length + this.#changed.length > 0;
-  }
-
-  #put(kv: KeyValue): void {
-    this.#replace(memberName(this.#prefix, kv.key), toMember(this.#prefix, kv));
-  }
-
-  #replace(name: string, next: GroupMember | undefined): void {
-    const before = this.#members.get(name);
-    if (before !== undefined && before.createRevision === next?.createRevision) {
-      if (before.modRevision !== next.modRevision) this.#changed.push(next);
-      this.#members.set(name, next);
-      return;
-    }
-    if (before !== undefined) {
-      this.#members.delete(name);
-      this.#left.push(before);
-    }
-    if (next !== undefined) {
-      this.#members.set(name, next);
-      this.#joined.push(next);
-    }
-  }
+function inJoinOrder(members: Iterable<GroupMember>): GroupMember[] {
+  return [...members].toSorted((a, b) => a.createRevision - b.createRevision);
 }

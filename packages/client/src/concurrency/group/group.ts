@@ -1,9 +1,8 @@
-import { type Bytes, type Event, type KeyRange, prefixRange, queuePrefix } from "@kvorum/proto";
+import { type Bytes, queuePrefix } from "@kvorum/proto";
+import type { DisposableGenerator } from "../../rpc/cancelable.ts";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
-import { WatchCompactedError } from "../../rpc/watcher.ts";
-import { CallScope } from "../../transport/call-scope.ts";
 import type { CallOptions } from "../../transport/options.ts";
-import { throwUnlessTransient, RETRY_DELAY_MS } from "../retry.ts";
+import { observePrefix } from "../cache/prefix-view.ts";
 import type { WaitOptions } from "../wait.ts";
 import { assertMemberName, type GroupMember, groupRange, toMember } from "./group-keys.ts";
 import { type GroupChange, GroupState } from "./group-state.ts";
@@ -32,14 +31,17 @@ export class Group {
 
   /**
    * Yields the current members, and then the joins, departures and value changes of each revision. Survives
-   * broken connections and Raft elections. Stops when the loop exits or the signal aborts. Throws any other
+   * outages, compactions and restores. Stops when the loop exits or the signal aborts. Throws any other
    * read or watch error.
    *
    * With Kvorum, no change is missed. With etcd, a compaction while the watch is disconnected can hide members
    * that joined and left during that time.
    */
-  watch(options: Pick<CallOptions, "signal"> = {}): AsyncGenerator<GroupChange, void, void> {
-    return watchGroup(this.#client, this.#prefix, options.signal);
+  watch(options: Pick<CallOptions, "signal"> = {}): DisposableGenerator<GroupChange> {
+    const state = new GroupState(this.#prefix);
+    return observePrefix(this.#client, this.#prefix, { ...options, readsHistory: true }, (change) =>
+      state.apply(change),
+    );
   }
 
   /**
@@ -57,107 +59,8 @@ export class Group {
       await membership.joined({ timeoutMs, signal });
       return membership;
     } catch (error) {
-      await membership.leave();
+      await membership.cancel();
       throw error;
     }
-  }
-}
-
-async function* watchGroup(
-  client: KeyspaceClient,
-  prefix: Uint8Array,
-  signal: AbortSignal | undefined,
-): AsyncGenerator<GroupChange, void, void> {
-  const scope = new CallScope(undefined, signal);
-  const state = new GroupState(prefix);
-  // Undefined if a full read is needed: initially, and when the events after the last known revision are unavailable.
-  let revision: number | undefined;
-  while (!scope.isAborted) {
-    try {
-      if (revision === undefined) {
-        const { kvs, header } = await client.kv.range(groupRange(prefix), { signal });
-        revision = header?.revision ?? 0;
-        state.load(kvs);
-        if (state.hasChanges) yield state.take(revision);
-      }
-      for await (const events of watchRevisionsAfter(client, prefix, revision, signal)) {
-        revision = events[0]?.kv?.modRevision ?? revision;
-        for (const event of events) state.apply(event);
-        if (state.hasChanges) yield state.take(revision);
-      }
-    } catch (thrown) {
-      if (scope.isAborted) return;
-      throwUnlessTransient(thrown);
-      if (thrown instanceof WatchCompactedError) revision = undefined;
-      await scope.sleep(RETRY_DELAY_MS);
-    }
-  }
-}
-
-/** Yields the events after `revision`, grouped by revision. */
-async function* watchRevisionsAfter(
-  client: KeyspaceClient,
-  prefix: Uint8Array,
-  revision: number,
-  signal: AbortSignal | undefined,
-): AsyncGenerator<readonly Event[], void, void> {
-  const range = prefixRange(prefix);
-  let next = revision + 1;
-  for (;;) {
-    try {
-      // Progress notifications keep an idle watch from falling behind compaction.
-      const watchOptions = { startRevision: next, signal, progressNotify: true };
-      for await (const { events } of client.watch({ ...range, ...watchOptions })) {
-        yield* groupByRevision(events);
-        next = (events.at(-1)?.kv?.modRevision ?? next - 1) + 1;
-      }
-      return;
-    } catch (error) {
-      if (!(error instanceof WatchCompactedError)) throw error;
-      const to = error.compactRevision;
-      const events = await readCompactedEvents(client, { ...range, from: next, to }, signal);
-      if (events === undefined) throw error;
-      yield* groupByRevision(events);
-      next = to + 1;
-    }
-  }
-}
-
-function* groupByRevision(events: readonly Event[]): Generator<readonly Event[], void, void> {
-  for (let first = 0; first < events.length; ) {
-    const revision = events[first]?.kv?.modRevision;
-    const next = events.findIndex(({ kv }, i) => i > first && kv?.modRevision !== revision);
-    const end = next < 0 ? events.length : next;
-    yield events.slice(first, end);
-    first = end;
-  }
-}
-
-/** A key range and an inclusive range of revisions. */
-interface MissedRange extends KeyRange {
-  readonly from: number;
-  readonly to: number;
-}
-
-/**
- * Reads the events that a watch missed due to compaction from Kvorum's history. Returns undefined if the
- * responding member does not have them, as with etcd.
- */
-async function readCompactedEvents(
-  client: KeyspaceClient,
-  { from, to, ...range }: MissedRange,
-  signal: AbortSignal | undefined,
-): Promise<Event[] | undefined> {
-  const events: Event[] = [];
-  const request = { ...range, fromRevision: from, toRevision: to };
-  try {
-    for await (const { header, reach, changes } of client.history.changes(request, { signal })) {
-      const isComplete = (reach?.revision ?? 0) < from && (header?.revision ?? to) >= to;
-      if (!isComplete) return undefined;
-      events.push(...changes.flatMap(({ event }) => event ?? []));
-    }
-    return events;
-  } catch {
-    return undefined; // The caller falls back to a full read, which surfaces the error if it persists.
   }
 }

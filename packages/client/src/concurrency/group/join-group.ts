@@ -2,11 +2,19 @@
  * Creates the key of a new group member. Each member has its own session, so a key with that session's lease
  * proves that an attempt with a lost response succeeded. The transactions are therefore idempotent.
  */
-import { compare, getOp, keyMissing, type KeyValue, putOp, type TxnResponse } from "@kvorum/proto";
+import {
+  compare,
+  getOp,
+  keyMissing,
+  type KeyValue,
+  putOp,
+  type ResponseHeader,
+  type TxnResponse,
+} from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
-import { repeatableOptions } from "../retry.ts";
-import { waitForDelete } from "../wait.ts";
+import { repeatableOptions } from "../../rpc/retry.ts";
+import { ONLY_DELETES, waitUntil } from "../wait.ts";
 import { memberKey, sequentialName } from "./group-keys.ts";
 
 export interface JoinRequest {
@@ -20,10 +28,11 @@ export interface JoinResult {
   /** Includes the sequence number, if there is one. */
   readonly name: string;
   readonly createRevision: number;
+  readonly header: ResponseHeader | undefined;
 }
 
 /** Claims the name, waiting while another session holds it. */
-export async function joinGroup(
+export function joinGroup(
   client: KeyspaceClient,
   joinRequest: JoinRequest,
   scope: CallScope,
@@ -34,15 +43,17 @@ export async function joinGroup(
     success: [putOp(key, joinRequest.value, { lease: joinRequest.lease })],
     failure: [getOp(key)],
   };
-  for (;;) {
-    scope.throwIfDone();
-    const response = await client.kv.txn(request, repeatableOptions(scope));
-    const [member] = getReadResults(response);
-    const createRevision = getJoinRevision(response, member, joinRequest.lease);
-    if (createRevision !== undefined) return { name: joinRequest.name, createRevision };
-    const revision = response.header?.revision ?? 0;
-    if (member !== undefined) await waitForDelete(client, member, revision, scope);
-  }
+  return waitUntil(client, scope, async (options) => {
+    const response = await client.kv.txn(request, options);
+    const { header } = response;
+    const createRevision = getJoinRevision(
+      response,
+      getReadResults(response)[0],
+      joinRequest.lease,
+    );
+    if (createRevision === undefined) return { after: header, watches: [{ key, ...ONLY_DELETES }] };
+    return { result: { name: joinRequest.name, createRevision, header } };
+  });
 }
 
 /** Claims the name with the group's next sequence number appended. */
@@ -63,7 +74,8 @@ export async function joinSequential(
     const response = await client.kv.txn(request, repeatableOptions(scope));
     const [counter, member] = getReadResults(response);
     const createRevision = getJoinRevision(response, member, lease);
-    if (createRevision !== undefined) return { name: numbered, createRevision };
+    if (createRevision !== undefined)
+      return { name: numbered, createRevision, header: response.header };
     const count = counter?.version ?? 0;
     // The number is in use but the counter has not reached it, so the counter was deleted. Increment it to skip
     // the number.

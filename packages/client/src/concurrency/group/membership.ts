@@ -1,11 +1,12 @@
-import { type Bytes, EtcdError, EtcdErrors, toBytes } from "@kvorum/proto";
+import { type Bytes, toBytes } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
-import { CallScope } from "../../transport/call-scope.ts";
+import type { CallScope } from "../../transport/call-scope.ts";
+import { HeldKey } from "../held-key.ts";
 import { KeyUpdater } from "../key-updater.ts";
-import { type HeldWork, Ownership } from "../ownership.ts";
+import { Ownership } from "../ownership.ts";
 import type { Session } from "../session.ts";
 import type { WaitOptions } from "../wait.ts";
-import { type ScopedSessionOptions, withSession } from "../with-session.ts";
+import type { ScopedSessionOptions } from "../with-session.ts";
 import { memberKey } from "./group-keys.ts";
 import { joinGroup, joinSequential } from "./join-group.ts";
 
@@ -20,7 +21,7 @@ export interface MembershipOptions extends Omit<ScopedSessionOptions, keyof Wait
 }
 
 /**
- * A member of a group, from `Group.join` until `leave`. If its session is lost, it rejoins under the same name
+ * A member of a group, from `Group.join` until `leave`. If its session or key is lost, it rejoins under the same name
  * as soon as the cluster is available.
  */
 export class Membership {
@@ -28,13 +29,12 @@ export class Membership {
   readonly done: Promise<Error | undefined>;
   readonly #client: KeyspaceClient;
   readonly #prefix: Uint8Array;
-  readonly #options: MembershipOptions;
   readonly #ownership: Ownership;
   #name: string;
   #needsNumber: boolean;
   #value: Uint8Array;
   /** The current session's key. */
-  #currentKey: { readonly value: KeyUpdater; readonly createRevision: number } | undefined;
+  #currentKey: { readonly value: KeyUpdater; readonly held: HeldKey } | undefined;
 
   constructor(
     client: KeyspaceClient,
@@ -44,11 +44,12 @@ export class Membership {
   ) {
     this.#client = client;
     this.#prefix = prefix;
-    this.#options = options;
     this.#name = name;
     this.#needsNumber = options.sequential ?? false;
     this.#value = toBytes(options.value ?? "");
-    this.#ownership = new Ownership((work, waitOptions) => this.#acquire(work, waitOptions));
+    this.#ownership = new Ownership(client, options, (session, limits) =>
+      session.run(limits, (scope) => this.#join(session, scope)),
+    );
     this.done = this.#ownership.done;
   }
 
@@ -61,14 +62,14 @@ export class Membership {
     return memberKey(this.#prefix, this.#name);
   }
 
-  /** False between losing the session and rejoining, and after `leave`. */
+  /** False between losing the key and rejoining, and after `leave`. */
   get isMember(): boolean {
     return this.#ownership.held !== undefined;
   }
 
   /** Calls `listener` whenever membership is lost or regained. Returns a function that removes the listener. */
   onChange(listener: (isMember: boolean) => void): () => void {
-    return this.#ownership.onChange(listener);
+    return this.#ownership.changes.add(listener);
   }
 
   /** Waits until the member has joined. Throws on timeout, abort or `leave`, or the error from `done`. */
@@ -77,51 +78,53 @@ export class Membership {
   }
 
   /** Changes the value that others see. If the session is lost, the member rejoins with the new value. */
-  async update(value: Bytes, { timeoutMs, signal }: WaitOptions = {}): Promise<void> {
+  async update(value: Bytes, options: WaitOptions = {}): Promise<void> {
     this.#value = toBytes(value);
-    await this.#writeValue(new CallScope(timeoutMs, signal));
+    await this.#writeValue(this.#client.scope(options));
   }
 
-  /** Leaves the group. The key is deleted when this resolves. */
-  leave(): Promise<void> {
-    return this.#ownership.close();
+  /**
+   * Leaves the group. It waits a few seconds for the deletion of the key, which then continues in the background.
+   * With `timeoutMs` or `signal`, it resolves only once the key is deleted, and throws if the wait ends first.
+   */
+  leave(options?: WaitOptions): Promise<void> {
+    return this.#ownership.close(options);
   }
 
-  #acquire(work: HeldWork<void, []>, waitOptions: WaitOptions): Promise<void> {
-    return withSession(
-      this.#client,
-      { ...this.#options, ...waitOptions },
-      async (session, remaining) => {
-        try {
-          await this.#join(session, remaining);
-          await work(session.signal);
-        } finally {
-          this.#currentKey = undefined;
-        }
-      },
-    );
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.leave();
   }
 
-  async #join(session: Session, { timeoutMs, signal }: WaitOptions): Promise<void> {
-    const scope = new CallScope(timeoutMs, signal, session.signal);
+  /** Leaves after a failed join, whose caller has stopped waiting. @internal */
+  cancel(): Promise<void> {
+    return this.#ownership.cancel();
+  }
+
+  async #join(session: Session, scope: CallScope): Promise<HeldKey> {
     const value = this.#value;
     const lease = session.leaseId;
-    const entry = { prefix: this.#prefix, name: this.#name, value, lease };
-    try {
-      const join = this.#needsNumber ? joinSequential : joinGroup;
-      const { name, createRevision } = await join(this.#client, entry, scope);
-      this.#name = name;
-      this.#needsNumber = false;
-      this.#currentKey = { value: new KeyUpdater(this.#client, this.key, lease), createRevision };
-      if (this.#value !== value) await this.#writeValue(scope);
-    } catch (error) {
-      if (!session.isAlive) throw EtcdError.from(EtcdErrors.sessionExpired, { cause: error });
-      throw error;
-    }
+    const join = this.#needsNumber ? joinSequential : joinGroup;
+    const { name, ...created } = await join(
+      this.#client,
+      { prefix: this.#prefix, name: this.#name, value, lease },
+      scope,
+    );
+    this.#name = name;
+    this.#needsNumber = false;
+    const held = new HeldKey(session, { key: this.key, ...created, needsLease: true });
+    this.#currentKey = { value: new KeyUpdater(this.#client, this.key, lease), held };
+    if (this.#value !== value) await this.#writeValue(scope);
+    return held;
   }
 
   async #writeValue(scope: CallScope): Promise<void> {
-    const { value, createRevision = 0 } = this.#currentKey ?? {};
-    await value?.update(this.#value, createRevision, scope);
+    if (this.#currentKey?.held.isHeld !== true) return;
+    const { value, held } = this.#currentKey;
+    try {
+      await value.update(this.#value, held.createRevision, scope.fork(held.lifetime.ended));
+    } catch (error) {
+      // The member rejoins with the new value.
+      if (held.isHeld || scope.isDone) throw error;
+    }
   }
 }

@@ -2,22 +2,22 @@ import {
   type Bytes,
   EtcdError,
   EtcdErrors,
-  Event_EventType,
   type KeyValue,
-  prefixRange,
   type QueueEntry,
   queueHead,
   type ResponseHeader,
   toBytes,
 } from "@kvorum/proto";
+import type { DisposableGenerator } from "../../rpc/cancelable.ts";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
-import type { Watcher } from "../../rpc/watcher.ts";
-import { CallScope } from "../../transport/call-scope.ts";
+import { retryThroughOutage } from "../../rpc/retry.ts";
+import type { CallScope } from "../../transport/call-scope.ts";
 import type { CallOptions } from "../../transport/options.ts";
-import { HeldKey } from "../held-key.ts";
+import { isSameVersion } from "../cache/key-set.ts";
+import { observePrefix } from "../cache/prefix-view.ts";
+import { type Fence, HeldKey } from "../held-key.ts";
 import { KeyUpdater } from "../key-updater.ts";
 import { QueueWaiter } from "../queue-waiter.ts";
-import { throwUnlessTransient, RETRY_DELAY_MS } from "../retry.ts";
 import type { Session } from "../session.ts";
 import type { WaitOptions } from "../wait.ts";
 
@@ -33,7 +33,6 @@ export class Election {
   readonly #client: KeyspaceClient;
   readonly #waiter: QueueWaiter;
   readonly #updater: KeyUpdater;
-  #held: HeldKey | undefined;
   #header: ResponseHeader | undefined;
 
   constructor(session: Session, name: Bytes) {
@@ -46,7 +45,7 @@ export class Election {
   /** Resumes leadership with a session on the same lease, for example after a restart. */
   static resume(session: Session, name: Bytes, createRevision: number): Election {
     const election = new Election(session, name);
-    election.#held = new HeldKey(session, election.key, createRevision);
+    election.#waiter.hold(createRevision, undefined);
     return election;
   }
 
@@ -57,12 +56,17 @@ export class Election {
 
   /** The revision at which the leader's key was created; undefined when this session does not lead. */
   get createRevision(): number | undefined {
-    return this.#held?.isHeld === true ? this.#held.createRevision : undefined;
+    return this.#waiter.held?.createRevision;
+  }
+
+  /** The fencing token of the current leadership; undefined when this session does not lead. */
+  get fence(): Fence | undefined {
+    return this.#waiter.held?.fence;
   }
 
   /** Aborts when the current leadership ends, also by the deletion of its key. */
   get signal(): AbortSignal {
-    return HeldKey.signalOf(this.#held);
+    return HeldKey.signalOf(this.#waiter.acquired);
   }
 
   /** The header of the last response to `campaign`, `proclaim` or `resign`. */
@@ -75,14 +79,18 @@ export class Election {
    * keeps its position and updates its value. Throws `contextDeadlineExceeded` on timeout, `contextCanceled` on
    * abort, and `sessionExpired` if the session has expired. After an error the session is not a candidate.
    */
-  campaign(value: Bytes, options: WaitOptions = {}): Promise<void> {
+  async campaign(value: Bytes, options: WaitOptions = {}): Promise<void> {
+    await this.acquire(value, options);
+  }
+
+  /** @internal */
+  acquire(value: Bytes, options: WaitOptions): Promise<HeldKey> {
     const bytes = toBytes(value);
     return this.#waiter.attempt(options, async (scope) => {
-      this.#release();
       const entry = await this.#waiter.enter(bytes, scope);
-      await this.#updateIfChanged(entry, bytes, scope);
+      await retryThroughOutage(scope, () => this.#updateIfChanged(entry, bytes, scope));
       this.#header = await this.#waiter.waitForHead(entry, scope);
-      this.#held = new HeldKey(this.#session, this.key, entry.createRevision);
+      return this.#waiter.hold(entry.createRevision, this.#header);
     });
   }
 
@@ -93,17 +101,20 @@ export class Election {
   async proclaim(value: Bytes, options: WaitOptions = {}): Promise<void> {
     const createRevision = this.createRevision;
     if (createRevision === undefined) throw EtcdError.from(EtcdErrors.electionNotLeader);
-    await this.#update(toBytes(value), createRevision, this.#waiter.scope(options));
+    await this.#update(toBytes(value), createRevision, this.#session.scope(options));
   }
 
-  /** Resigns, so that the next candidate takes over. Does nothing if this session is not the leader. */
+  /**
+   * Resigns, so that the next candidate takes over. Does nothing if this session has not won a campaign. After an error,
+   * the key is deleted in the background, and another `resign` waits for that.
+   */
   async resign(options: WaitOptions = {}): Promise<void> {
-    const createRevision = this.createRevision;
-    this.#release();
-    if (createRevision !== undefined) {
-      const scope = this.#waiter.scope(options);
-      this.#header = (await this.#waiter.leave(createRevision, scope)).header;
-    }
+    this.#header = (await this.#waiter.release(options)) ?? this.#header;
+  }
+
+  /** Resigns, or stops campaigning. Waits only a few seconds for the cluster, and never rejects. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#waiter.dispose();
   }
 
   /** Returns the leader's key and value, or undefined if there are no candidates. */
@@ -113,16 +124,19 @@ export class Election {
 
   /**
    * Yields the leader's key initially and whenever the leader or its value changes. Yields nothing while there is no
-   * leader. May skip intermediate values, but never the latest. Survives broken connections, Raft elections and
-   * compaction. Stops when the loop exits or the signal aborts. Throws any other read or watch error.
+   * leader. May skip intermediate values, but never the latest. Survives outages, compactions and
+   * restores. Stops when the loop exits or the signal aborts. Throws any other read or watch error.
    */
-  observe(options: Pick<CallOptions, "signal"> = {}): AsyncGenerator<KeyValue, void, void> {
-    return observeLeader(this.#client, this.#waiter.prefix, options.signal);
-  }
-
-  #release(): void {
-    this.#held?.release();
-    this.#held = undefined;
+  observe(options: Pick<CallOptions, "signal"> = {}): DisposableGenerator<KeyValue> {
+    let last: KeyValue | undefined;
+    return observePrefix(this.#client, this.#waiter.prefix, options, (_change, keys) => {
+      let leader: KeyValue | undefined;
+      for (const kv of keys.values())
+        if (kv.createRevision < (leader?.createRevision ?? Infinity)) leader = kv;
+      const isNew = leader !== undefined && !isSameVersion(leader, last);
+      last = leader;
+      return isNew ? leader : undefined;
+    });
   }
 
   /** Updates the value if the key already existed with a different one. */
@@ -139,7 +153,7 @@ export class Election {
   async #update(value: Uint8Array, createRevision: number, scope: CallScope): Promise<void> {
     const response = await this.#updater.update(value, createRevision, scope);
     if (response === undefined) {
-      this.#release();
+      if (this.createRevision === createRevision) this.#waiter.held?.lose();
       throw EtcdError.from(EtcdErrors.electionNotLeader);
     }
     this.#header = response.header;
@@ -153,74 +167,4 @@ export async function readLeader(
 ): Promise<KeyValue | undefined> {
   const { kvs } = await client.kv.range(queueHead(prefix), options);
   return kvs[0];
-}
-
-async function* observeLeader(
-  client: KeyspaceClient,
-  prefix: Uint8Array,
-  signal: AbortSignal | undefined,
-): AsyncGenerator<KeyValue, void, void> {
-  const scope = new CallScope(undefined, signal);
-  let last: KeyValue | undefined;
-  while (!scope.isAborted) {
-    try {
-      for await (const leader of observeCurrentLeader(client, prefix, signal)) {
-        if (!isSameVersion(leader, last)) {
-          last = leader;
-          yield leader;
-        }
-      }
-    } catch (thrown) {
-      if (scope.isAborted) return;
-      throwUnlessTransient(thrown);
-      await scope.sleep(RETRY_DELAY_MS);
-    }
-  }
-}
-
-/**
- * Detects a reread of the version that was yielded last. Compares for equality rather than order, because the next
- * leader's key can have a lower revision.
- */
-function isSameVersion(current: KeyValue, previous: KeyValue | undefined): boolean {
-  return (
-    current.modRevision === previous?.modRevision && Buffer.compare(current.key, previous.key) === 0
-  );
-}
-
-/**
- * Reads the leader's key and yields its versions until it is deleted. If there is no leader, waits for the first
- * candidate and yields only its key.
- */
-async function* observeCurrentLeader(
-  client: KeyspaceClient,
-  prefix: Uint8Array,
-  signal: AbortSignal | undefined,
-): AsyncGenerator<KeyValue, void, void> {
-  const { kvs, header } = await client.kv.range(queueHead(prefix), { signal });
-  const startRevision = (header?.revision ?? 0) + 1;
-  const [leader] = kvs;
-  if (leader === undefined) {
-    yield* firstPut(client.watch({ ...prefixRange(prefix), startRevision, signal }));
-    return;
-  }
-  yield leader;
-  yield* putsUntilDelete(client.watch({ key: leader.key, startRevision, signal }));
-}
-
-/** Yields the first key put after an empty read. It is the oldest key, so its session leads. */
-async function* firstPut(watcher: Watcher): AsyncGenerator<KeyValue, void, void> {
-  for await (const { type, kv } of watcher.events()) {
-    if (type === Event_EventType.PUT && kv !== undefined) {
-      yield kv;
-      return;
-    }
-  }
-}
-
-async function* putsUntilDelete(watcher: Watcher): AsyncGenerator<KeyValue, void, void> {
-  for await (const { type, kv } of watcher.events()) {
-    if (type === Event_EventType.DELETE) return;
-    if (kv !== undefined) yield kv;
-  }
 }

@@ -1,10 +1,11 @@
 import { type Bytes, type KeyValue, queuePrefix } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { CallOptions } from "../../transport/options.ts";
+import type { Fence } from "../held-key.ts";
 import { Ownership } from "../ownership.ts";
 import type { WaitOptions } from "../wait.ts";
-import { readLeader } from "./election.ts";
-import { type LeadershipOptions, withLeadership } from "./with-leadership.ts";
+import { Election, readLeader } from "./election.ts";
+import type { LeadershipOptions } from "./with-leadership.ts";
 
 export type LatchOptions = Omit<LeadershipOptions, keyof WaitOptions | "requeue" | "again">;
 
@@ -13,7 +14,7 @@ export type LatchOptions = Omit<LeadershipOptions, keyof WaitOptions | "requeue"
  * campaigns again after losing leadership. It uses the same keys as `Election` and Go's clientv3, so they can
  * compete in one election.
  *
- * A partitioned leader is notified before another candidate can take over, unless this process is stalled.
+ * `isLeader` is false before another candidate can take over from a partitioned or stalled leader.
  * `graceSeconds` adds a safety margin. For work that only runs during leadership, `withLeadership` is simpler.
  */
 export class LeaderLatch {
@@ -26,8 +27,8 @@ export class LeaderLatch {
   constructor(client: KeyspaceClient, name: Bytes, options: LatchOptions = {}) {
     this.#client = client;
     this.#name = name;
-    this.#ownership = new Ownership((work, waitOptions) =>
-      withLeadership(client, name, work, { ...options, ...waitOptions }),
+    this.#ownership = new Ownership(client, options, (session, limits) =>
+      new Election(session, name).acquire(options.value ?? "", limits),
     );
     this.done = this.#ownership.done;
   }
@@ -36,9 +37,14 @@ export class LeaderLatch {
     return this.#ownership.held !== undefined;
   }
 
+  /** The fencing token of the current leadership, or undefined while the latch does not lead. */
+  get fence(): Fence | undefined {
+    return this.#ownership.held?.fence;
+  }
+
   /** Calls `listener` whenever leadership is gained or lost. Returns a function that removes the listener. */
   onChange(listener: (isLeader: boolean) => void): () => void {
-    return this.#ownership.onChange(listener);
+    return this.#ownership.changes.add(listener);
   }
 
   /**
@@ -46,8 +52,8 @@ export class LeaderLatch {
    * timeout, `contextCanceled` on abort or `close`, or the error from `done`. The latch keeps campaigning after a
    * timeout or an abort.
    */
-  lead(options: WaitOptions = {}): Promise<AbortSignal> {
-    return this.#ownership.wait(options);
+  async lead(options: WaitOptions = {}): Promise<AbortSignal> {
+    return (await this.#ownership.wait(options)).lifetime.signal;
   }
 
   /** Returns the leader's key and value, or undefined if there are no candidates. */
@@ -55,8 +61,15 @@ export class LeaderLatch {
     return readLeader(this.#client, queuePrefix(this.#name), options);
   }
 
-  /** Leaves the election. If this latch was the leader, leadership has passed on when this resolves. */
-  close(): Promise<void> {
-    return this.#ownership.close();
+  /**
+   * Leaves the election. It waits a few seconds for the deletion of the key, which then continues in the background.
+   * With `timeoutMs` or `signal`, it resolves only once the key is deleted, and throws if the wait ends first.
+   */
+  close(options?: WaitOptions): Promise<void> {
+    return this.#ownership.close(options);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 }

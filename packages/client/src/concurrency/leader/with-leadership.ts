@@ -1,8 +1,14 @@
 import type { Bytes } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
-import { type HeldWork, reacquireLoop } from "../ownership.ts";
-import { HeldKey } from "../held-key.ts";
-import { type ScopedSessionOptions, withSession } from "../with-session.ts";
+import type { Fence } from "../held-key.ts";
+import type { Session } from "../session.ts";
+import type { WaitOptions } from "../wait.ts";
+import {
+  acquireInSession,
+  REACQUIRE_ERRORS,
+  runWhileHeld,
+  type ScopedSessionOptions,
+} from "../with-session.ts";
 import { Election } from "./election.ts";
 
 export interface LeadershipOptions extends ScopedSessionOptions {
@@ -21,28 +27,35 @@ export interface LeadershipOptions extends ScopedSessionOptions {
 export type LeadOptions = LeadershipOptions;
 
 /** The leader's work. It must stop when the signal aborts, and can update the leader's value through `election`. */
-export type LeaderWork<Result> = HeldWork<Result, [election: Election]>;
+export type LeaderWork<Result> = (
+  signal: AbortSignal,
+  election: Election,
+  fence: Fence,
+) => Promise<Result>;
 
 /**
  * Campaigns in the election `name`, runs `work` as the leader, and resigns even if `work` fails. The signal
  * passed to `work` aborts when leadership is lost, including when the leader's key is deleted.
  */
-export function withLeadership<Result>(
+export async function withLeadership<Result>(
   client: KeyspaceClient,
   name: Bytes,
   work: LeaderWork<Result>,
   { value = "", again = false, requeue = again, ...options }: LeadershipOptions = {},
 ): Promise<Result> {
-  const leadOnce = (
-    task: LeaderWork<Result>,
-    attemptOptions: ScopedSessionOptions,
-  ): Promise<Result> =>
-    withSession(client, { ...options, ...attemptOptions }, async (session, remaining) => {
-      const election = new Election(session, name);
-      await election.campaign(value, remaining);
-      // Unlike `election.signal`, this outlasts another campaign by the work itself.
-      const { signal } = new HeldKey(session, election.key, election.createRevision ?? 0);
-      return task(signal, election);
-    });
-  return requeue ? reacquireLoop(leadOnce, work, options) : leadOnce(work, options);
+  const campaign = async (session: Session, limits: WaitOptions) => {
+    const election = new Election(session, name);
+    return { election, held: await election.acquire(value, limits) };
+  };
+  for (;;) {
+    const [session, { election, held }] = await acquireInSession(
+      client,
+      options,
+      campaign,
+      requeue ? REACQUIRE_ERRORS : [],
+    );
+    const lead = (): Promise<Result> => work(held.lifetime.signal, election, held.fence);
+    const { result, wasHeld } = await runWhileHeld(session, held, lead, options);
+    if (wasHeld || !requeue) return result();
+  }
 }

@@ -1,5 +1,7 @@
 import {
   type Bytes,
+  EtcdError,
+  EtcdErrors,
   getOp,
   keyMissing,
   leaveQueue,
@@ -8,11 +10,13 @@ import {
   updateInQueue,
 } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
-import { CallScope } from "../../transport/call-scope.ts";
-import { retryTransient } from "../retry.ts";
-import { Session } from "../session.ts";
-import { waitForChange, type WaitOptions } from "../wait.ts";
-import { closeQuietly } from "../with-session.ts";
+import { RestoreDetector } from "../../rpc/restore-detector.ts";
+import { retryThroughOutage, retryTransient } from "../../rpc/retry.ts";
+import type { CallScope } from "../../transport/call-scope.ts";
+import { toEtcdError } from "../../transport/to-etcd-error.ts";
+import type { Session } from "../session.ts";
+import { type WaitOptions, waitUntil } from "../wait.ts";
+import { acquireInSession } from "../with-session.ts";
 
 const TEMP_LEASE_TTL_SECONDS = 10;
 
@@ -39,17 +43,12 @@ export class Barrier {
     const scope = this.#callScope(timeoutMs, signal);
     // Create the key with a temporary lease first, so that a stalled member that applies the put late cannot recreate
     // the key after the barrier is released.
-    const tempSession = await retryTransient(scope, (options) =>
-      Session.create(this.#client, { ...options, ttlSeconds: TEMP_LEASE_TTL_SECONDS }),
+    const options = { ...scope.callOptions(), ttlSeconds: TEMP_LEASE_TTL_SECONDS };
+    const [session, hasLease] = await acquireInSession(this.#client, options, (own, limits) =>
+      own.run(limits, (attempt) => this.#holdIn(own, lease, attempt)),
     );
-    try {
-      const createRevision = await this.#put(tempSession, scope);
-      if (createRevision === undefined) return;
-      const change = updateInQueue(this.key, createRevision, { lease });
-      await retryTransient(scope, (options) => this.#client.kv.txn(change, options));
-    } finally {
-      await closeQuietly(tempSession);
-    }
+    await session.release(scope);
+    if (!hasLease) throw EtcdError.from(EtcdErrors.leaseNotFound);
   }
 
   /** Unblocks all waiting processes. Does nothing if the barrier is not held. */
@@ -63,20 +62,37 @@ export class Barrier {
   }
 
   /** Resolves when the barrier is released, or immediately if it is not held. */
-  async wait({ timeoutMs, signal }: WaitOptions = {}): Promise<void> {
-    const scope = new CallScope(timeoutMs, signal);
+  wait(options: WaitOptions = {}): Promise<void> {
     const read = { key: this.key };
-    let initialRevision: number | undefined;
-    for (;;) {
-      scope.throwIfDone();
-      const { kvs, header } = await retryTransient(scope, (options) =>
-        this.#client.kv.range(read, options),
-      );
+    let restores = new RestoreDetector();
+    let awaitedRevision: number | undefined;
+    return waitUntil(this.#client, this.#client.scope(options), async (callOptions) => {
+      const { kvs, header } = await this.#client.kv.range(read, callOptions);
       const held = kvs[0]?.createRevision;
-      initialRevision ??= held;
-      if (held === undefined || held !== initialRevision) return;
-      const startRevision = (header?.revision ?? 0) + 1;
-      await waitForChange(this.#client, [{ ...read, startRevision }], scope);
+      // Another create revision means a release and a new hold, unless a restore has brought back an earlier hold.
+      if (awaitedRevision === undefined || restores.isRestored(header)) awaitedRevision = held;
+      restores = new RestoreDetector(header);
+      return held === undefined || held !== awaitedRevision
+        ? { result: undefined }
+        : { after: header, watches: [read] };
+    });
+  }
+
+  /** Resolves to false if `lease` does not exist, which a new session would not resolve. */
+  async #holdIn(session: Session, lease: bigint, scope: CallScope): Promise<boolean> {
+    const createRevision = await this.#put(session, scope);
+    if (createRevision === undefined) return true;
+    const change = updateInQueue(this.key, createRevision, { lease });
+    try {
+      const { succeeded } = await retryThroughOutage(scope, (options) =>
+        this.#client.kv.txn(change, options),
+      );
+      // The key is gone either because of a release, or because the temporary lease has expired.
+      if (!succeeded && !session.isAlive) throw EtcdError.from(EtcdErrors.sessionExpired);
+      return true;
+    } catch (error) {
+      if (toEtcdError(error).is(EtcdErrors.leaseNotFound)) return false;
+      throw error;
     }
   }
 
@@ -87,7 +103,7 @@ export class Barrier {
       success: [putOp(this.key, "", { lease })],
       failure: [getOp(this.key)],
     };
-    const { succeeded, header, responses } = await retryTransient(scope, (options) =>
+    const { succeeded, header, responses } = await retryThroughOutage(scope, (options) =>
       this.#client.kv.txn(put, options),
     );
     if (succeeded) return header?.revision;
@@ -96,6 +112,6 @@ export class Barrier {
   }
 
   #callScope(timeoutMs: number | undefined, signal: AbortSignal | undefined): CallScope {
-    return new CallScope(timeoutMs ?? this.#client.commandTimeoutMs, signal);
+    return this.#client.scope({ timeoutMs: timeoutMs ?? this.#client.commandTimeoutMs, signal });
   }
 }

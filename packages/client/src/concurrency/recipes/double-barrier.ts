@@ -6,12 +6,14 @@ import {
   EtcdErrors,
   getOp,
   GrpcCode,
+  isInQueue,
   type KeyValue,
   prefixRange,
   putOp,
   queuePrefix,
   RangeRequest_SortOrder,
   RangeRequest_SortTarget,
+  type ResponseHeader,
   toText,
   type TxnRequest,
 } from "@kvorum/proto";
@@ -20,9 +22,9 @@ import type { CallScope } from "../../transport/call-scope.ts";
 import { HeldKey } from "../held-key.ts";
 import { joinKey } from "../keys.ts";
 import { QueueWaiter } from "../queue-waiter.ts";
-import { retryTransient } from "../retry.ts";
+import { retryThroughOutage } from "../../rpc/retry.ts";
 import type { Session } from "../session.ts";
-import { waitForChange, waitForDeletes, type WaitOptions } from "../wait.ts";
+import { type Change, type WaitOptions, waitUntil } from "../wait.ts";
 
 /** The state of the barrier at one revision. */
 interface BarrierState {
@@ -32,7 +34,7 @@ interface BarrierState {
   readonly filledRevision: number;
   /** The create revision of the participant that filled the barrier. Later arrivals are not part of this round. */
   readonly lastArrivalRevision: number;
-  readonly revision: number;
+  readonly header: ResponseHeader | undefined;
 }
 
 /**
@@ -51,10 +53,8 @@ export class DoubleBarrier {
   readonly #ready: Uint8Array;
   readonly #name: Bytes;
   readonly #count: number;
-  /**
-   * Set between `enter` and `leave`: the session's key, and the revision at which the barrier filled up.
-   */
-  #entry: { readonly held: HeldKey; readonly filledRevision: number } | undefined;
+  /** The revision at which the barrier filled up. Set from `enter` until `leave` has succeeded. */
+  #filledRevision: number | undefined;
 
   constructor(session: Session, name: Bytes, count: number) {
     if (!Number.isSafeInteger(count) || count < 1) {
@@ -70,7 +70,7 @@ export class DoubleBarrier {
 
   /** Aborts when the session, which has entered, leaves or loses its key. */
   get signal(): AbortSignal {
-    return HeldKey.signalOf(this.#entry?.held);
+    return HeldKey.signalOf(this.#waiter.acquired);
   }
 
   /**
@@ -80,55 +80,63 @@ export class DoubleBarrier {
   enter(options: WaitOptions = {}): Promise<void> {
     return this.#waiter.attempt(options, async (scope) => {
       const { createRevision } = await this.#waiter.enter(new Uint8Array(), scope);
-      const filledRevision = await this.#waitUntilFull(createRevision, scope);
-      this.#entry = {
-        held: new HeldKey(this.#session, this.#waiter.key, createRevision),
-        filledRevision,
-      };
+      const { filledRevision, header } = await this.#waitUntilFull(createRevision, scope);
+      this.#filledRevision = filledRevision;
+      this.#waiter.hold(createRevision, header, false);
     });
   }
 
   /**
    * Leaves, and resolves when all others have left too. Does nothing if the session has not entered. The session has
-   * left even if the wait times out or is aborted.
+   * left even if the wait times out or is aborted, and another `leave` waits again.
    */
   async leave(options: WaitOptions = {}): Promise<void> {
-    if (this.#entry === undefined) return;
-    const { held, filledRevision } = this.#entry;
-    held.release();
-    this.#entry = undefined;
-    await this.#waiter.attempt(options, async (scope) => {
-      await retryTransient(scope, () => this.#waiter.leave(held.createRevision, scope));
+    const filledRevision = this.#filledRevision;
+    if (filledRevision === undefined) return;
+    const { timeoutMs = 0 } = options;
+    const deadline = this.#client.scope(options);
+    await this.#waiter.release({ ...options, timeoutMs });
+    await this.#session.run(deadline.callOptions(), async (scope) => {
       // A session that re-enters meanwhile has a newer key, so it does not block this wait.
-      await waitForDeletes(this.#client, this.#waiter.prefix, filledRevision, scope);
-      await retryTransient(scope, (callOptions) =>
+      await waitUntil(
+        this.#client,
+        scope,
+        async (callOptions) =>
+          (await this.#waiter.findBlockers(filledRevision, callOptions)) ?? { result: undefined },
+      );
+      await retryThroughOutage(scope, (callOptions) =>
         this.#client.kv.txn(this.#cleanupTxn(filledRevision), callOptions),
       );
     });
+    if (this.#filledRevision === filledRevision) this.#filledRevision = undefined;
   }
 
-  /** Resolves to the revision at which the barrier filled up. */
-  async #waitUntilFull(createRevision: number, scope: CallScope): Promise<number> {
-    for (;;) {
-      scope.throwIfDone();
-      const { entered, filledRevision, lastArrivalRevision, revision } =
-        await this.#readState(scope);
+  /** Leaves without waiting for the others. Waits only a few seconds for the cluster, and never rejects. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#waiter.dispose();
+  }
+
+  #waitUntilFull(createRevision: number, scope: CallScope): Promise<BarrierState> {
+    const check = async (): Promise<{ result: BarrierState } | Change> => {
+      const state = await this.#readState(scope);
+      const { entered, filledRevision, lastArrivalRevision } = state;
       const position = entered.findIndex((kv) => kv.createRevision === createRevision);
       if (position < 0) throw EtcdError.from(EtcdErrors.sessionExpired);
-      if (createRevision <= lastArrivalRevision) return filledRevision;
+      if (createRevision <= lastArrivalRevision) return { result: state };
       // The barrier filled up without this session, and that round has not finished.
       if ((entered[0]?.createRevision ?? 0) <= lastArrivalRevision) throw this.#barrierFullError();
       if (position === this.#count - 1) {
         // The next read finds the barrier full.
         await this.#markFull(createRevision, filledRevision, scope);
-        continue;
+        return check();
       }
       // If at least `count` waiters are ahead but the barrier has not filled up, one of them may have crashed. Watch
       // all keys, so that this session can take its place.
       const isFull = position >= this.#count;
       const range = isFull ? prefixRange(queuePrefix(this.#name)) : { key: this.#ready };
-      await waitForChange(this.#client, [{ ...range, startRevision: revision + 1 }], scope);
-    }
+      return { after: state.header, watches: [range] };
+    };
+    return waitUntil(this.#client, scope, check);
   }
 
   async #readState(scope: CallScope): Promise<BarrierState> {
@@ -138,16 +146,17 @@ export class DoubleBarrier {
     };
     const waiters = getOp(prefixRange(this.#waiter.prefix), { keysOnly: true, ...oldestFirst });
     const request = { success: [waiters, getOp(this.#ready)] };
-    const { responses, header } = await retryTransient(scope, (options) =>
+    const { responses, header } = await retryThroughOutage(scope, (options) =>
       this.#client.kv.txn(request, options),
     );
+    this.#waiter.checkHistory(header);
     const [entered = [], [ready] = []] = responses.map(
       ({ responseRange }) => responseRange?.kvs ?? [],
     );
     const filledRevision = ready?.modRevision ?? 0;
     const lastArrivalRevision =
       Number(toText(ready?.value)) || this.#estimateLastArrival(entered, filledRevision);
-    return { entered, filledRevision, lastArrivalRevision, revision: header?.revision ?? 0 };
+    return { entered, filledRevision, lastArrivalRevision, header };
   }
 
   /**
@@ -166,12 +175,12 @@ export class DoubleBarrier {
   async #markFull(createRevision: number, filledRevision: number, scope: CallScope): Promise<void> {
     const request = {
       compare: [
-        this.#waiter.isHeld(createRevision),
+        isInQueue(this.#waiter.key, createRevision),
         compare(this.#ready, "modRevision", "=", filledRevision),
       ],
       success: [putOp(this.#ready, String(createRevision))],
     };
-    await retryTransient(scope, (callOptions) => this.#client.kv.txn(request, callOptions));
+    await retryThroughOutage(scope, (callOptions) => this.#client.kv.txn(request, callOptions));
   }
 
   /** Returns a transaction that deletes the `ready` key, unless it already belongs to the next round. */

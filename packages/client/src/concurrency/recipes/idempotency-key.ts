@@ -11,21 +11,23 @@ import {
   getOp,
   keyMissing,
   putOp,
+  type ResponseHeader,
   toText,
   type TxnRequest,
 } from "@kvorum/proto";
-import { CallScope } from "../../transport/call-scope.ts";
+import type { CallScope } from "../../transport/call-scope.ts";
 import { HeldKey } from "../held-key.ts";
-import { retryTransient } from "../retry.ts";
+import { retryThroughOutage } from "../../rpc/retry.ts";
 import type { Session } from "../session.ts";
 
 export class IdempotencyKey {
   readonly #session: Session;
   readonly #key: Uint8Array;
   /** Distinguishes this transaction from others that use the same key. */
-  readonly #id: string = randomUUID();
+  readonly id: string = randomUUID();
   #wasRetried = false;
   #createRevision = 0;
+  #header: ResponseHeader | undefined;
 
   constructor(session: Session, key: Uint8Array) {
     this.#session = session;
@@ -42,21 +44,26 @@ export class IdempotencyKey {
   ): Promise<boolean> {
     const request = {
       compare: [keyMissing(this.#key), ...conditions],
-      success: [putOp(this.#key, this.#id, { lease: this.#session.leaseId }), ...changes],
+      success: [putOp(this.#key, this.id, { lease: this.#session.leaseId }), ...changes],
       failure: [getOp(this.#key)],
     };
     const onOutcomeUnknown = (): void => void (this.#wasRetried = true);
-    const { succeeded, responses, header } = await retryTransient(scope, (options) =>
+    const { succeeded, responses, header } = await retryThroughOutage(scope, (options) =>
       this.#session.client.kv.txn(request, { ...options, onOutcomeUnknown }),
     );
+    this.#header = header;
     const existing = responses[0]?.responseRange?.kvs[0];
     this.#createRevision = (succeeded ? header?.revision : existing?.createRevision) ?? 0;
-    return succeeded || toText(existing?.value) === this.#id;
+    return succeeded || toText(existing?.value) === this.id;
   }
 
   /** Returns the key that `applyOnce` has put, for a claim that lasts while the key exists. */
   toHeldKey(): HeldKey {
-    return new HeldKey(this.#session, this.#key, this.#createRevision);
+    return new HeldKey(this.#session, {
+      key: this.#key,
+      createRevision: this.#createRevision,
+      header: this.#header,
+    });
   }
 
   /**
@@ -64,24 +71,27 @@ export class IdempotencyKey {
    * session expires, because a stalled member may still apply the first attempt.
    */
   discard(): void {
-    if (!this.#wasRetried) this.release();
+    if (!this.#wasRetried) void this.release();
   }
 
-  /** Deletes the key in the background, even after a retry. For claim keys, whose deletion other consumers wait for. */
-  release(): void {
-    void this.#delete();
+  /** Deletes the key even after a retry. For claim keys, whose deletion other consumers wait for. */
+  release(): Promise<ResponseHeader | undefined> {
+    return deleteIfValue(this.#session, this.#key, this.id);
   }
+}
 
-  async #delete(): Promise<void> {
-    const request = {
-      compare: [compare(this.#key, "value", "=", this.#id)],
-      success: [deleteOp(this.#key)],
-    };
-    const scope = new CallScope(undefined, this.#session.signal);
-    try {
-      await retryTransient(scope, (options) => this.#session.client.kv.txn(request, options));
-    } catch {
-      // The key is deleted when the lease expires.
-    }
-  }
+/** Never rejects: after a permanent error, the key is deleted when the lease expires. */
+export async function deleteIfValue(
+  session: Session,
+  key: Uint8Array,
+  value: string,
+): Promise<ResponseHeader | undefined> {
+  const request = { compare: [compare(key, "value", "=", value)], success: [deleteOp(key)] };
+  const deletion = retryThroughOutage(session.scope(), (options) =>
+    session.client.kv.txn(request, options),
+  );
+  return deletion.then(
+    ({ header }) => header,
+    () => undefined,
+  );
 }

@@ -4,20 +4,21 @@ import {
   prefixRange,
   RangeRequest_SortOrder,
   RangeRequest_SortTarget,
+  type ResponseHeader,
 } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
 import { keyToString } from "../keys.ts";
-import { retryTransient } from "../retry.ts";
+import { retryThroughOutage } from "../../rpc/retry.ts";
 import type { QueueKeys } from "./queue-keys.ts";
 
 export interface Head {
   /** The next unclaimed item, or undefined if there is none. */
   readonly item: KeyValue | undefined;
-  readonly revision: number;
+  readonly header: ResponseHeader | undefined;
 }
 
-interface HeadPage extends Pick<Head, "revision"> {
+interface HeadPage extends Pick<Head, "header"> {
   /** The items at the head of the queue. */
   readonly items: readonly KeyValue[];
   /** False if the items were read without their values. */
@@ -45,21 +46,21 @@ export class QueueHead {
 
   async find(scope: CallScope): Promise<Head> {
     for (let limit = 1; ; ) {
-      const { items, claims, revision, hasValues } = await this.#read(limit, scope);
+      const { items, claims, header, hasValues } = await this.#read(limit, scope);
       const item = items.find(({ key }) => !claims.has(keyToString(this.#keys.claimKey(key))));
       if (item === undefined) {
-        if (items.length < limit) return { item, revision };
+        if (items.length < limit) return { item, header };
         limit = claims.size + 1;
         continue;
       }
       const withValue = hasValues ? item : await this.#get(item.key, scope);
-      if (withValue !== undefined) return { item: withValue, revision };
+      if (withValue !== undefined) return { item: withValue, header };
     }
   }
 
   /** Resolves to undefined if another consumer has removed the item. */
   #get(key: Uint8Array, scope: CallScope): Promise<KeyValue | undefined> {
-    return retryTransient(scope, (options) => this.#client.kv.get(key, options));
+    return retryThroughOutage(scope, (options) => this.#client.kv.get(key, options));
   }
 
   /**
@@ -70,7 +71,7 @@ export class QueueHead {
     const contents = await this.#readInOrder(limit, scope);
     const [first] = contents.items;
     if (first === undefined) return contents;
-    const order = this.#keys.hasPriority(first.key) ? KEY : CREATE;
+    const order = this.#keys.priorityOf(first.key) === undefined ? CREATE : KEY;
     if (order === this.#order) return contents;
     this.#order = order;
     return this.#readInOrder(limit, scope);
@@ -85,7 +86,7 @@ export class QueueHead {
         getOp(prefixRange(this.#keys.claimPrefix), { keysOnly: true }),
       ],
     };
-    const { responses, header } = await retryTransient(scope, (options) =>
+    const { responses, header } = await retryThroughOutage(scope, (options) =>
       this.#client.kv.txn(request, options),
     );
     const [items, claims] = responses.map(({ responseRange }) => responseRange);
@@ -94,7 +95,7 @@ export class QueueHead {
       items: items?.kvs ?? [],
       hasValues,
       claims: new Set(claims?.kvs.map(({ key }) => keyToString(key))),
-      revision: header?.revision ?? 0,
+      header,
     };
   }
 }

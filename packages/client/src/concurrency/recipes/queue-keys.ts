@@ -56,8 +56,9 @@ export class QueueKeys {
     return joinKey(this.#metadataPrefix, `done/${randomUUID()}`);
   }
 
-  hasPriority(item: Uint8Array): boolean {
-    return /^\d{5}\/\d+$/.test(keyToString(item.subarray(this.itemPrefix.length)));
+  priorityOf(item: Uint8Array): number | undefined {
+    const match = /^(\d{5})\/\d+$/.exec(keyToString(item.subarray(this.itemPrefix.length)));
+    return match === null ? undefined : Number(match[1]);
   }
 }
 

@@ -1,10 +1,7 @@
 import {
   type Bytes,
   compare,
-  type Compare,
   deleteOp,
-  EtcdError,
-  EtcdErrors,
   keyMissing,
   keyRange,
   type KeyValue,
@@ -16,13 +13,13 @@ import {
   WatchCreateRequest_FilterType,
 } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
-import type { WatchOptions } from "../../rpc/watcher.ts";
-import { CallScope } from "../../transport/call-scope.ts";
+import type { CallScope } from "../../transport/call-scope.ts";
 import { joinKey } from "../keys.ts";
 import { LocalMutex } from "../local-mutex.ts";
-import { retryTransient } from "../retry.ts";
-import type { Session } from "../session.ts";
-import { waitForChange, type WaitOptions } from "../wait.ts";
+import { retryThroughOutage } from "../../rpc/retry.ts";
+import { CLEANUP_WAIT_MS, type Session } from "../session.ts";
+import { type Change, ONLY_DELETES, type WaitOptions, waitUntil } from "../wait.ts";
+import { ClaimedItem, unchangedGuard, type Work } from "./claimed-item.ts";
 import { IdempotencyKey } from "./idempotency-key.ts";
 import { QueueHead } from "./queue-head.ts";
 import { PRIORITY_MAX, QueueKeys } from "./queue-keys.ts";
@@ -32,10 +29,8 @@ export interface AddOptions extends WaitOptions {
   readonly priority?: number | undefined;
 }
 
-export type Work = (item: KeyValue, signal: AbortSignal) => Promise<void>;
-
 /** Tries to claim an item. Resolves to undefined if another consumer claimed it first. */
-type Claim<Claimed> = (item: KeyValue) => Promise<Claimed | undefined>;
+type Claim<Claimed> = (item: KeyValue, scope: CallScope) => Promise<Claimed | undefined>;
 
 /**
  * A distributed queue with multiple producers and consumers. Each item goes to one consumer, in FIFO or
@@ -65,101 +60,106 @@ export class Queue {
   async add(value: Bytes, { priority, ...waitOptions }: AddOptions = {}): Promise<Uint8Array> {
     checkPriority(priority);
     const timeoutMs = waitOptions.timeoutMs ?? this.#session.client.commandTimeoutMs;
-    return withSessionScope(this.#session, { ...waitOptions, timeoutMs }, (scope) =>
+    return this.#session.run({ ...waitOptions, timeoutMs }, (scope) =>
       enqueue(this.#session, this.#keys, { value, priority }, scope),
     );
   }
 
   /**
-   * Waits for an item, removes it and resolves to it. The timeout and the signal apply to the wait; an item
-   * whose removal is in flight is still returned.
+   * Waits for an item, removes it and resolves to it. The timeout and the signal apply to the wait. A removal
+   * that is in flight gets a few more seconds to return its item. If it succeeds after that, the item is added again.
    */
   take(options: WaitOptions = {}): Promise<KeyValue> {
-    return this.#waitAndClaim((item) => this.#remove(item), options);
+    return this.#waitAndClaim((item, scope) => this.#remove(item, scope), options);
   }
 
   /** Like `take`, but resolves to undefined when there is no item. */
   tryTake(options: WaitOptions = {}): Promise<KeyValue | undefined> {
-    return this.#tryClaim((item) => this.#remove(item), options);
+    return this.#tryClaim((item, scope) => this.#remove(item, scope), options);
   }
 
   /**
    * Waits for an item, runs `work` with it, and then removes it. If `work` fails or the session expires, the
    * item keeps its position for the next consumer. `work` must stop when its signal aborts, which means that
-   * the session has expired.
+   * the claim is lost. The call then throws `sessionExpired`.
    */
   async process(work: Work, options: WaitOptions = {}): Promise<void> {
-    const held = await this.#waitAndClaim((item) => this.#hold(item), options);
-    await held.finish(work);
+    const held = await this.#waitAndClaim((item, scope) => this.#hold(item, scope), options);
+    await held.finish(work, options);
   }
 
   /** Like `process`, but resolves to false when there is no item. */
   async tryProcess(work: Work, options: WaitOptions = {}): Promise<boolean> {
-    const held = await this.#tryClaim((item) => this.#hold(item), options);
-    await held?.finish(work);
+    const held = await this.#tryClaim((item, scope) => this.#hold(item, scope), options);
+    await held?.finish(work, options);
     return held !== undefined;
   }
 
   /** Local callers are serialized, because they would all compete for the same item. */
   #waitAndClaim<Claimed>(claim: Claim<Claimed>, options: WaitOptions): Promise<Claimed> {
-    return withSessionScope(this.#session, options, (scope) =>
-      this.#mutex.run(scope, async () => {
-        for (;;) {
-          const { claimed, revision } = await this.#claim(claim, scope);
-          if (claimed !== undefined) return claimed;
-          await waitForChange(this.#session.client, this.#watchesAfter(revision), scope);
-        }
-      }),
+    return this.#session.run(options, (scope) =>
+      this.#mutex.run(scope, () =>
+        waitUntil(this.#session.client, scope, () => this.#claim(claim, scope)),
+      ),
     );
   }
 
-  /** Watches for new items and for released claims, which may make an item available again. */
-  #watchesAfter(revision: number): WatchOptions[] {
-    const startRevision = revision + 1;
-    const { NODELETE, NOPUT } = WatchCreateRequest_FilterType;
-    return [
-      { ...prefixRange(this.#keys.itemPrefix), startRevision, filters: [NODELETE] },
-      { ...prefixRange(this.#keys.claimPrefix), startRevision, filters: [NOPUT] },
-    ];
+  async #tryClaim<Claimed>(
+    claim: Claim<Claimed>,
+    options: WaitOptions,
+  ): Promise<Claimed | undefined> {
+    const outcome = await this.#session.run(options, (scope) => this.#claim(claim, scope));
+    return "result" in outcome ? outcome.result : undefined;
   }
 
-  #tryClaim<Claimed>(claim: Claim<Claimed>, options: WaitOptions): Promise<Claimed | undefined> {
-    return withSessionScope(this.#session, options, async (scope) => {
-      return (await this.#claim(claim, scope)).claimed;
-    });
-  }
-
-  /** Claims the next item. If there is none, resolves to only the revision at which the queue was read. */
+  /** Claims the next item. If there is none, a new item or a released claim may make one available. */
   async #claim<Claimed>(
     claim: Claim<Claimed>,
     scope: CallScope,
-  ): Promise<{ readonly claimed?: Claimed; readonly revision: number }> {
+  ): Promise<{ readonly result: Claimed } | Change> {
     for (;;) {
       scope.throwIfDone();
-      const { item, revision } = await this.#head.find(scope);
-      if (item === undefined) return { revision };
-      const claimed = await claim(item);
-      if (claimed !== undefined) return { claimed, revision };
+      const { item, header } = await this.#head.find(scope);
+      if (item === undefined) {
+        const items = {
+          ...prefixRange(this.#keys.itemPrefix),
+          filters: [WatchCreateRequest_FilterType.NODELETE],
+        };
+        return {
+          after: header,
+          watches: [items, { ...prefixRange(this.#keys.claimPrefix), ...ONLY_DELETES }],
+        };
+      }
+      const result = await claim(item, scope);
+      if (result !== undefined) return { result };
     }
   }
 
-  /** Ignores the caller's timeout and signal, because an item that is removed after a timeout would be lost. */
-  async #remove(item: KeyValue): Promise<KeyValue | undefined> {
+  /** The removal ignores the caller's timeout and signal, because an item whose outcome is unknown could be lost. */
+  async #remove(item: KeyValue, scope: CallScope): Promise<KeyValue | undefined> {
     const idempotencyKey = new IdempotencyKey(this.#session, this.#keys.newIdempotencyKey());
     const removal = {
       compare: [unchangedGuard(item), keyMissing(this.#keys.claimKey(item.key))],
       success: [deleteOp(item.key)],
     };
-    const isClaimed = await idempotencyKey.applyOnce(
-      removal,
-      new CallScope(undefined, this.#session.signal),
-    );
-    if (isClaimed) idempotencyKey.discard();
-    return isClaimed ? item : undefined;
+    const session = this.#session;
+    const removing = idempotencyKey.applyOnce(removal, session.scope()).then((isRemoved) => {
+      if (isRemoved) idempotencyKey.discard();
+      return isRemoved;
+    });
+    try {
+      return (await session.awaitCleanup(removing, scope, CLEANUP_WAIT_MS)) ? item : undefined;
+    } catch (error) {
+      const options = { priority: this.#keys.priorityOf(item.key), timeoutMs: 0 };
+      removing
+        .then(async (isRemoved) => isRemoved && this.add(item.value, options))
+        .catch(() => undefined);
+      throw error;
+    }
   }
 
-  #hold(item: KeyValue): Promise<ClaimedItem | undefined> {
-    return ClaimedItem.hold(this.#session, this.#keys, item);
+  #hold(item: KeyValue, scope: CallScope): Promise<ClaimedItem | undefined> {
+    return new ClaimedItem(this.#session, this.#keys, item).claim(scope);
   }
 }
 
@@ -168,71 +168,6 @@ function checkPriority(priority: number | undefined): void {
   if (!Number.isInteger(priority) || priority < 0 || priority > PRIORITY_MAX) {
     throw new RangeError(`priority must be an integer from 0 to ${PRIORITY_MAX}, got ${priority}`);
   }
-}
-
-/** An item that remains in the queue while a consumer processes it. If the consumer crashes, the next one gets it. */
-class ClaimedItem {
-  readonly #session: Session;
-  readonly #item: KeyValue;
-  readonly #idempotencyKey: IdempotencyKey;
-
-  private constructor(session: Session, item: KeyValue, idempotencyKey: IdempotencyKey) {
-    this.#session = session;
-    this.#item = item;
-    this.#idempotencyKey = idempotencyKey;
-  }
-
-  /** Resolves to undefined if another consumer claimed the item first. */
-  static async hold(
-    session: Session,
-    keys: QueueKeys,
-    item: KeyValue,
-  ): Promise<ClaimedItem | undefined> {
-    const idempotencyKey = new IdempotencyKey(session, keys.claimKey(item.key));
-    const scope = new CallScope(undefined, session.signal);
-    const isClaimed = await idempotencyKey.applyOnce({ compare: [unchangedGuard(item)] }, scope);
-    return isClaimed ? new ClaimedItem(session, item, idempotencyKey) : undefined;
-  }
-
-  /** Runs `work` and then removes the item. If `work` fails, the item is released to other consumers. */
-  async finish(work: Work): Promise<void> {
-    const removal = { compare: [unchangedGuard(this.#item)], success: [deleteOp(this.#item.key)] };
-    const claim = this.#idempotencyKey.toHeldKey();
-    try {
-      await work(this.#item, claim.signal);
-      if (!claim.isHeld) throw EtcdError.from(EtcdErrors.sessionExpired);
-      await withSessionScope(this.#session, {}, (scope) =>
-        retryTransient(scope, (options) => this.#session.client.kv.txn(removal, options)),
-      );
-    } finally {
-      claim.release();
-      this.#idempotencyKey.release();
-    }
-  }
-}
-
-/**
- * Runs `work` in a scope with the caller's timeout and signal that also aborts when the session expires. Throws
- * `sessionExpired` in that case.
- */
-async function withSessionScope<Result>(
-  session: Session,
-  { timeoutMs, signal }: WaitOptions,
-  work: (scope: CallScope) => Promise<Result>,
-): Promise<Result> {
-  const scope = new CallScope(timeoutMs, signal, session.signal);
-  try {
-    scope.throwIfDone();
-    return await work(scope);
-  } catch (error) {
-    if (!session.isAlive) throw EtcdError.from(EtcdErrors.sessionExpired, { cause: error });
-    throw error;
-  }
-}
-
-/** A condition that holds while the key has been neither deleted nor modified since it was read. */
-function unchangedGuard({ key, modRevision }: KeyValue): Compare {
-  return compare(key, "modRevision", "=", modRevision);
 }
 
 /** The key for a new item, with the conditions and extra operations of its transaction. */
@@ -280,7 +215,9 @@ async function nextPrioritySlot(
     limit: 1,
     keysOnly: true,
   };
-  const { kvs, header } = await retryTransient(scope, (options) => client.kv.range(last, options));
+  const { kvs, header } = await retryThroughOutage(scope, (options) =>
+    client.kv.range(last, options),
+  );
   const number = /^\d+/.exec(toText(kvs[0]?.key.subarray(prefix.length)))?.[0];
   const counter = keys.counterKey(priority);
   return {

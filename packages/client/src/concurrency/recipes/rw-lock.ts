@@ -24,4 +24,9 @@ export class RwLock {
     this.read = new QueueLock(session, reader);
     this.write = new QueueLock(session, writer);
   }
+
+  /** Releases both locks. Waits only a few seconds for the cluster, and never rejects. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all([this.read[Symbol.asyncDispose](), this.write[Symbol.asyncDispose]()]);
+  }
 }

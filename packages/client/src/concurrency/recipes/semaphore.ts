@@ -8,7 +8,7 @@ import type { Session } from "../session.ts";
  * with a limit of 1 and a Mutex of the same name exclude each other.
  *
  * The session is the holder: use one session for each permit, or `withSemaphore`. The permit is released when its
- * session expires: watch `session.signal`, and add `isOwner()` to transactions that must not be applied after that.
+ * session expires: watch `signal`, and add `isOwner()` to transactions that must not be applied after that.
  *
  * The limit is not stored: each session waits until fewer than its own `limit` sessions are ahead of it. A new limit
  * therefore takes effect once every session uses it.

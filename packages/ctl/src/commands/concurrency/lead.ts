@@ -5,7 +5,6 @@ import { fromBytes, toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import type { ProgramFailure } from "../../io/run-program.ts";
 import { trapSignals } from "../../io/signals.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { isStillHeld, leaseTimingFromFlags, LOST, runWhileHeld } from "./held-lease.ts";
@@ -25,7 +24,7 @@ function leaderTask(
   context: CommandContext,
   program: readonly string[],
   interruption: AbortSignal,
-): LeaderWork<ProgramFailure | typeof LOST | undefined> {
+): LeaderWork<void> {
   const { flags, io } = context;
   return async (held, election) => {
     const env = leaderEnv(context, election);
@@ -35,7 +34,8 @@ function leaderTask(
       throw new CtlError(ExitCode.error, "lost leadership before the program finished");
     }
     if (outcome === LOST && flags.bool("again")) io.err(`${LOST_MESSAGE}; campaigning again\n`);
-    return outcome;
+    if (outcome === LOST) throw new CtlError(ExitCode.error, LOST_MESSAGE);
+    if (outcome !== undefined) throw new CtlError(outcome.exitCode, outcome.message);
   };
 }
 
@@ -54,18 +54,12 @@ export const lead: Command = async (context) => {
   const interruption = trapSignals();
   const { signal } = interruption;
   try {
-    const outcome = await client.withLeadership(
-      toBytes(name),
-      leaderTask(context, program, signal),
-      {
-        value: toBytes(flags.changed("value") ? flags.string("value") : hostname()),
-        ...timing,
-        requeue: again,
-        signal,
-      },
-    );
-    if (outcome === LOST) throw new CtlError(ExitCode.error, LOST_MESSAGE);
-    if (outcome !== undefined) throw new CtlError(outcome.exitCode, outcome.message);
+    await client.withLeadership(toBytes(name), leaderTask(context, program, signal), {
+      value: toBytes(flags.changed("value") ? flags.string("value") : hostname()),
+      ...timing,
+      requeue: again,
+      signal,
+    });
     return undefined;
   } catch (error) {
     // Interrupting a candidate that is still waiting is not an error.

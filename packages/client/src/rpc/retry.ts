@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { type ErrorClass, isTransient } from "@kvorum/proto";
-import { WatchCompactedError } from "../rpc/watcher.ts";
+import { Backoff, classifyError, type ErrorClass, isTransient } from "@kvorum/proto";
 import { CallScope } from "../transport/call-scope.ts";
 import type { WriteOptions } from "../transport/options.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
 
 export const RETRY_DELAY_MS = 100;
+const OVERLOAD_DELAY_MS_MAX = 2000;
 
 export interface RetryLimits {
   /** A failure after this long is final. Default: no limit. */
@@ -21,21 +21,31 @@ export async function retryTransient<Result>(
 ): Promise<Result> {
   const signal = limits instanceof CallScope ? undefined : limits.signal;
   const scope = limits instanceof CallScope ? limits : new CallScope(limits.timeoutMs, signal);
+  const backoff = new Backoff(RETRY_DELAY_MS, OVERLOAD_DELAY_MS_MAX);
   for (;;) {
     signal?.throwIfAborted();
+    let delayMs = RETRY_DELAY_MS;
     try {
-      return await call(repeatableOptions(scope));
-    } catch (error) {
+      return await call({ ...repeatableOptions(scope), signal });
+    } catch (thrown) {
+      const error = toEtcdError(thrown);
       const isOver = scope.isExpired || (scope === limits && scope.isAborted);
-      if (isOver || !isTransient(toEtcdError(error), ...also)) throw error;
+      if (isOver || !isTransient(error, ...also)) throw thrown;
+      if (classifyError(error) === "overloaded") delayMs = backoff.nextMs();
     }
-    await (signal ? sleep(RETRY_DELAY_MS, undefined, { signal }) : scope.sleep(RETRY_DELAY_MS));
+    await (signal ? sleep(delayMs, undefined, { signal }) : scope.sleep(delayMs));
   }
 }
 
-/** Rethrows a watch error unless it is a compaction, after which the caller reads again. */
-export function throwUnlessTransient(thrown: unknown): void {
-  if (!(thrown instanceof WatchCompactedError)) throw toEtcdError(thrown);
+/** An outage can look like a misconfiguration, as when a name stops resolving while its pods restart. */
+export const OUTAGE_ERRORS: readonly ErrorClass[] = ["overloaded", "misconfigured"];
+
+/** Retries an idempotent call until the scope is done. It is for callers that have reached the cluster before. */
+export function retryThroughOutage<Result>(
+  scope: CallScope,
+  call: (options: WriteOptions) => Promise<Result>,
+): Promise<Result> {
+  return retryTransient(scope, call, ...OUTAGE_ERRORS);
 }
 
 /** Options for an idempotent write within `scope`. */
