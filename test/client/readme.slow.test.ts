@@ -10,12 +10,14 @@ const OUTPUTS: Readonly<Record<string, string>> = {
   "Keys and values": "wash\n2 [ 'jobs/1', 'jobs/2' ]\n",
   Transactions: "mine\n1\n",
   Watches: "seen/1 a\n",
+  "Live cache": "red\nsettings/color red -> blue\n",
   History:
     "past/1 by 127.0.0.1\npast/1 by 127.0.0.1\n1 keys; the history reaches back to revision 0\n",
   "Sessions, locks, elections": "host-a\n",
   "Queues, barriers, read-write locks": "Dear Ada\nDear Bob\n",
   "Leader election, groups, semaphores":
     "leads\nno longer leads\n[ 'host-a 10.0.0.1:8080', 'worker-0000000001 ' ] 2 0\n",
+  "Loss, fencing and cleanup": "true\n",
   Namespaces: "1\n",
   "Password login": "",
 };
