@@ -1,8 +1,10 @@
-/** Bundles the package's library entry points. `programs.ts` bundles the executables. */
+/** Bundles the package's ES modules. `programs.ts` bundles the executables, and `libraries.ts` the entry points. */
 import { writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { build as bundle, type BuildOptions, type Metafile } from "esbuild";
+import { build as bundle, type BuildOptions, type Metafile, type Plugin } from "esbuild";
 import { writeLineTable } from "./line-tables.ts";
+import * as realTimers from "./real-timers.ts";
+import { requireMatches } from "./require-matches.ts";
 
 /** Native libraries are installed rather than bundled. ink imports its devtools only in development mode. */
 const EXTERNAL = [
@@ -49,7 +51,23 @@ export const WITH_SOURCE_MAP = {
 const REQUIRE =
   'import{createRequire as __createRequire}from"node:module";const require=__createRequire(import.meta.url);';
 
-/** Bundles the daemon's worker threads, the library, and rarely used parts of the CLI. */
+export const REAL_TIMERS = join(import.meta.dirname, "real-timers.ts");
+
+/** The server loads on first use, when the timers may be fake. It takes the ones that the entry point has captured. */
+const sharedTimers: Plugin = {
+  name: "shared-timers",
+  setup(build) {
+    const lines = Object.keys(realTimers).map((name) => {
+      const local = name.replace(".", "_");
+      return `const ${local} = timers["${name}"]; export { ${local} as "${name}" };`;
+    });
+    const contents = `import timers from "./real-timers.cjs"; ${lines.join("")}`;
+    build.onLoad({ filter: /real-timers\.ts$/ }, () => ({ contents }));
+    build.onResolve({ filter: /real-timers\.cjs$/ }, ({ path }) => ({ path, external: true }));
+  },
+};
+
+/** Bundles the daemon's worker threads, the embedded server, and rarely used parts of the CLI. */
 export async function buildModules(root: string, target: string): Promise<string[]> {
   const { metafile, outputFiles } = await bundle({
     ...commonOptions(root),
@@ -57,13 +75,14 @@ export async function buildModules(root: string, target: string): Promise<string
     format: "esm",
     splitting: true,
     banner: { js: REQUIRE },
+    inject: [REAL_TIMERS],
+    plugins: [requireMatches(sharedTimers)],
     entryPoints: {
       "snapshot-thread": "packages/server/src/snapshot-file/snapshot-thread.ts",
       "age-thread": "packages/server/src/backup/format/age-thread.ts",
       "audit-thread": "packages/server/src/audit/audit-thread.ts",
       "sha256-thread": "packages/server/src/env/sha256-thread.ts",
-      index: "packages/server/src/embed/index.ts",
-      client: "packages/client/src/index.ts",
+      embed: "packages/server/src/embed/index.ts",
       offline: "packages/server/src/offline/index.ts",
       "ink-renderer": "packages/ctl/src/ui/terminal/ink-renderer.tsx",
       "grammar-completions": "packages/ctl/src/completion/grammar-completions.ts",
@@ -80,19 +99,14 @@ export async function buildModules(root: string, target: string): Promise<string
   return listInputs(metafile);
 }
 
-/** Bundles the standalone client. Its only dependency is installed separately. */
-export async function buildClient(root: string, target: string): Promise<void> {
-  await bundle({
-    ...commonOptions(root),
-    external: ["@grpc/grpc-js"],
-    format: "esm",
-    splitting: true,
-    // Not minified, because applications bundle and debug the code themselves.
-    minify: false,
-    entryPoints: { index: "packages/client/src/index.ts" },
-    outdir: target,
-  });
-}
+export const grpcClientOnly: Plugin = {
+  name: "grpc-client-only",
+  setup(build) {
+    build.onResolve({ filter: /\/grpc-js-library\.ts$/ }, () => ({
+      path: join(import.meta.dirname, "grpc-js-client.ts"),
+    }));
+  },
+};
 
 export function listInputs(metafile: Metafile): string[] {
   return Object.values(metafile.outputs).flatMap((output) =>

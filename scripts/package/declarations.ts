@@ -2,14 +2,30 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
 
+export const CLIENT_TYPES = "client/dist/index.d.ts";
+
 const SPECIFIER = /((?:from|import)\s*\(?\s*")([^"]+)(")/g;
 const WORKSPACE_PACKAGE = /^@kvorum\/([a-z]+)$/;
+
+/**
+ * Writes the declarations of the entry point `name` to `target`. As with the code, the ES module re-exports the
+ * CommonJS one, so that each class has one type.
+ */
+export function writeDeclarations(root: string, entry: string, target: string, name: string): void {
+  copyDeclarations(join(root, "packages"), entry, join(target, "types"));
+  writeFileSync(join(target, "types/package.json"), '{ "type": "commonjs" }\n');
+  const path = entry.replace("/dist/", "/").replace(/\.d\.ts$/, ".js");
+  // TypeScript 6 and later load Node's types only on request.
+  const reference = entry === CLIENT_TYPES ? 'types="node"' : 'lib="esnext.disposable"';
+  const text = `/// <reference ${reference} />\nexport * from "./types/${path}";\n`;
+  for (const suffix of [".d.ts", ".d.cts"]) writeFileSync(join(target, name + suffix), text);
+}
 
 /**
  * Copies `entry`, a path relative to `packages`, and all workspace files that it imports. For example,
  * `client/dist/watcher.d.ts` is copied to `client/watcher.d.ts` under `target`.
  */
-export function copyDeclarations(packages: string, entry: string, target: string): void {
+function copyDeclarations(packages: string, entry: string, target: string): void {
   const destinationOf = (file: string): string =>
     join(target, relativeSpecifier(packages, file).replace("/dist/", "/"));
   const pending = [join(packages, entry)];

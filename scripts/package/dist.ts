@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { copyDeclarations } from "./declarations.ts";
+import { CLIENT_TYPES, writeDeclarations } from "./declarations.ts";
 import { thirdPartyNotices } from "./notices.ts";
 import { buildPrograms } from "./programs.ts";
 
@@ -8,8 +8,7 @@ import { buildPrograms } from "./programs.ts";
 export async function buildDist(root: string, target: string): Promise<void> {
   mkdirSync(target, { recursive: true });
   const inputs = await buildPrograms(root, target);
-  for (const entry of ["server/dist/embed/index.d.ts", "client/dist/index.d.ts"]) {
-    copyDeclarations(join(root, "packages"), entry, join(target, "types"));
-  }
+  writeDeclarations(root, "server/dist/embed/index.d.ts", target, "index");
+  writeDeclarations(root, CLIENT_TYPES, target, "client");
   writeFileSync(join(target, "THIRD-PARTY-NOTICES.txt"), thirdPartyNotices(root, new Set(inputs)));
 }

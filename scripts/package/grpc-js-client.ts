@@ -1,6 +1,6 @@
 /**
- * Replaces the client's `grpc-js-library.ts` in kvorumctl's bundle. The index of grpc-js would also load the server, and
- * load balancers that only a service config can select. The client disables service configs.
+ * Replaces the client's `grpc-js-library.ts` in the bundles of kvorumctl and the client. The index of grpc-js would also
+ * load the server, and load balancers that only a service config can select. The client disables service configs.
  */
 import { ChannelCredentials } from "@grpc/grpc-js/build/src/channel-credentials.js";
 // grpc-js has an import cycle, which its index enters at this module.

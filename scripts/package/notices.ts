@@ -37,7 +37,8 @@ export function thirdPartyNotices(root: string, inputs: ReadonlySet<string>): st
   const sections = [...packagesByLicense].map(
     ([text, packages]) => `${[...packages].sort().join("\n")}\n\n${text}`,
   );
-  sections.push(KUBERNETES_NOTICE);
+  if ([...inputs].some((path) => path.endsWith("/schema-table.ts")))
+    sections.push(KUBERNETES_NOTICE);
   const rule = `\n${"-".repeat(80)}\n\n`;
   return `Kvorum bundles code from the following libraries.\n${rule}${sections.sort().join(rule)}`;
 }

@@ -9,6 +9,7 @@ import { build as bundle, type BuildOptions, type Plugin } from "esbuild";
 import {
   buildModules,
   commonOptions,
+  grpcClientOnly,
   listInputs,
   QUIET_AWS_SDK,
   WITH_SOURCE_MAP,
@@ -16,6 +17,7 @@ import {
 import { deferLibraryWork } from "./defer-library-work.ts";
 import { lazyCodecs } from "./lazy-codecs.ts";
 import { lazyImports } from "./lazy-imports.ts";
+import { buildClient, buildEmbedding } from "./libraries.ts";
 import { writeLineTable } from "./line-tables.ts";
 import { linkChunks } from "./link-chunks.ts";
 import { narrowIndexes } from "./narrow-indexes.ts";
@@ -66,9 +68,17 @@ function scriptOptions(root: string, define: Record<string, string> | undefined)
   } satisfies BuildOptions;
 }
 
-/** Bundles everything that the launchers load. Resolves to the source files. */
+/** Bundles everything that the launchers load, and the libraries. Resolves to the source files. */
 export async function buildPrograms(root: string, target: string): Promise<string[]> {
-  const builds = [buildCodeCache, buildTuner, buildModules, buildDaemon, buildCli];
+  const builds = [
+    buildCodeCache,
+    buildTuner,
+    buildModules,
+    buildEmbedding,
+    buildClient,
+    buildDaemon,
+    buildCli,
+  ];
   return (await Promise.all(builds.map((build) => build(root, target)))).flat();
 }
 
@@ -174,15 +184,6 @@ export async function buildCli(root: string, target: string): Promise<string[]> 
   );
   return listInputs(split.metafile);
 }
-
-const grpcClientOnly: Plugin = {
-  name: "grpc-client-only",
-  setup(build) {
-    build.onResolve({ filter: /\/grpc-js-library\.ts$/ }, () => ({
-      path: join(import.meta.dirname, "grpc-js-client.ts"),
-    }));
-  },
-};
 
 /** V8 validates cached code only by source length, so the last line holds a content hash that keys the cache. */
 function writeProgram(file: string, text: string): void {

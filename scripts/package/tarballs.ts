@@ -2,11 +2,13 @@
 import { execFile } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, posix } from "node:path";
 import { promisify } from "node:util";
-import { buildClient } from "./bundles.ts";
-import { copyDeclarations } from "./declarations.ts";
+import { CLIENT_TYPES, writeDeclarations } from "./declarations.ts";
 import { buildDist } from "./dist.ts";
+import { buildClient } from "./libraries.ts";
+import { thirdPartyNotices } from "./notices.ts";
+import { repositoryFields, withAbsoluteLinks } from "./repository.ts";
 
 const root = join(import.meta.dirname, "../..");
 const WORKSPACE_FIELDS = ["private", "scripts", "workspaces", "packageManager", "devDependencies"];
@@ -27,13 +29,27 @@ interface Contents {
   readonly build: (target: string) => Promise<void>;
 }
 
-async function pack({ directory, fields, build }: Contents, destination: string): Promise<string> {
+async function pack(
+  { directory, fields, build }: Contents,
+  destination: string,
+  repository: string | undefined,
+): Promise<string> {
   const target = mkdtempSync(join(tmpdir(), "kvorum-package-"));
   try {
     await build(target);
-    const manifest = { ...readManifest(directory), ...fields };
+    const manifest: Manifest = {
+      ...readManifest(directory),
+      ...fields,
+      ...(repository !== undefined && repositoryFields(repository, directory)),
+      publishConfig: { access: "public" },
+    };
     writeFileSync(join(target, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);
-    cpSync(join(root, directory, "README.md"), join(target, "README.md"));
+    const readme = readFileSync(join(root, directory, "README.md"), "utf8");
+    const path = posix.join(`v${String(manifest["version"])}`, directory, "README.md");
+    writeFileSync(
+      join(target, "README.md"),
+      repository === undefined ? readme : withAbsoluteLinks(readme, repository, path),
+    );
     cpSync(join(root, "LICENSE"), join(target, "LICENSE"));
     const args = ["pack", "--loglevel=error", "--pack-destination", destination];
     const { stdout } = await promisify(execFile)("npm", args, { cwd: target });
@@ -44,26 +60,36 @@ async function pack({ directory, fields, build }: Contents, destination: string)
 }
 
 /** Writes the tarball of `kvorum` to the directory `destination`, and resolves to its path. */
-export function packServer(destination: string): Promise<string> {
+export function packServer(destination: string, repository?: string): Promise<string> {
   const build = async (target: string): Promise<void> => {
     cpSync(join(root, "bin"), join(target, "bin"), { recursive: true });
     await buildDist(root, join(target, "dist"));
   };
-  return pack({ directory: "", build }, destination);
+  return pack({ directory: "", build }, destination, repository);
 }
 
 /** Writes the tarball of `@kvorum/client` to the directory `destination`, and resolves to its path. */
-export function packClient(destination: string): Promise<string> {
+export function packClient(destination: string, repository?: string): Promise<string> {
   const { version, engines } = readManifest("");
   const fields = {
     version,
     engines,
-    exports: { ".": { types: "./types/client/index.d.ts", default: "./index.js" } },
-    dependencies: { "@grpc/grpc-js": "1.14.7" },
+    main: "./index.cjs",
+    types: "./index.d.cts",
+    exports: {
+      ".": {
+        require: { types: "./index.d.cts", default: "./index.cjs" },
+        default: { types: "./index.d.ts", default: "./index.js" },
+      },
+      "./package.json": "./package.json",
+    },
+    // The declarations need Node's, of whichever release the application uses.
+    dependencies: { "@types/node": "*" },
   };
   const build = async (target: string): Promise<void> => {
-    await buildClient(root, target);
-    copyDeclarations(join(root, "packages"), "client/dist/index.d.ts", join(target, "types"));
+    const inputs = new Set(await buildClient(root, target, "index"));
+    writeFileSync(join(target, "THIRD-PARTY-NOTICES.txt"), thirdPartyNotices(root, inputs));
+    writeDeclarations(root, CLIENT_TYPES, target, "index");
   };
-  return pack({ directory: "packages/client", fields, build }, destination);
+  return pack({ directory: "packages/client", fields, build }, destination, repository);
 }

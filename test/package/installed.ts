@@ -169,7 +169,9 @@ export async function checkRocksdb(dir: string): Promise<void> {
   const start = async () => (await mustRun("node", ["rocksdb.mjs"], { cwd: dir })).stdout;
   const packages = /^the rocksdb .* "npm install -g (.*)".*\n$/.exec(await start())?.[1];
   if (packages !== undefined) {
-    await mustRun("npm", ["install", ...packages.split(" ")], { cwd: dir });
+    await mustRun("npm", ["install", "--prefer-offline", "--no-audit", ...packages.split(" ")], {
+      cwd: dir,
+    });
   }
   assert.equal(await start(), "started\n");
 }

@@ -1,5 +1,6 @@
 /** An application's project: a new directory in which npm has installed the tarballs. */
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { writeFile } from "../../scripts/archive/files.ts";
 import { packClient, packServer } from "../../scripts/package/tarballs.ts";
@@ -10,6 +11,7 @@ const root = join(import.meta.dirname, "../..");
 const TIMEOUT_MS = 280_000;
 const PACKERS = { kvorum: packServer, "@kvorum/client": packClient };
 export type PackageName = keyof typeof PACKERS;
+export const PACKAGES = Object.keys(PACKERS) as PackageName[];
 
 /** The repository's compiler, for `project.node`. */
 export const TSC = join(root, "node_modules/typescript/bin/tsc");
@@ -19,6 +21,10 @@ const tarballs: Partial<Record<PackageName, Promise<string>>> = {};
 /** Packs a package once per process. */
 export function getTarball(name: PackageName): Promise<string> {
   return (tarballs[name] ??= PACKERS[name](makeTempDir("tarball")));
+}
+
+export function readFixture(name: string): string {
+  return readFileSync(join(import.meta.dirname, "fixtures", `${name}.mjs`), "utf8");
 }
 
 export class Project {

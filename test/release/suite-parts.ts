@@ -23,7 +23,7 @@ const FAILOVER_MATRIX = "test/failover/matrix.long.test.ts";
 const ETCD_FAILOVER_MATRIX = "test/failover/etcd.long.test.ts";
 const BACKUP_MODEL = "test/backup/model.long.test.ts";
 /** These test the files that a release publishes, so they always run. */
-const ARTIFACT_SUITES = /^test\/package\/(archive|system-package)\./;
+const ARTIFACT_SUITES = /^test\/package\/(archive|publish|system-package)\./;
 /** These run on RocksDB in addition to the suites that CI repeats on it. */
 const FAULT_SUITES =
   /^test\/(failover\/(?!etcd|matrix)|linearizability\/|soak\/soak\.|e2e\/(failover|leader-step-down|paused-member|split-brain)\.)/;

@@ -39,7 +39,9 @@ export class EtcdError extends Error {
 
   /** Recognizes an error by its message alone, as etcd's Go client does, because a proxy may have changed the code. */
   is(status: EtcdStatus): boolean {
-    return (this.status ?? BY_MESSAGE.get(this.message)) === status;
+    const own = this.status ?? BY_MESSAGE.get(this.message);
+    // The argument may come from another copy of the library.
+    return own?.message === status.message && own.code === status.code;
   }
 
   /** Formats the error as Go prints it: "rpc error: code = NotFound desc = …". */

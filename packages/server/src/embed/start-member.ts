@@ -44,7 +44,12 @@ export interface RunningMember {
   readonly ended: Promise<Error | undefined>;
   /** Stops the member, and removes its data directory if it is temporary. Idempotent. */
   stop(): Promise<void>;
+  /** Calls `stop`, for `await using`. */
+  [Symbol.asyncDispose](): Promise<void>;
 }
+
+/** The members of a cluster. `await using` stops all of them. */
+export type RunningCluster = readonly RunningMember[] & AsyncDisposable;
 
 /** The ports and the directory of a member that is not running yet. */
 interface MemberPlan {
@@ -67,9 +72,8 @@ export async function startMember(options: MemberOptions = {}): Promise<RunningM
 }
 
 /** Starts a cluster of the given members and resolves once all of them are serving. */
-export async function startCluster(
-  members: readonly MemberOptions[],
-): Promise<readonly RunningMember[]> {
+export async function startCluster(members: readonly MemberOptions[]): Promise<RunningCluster> {
+  requireNode();
   const ports = await findFreePorts(members.length * 2);
   const host = await findLoopbackAddress();
   const plans: MemberPlan[] = [];
@@ -92,18 +96,37 @@ export async function startCluster(
   const initialCluster = plans
     .map((plan) => `${plan.name}=${loopbackUrl(plan, plan.peerPort)}`)
     .join(",");
-  const starts = plans.map((plan) => start(plan, initialCluster));
+  // After one failure, the others could wait for a quorum forever.
+  const failure = createDeferred<Error>();
+  const starts = plans.map((plan) => start(plan, initialCluster, failure.promise));
+  for (const started of starts) started.catch(failure.resolve);
   const results = await Promise.allSettled(starts);
   const failed = results.find((result) => result.status === "rejected");
   const running = results.flatMap((result) =>
     result.status === "fulfilled" ? [result.value] : [],
   );
-  if (failed === undefined) return running;
-  await Promise.all(running.map((member) => member.stop()));
+  const stopAll = async (): Promise<void> => {
+    await Promise.all(running.map((member) => member.stop()));
+  };
+  if (failed === undefined) return Object.assign(running, { [Symbol.asyncDispose]: stopAll });
+  await stopAll();
   throw failed.reason;
 }
 
-async function start(plan: MemberPlan, initialCluster: string): Promise<RunningMember> {
+/** The server uses parts of V8 and Node.js that other runtimes lack. */
+function requireNode(): void {
+  const runtime = ["Bun", "Deno"].find((name) => name.toLowerCase() in process.versions);
+  if (runtime === undefined) return;
+  throw new Error(
+    `an embedded member needs Node.js, but this is ${runtime}: run this program with node, or start "npx kvorum dev" and connect to it`,
+  );
+}
+
+async function start(
+  plan: MemberPlan,
+  initialCluster: string,
+  otherFailure: Promise<Error>,
+): Promise<RunningMember> {
   const { name, dataDir, isTemporary, options } = plan;
   const ended = createDeferred<Error | undefined>();
   let runner: MemberRunner | undefined;
@@ -123,12 +146,17 @@ async function start(plan: MemberPlan, initialCluster: string): Promise<RunningM
       writeLog: (line) => options.onLog?.(line),
     });
     runner = new MemberRunner({ config, input, env, onStopped: ended.resolve });
-    await Promise.race([runner.start(), ended.promise.then(failStart)]);
+    await Promise.race([
+      runner.start(),
+      ended.promise.then(failStart),
+      otherFailure.then(failStart),
+    ]);
   } catch (error) {
     await stop();
     throw error;
   }
   let stopping: Promise<void> | undefined;
+  const stopOnce = (): Promise<void> => (stopping ??= stop());
   return {
     name,
     endpoint: joinHostPort(plan.host, plan.clientPort),
@@ -136,7 +164,8 @@ async function start(plan: MemberPlan, initialCluster: string): Promise<RunningM
     peerUrl: loopbackUrl(plan, plan.peerPort),
     dataDir,
     ended: ended.promise,
-    stop: () => (stopping ??= stop()),
+    stop: stopOnce,
+    [Symbol.asyncDispose]: stopOnce,
   };
 }
 
