@@ -184,7 +184,7 @@ test("packages import only the public entry points of lower layers", () => {
     proto: /^$/,
     client: /^@kvorum\/proto$/,
     server:
-      /^@kvorum\/(proto|proto\/disk|proto\/go|proto\/text|proto\/time|proto\/version|client)$/,
+      /^@kvorum\/(proto|proto\/disk|proto\/go|proto\/realm|proto\/text|proto\/time|proto\/version|client)$/,
     ctl: /^@kvorum\/(proto|proto\/disk|proto\/go|proto\/text|proto\/time|proto\/version|client|server\/offline)$/,
   };
   const violations: string[] = [];

@@ -1,4 +1,5 @@
-import { isError } from "@kvorum/proto";
+// The audit thread imports this module, and needs none of the messages in the package's index.
+import { isError } from "@kvorum/proto/realm";
 
 /** The `code` of a system error (`ENOENT`, `EIO`, …); `undefined` for anything else. */
 export function errorCode(error: unknown): string | undefined {
