@@ -1,5 +1,6 @@
 /** Uses both tarballs with the usual tools of an application. ecosystem.long.test.ts has the other configurations. */
 import assert from "node:assert/strict";
+import { createRequire } from "node:module";
 import { join } from "node:path";
 import { test } from "node:test";
 import { build } from "esbuild";
@@ -9,10 +10,16 @@ import { checkApplication } from "./application.ts";
 import { getTarball, PACKAGES, Project, readFixture, TSC } from "./project.ts";
 import { checkJest, checkVitest, JEST, TEST_RUNNERS, writeTests } from "./test-runners.ts";
 
+const { devDependencies } = createRequire(import.meta.url)("../../package.json") as {
+  devDependencies: Record<string, string>;
+};
 const project = await Project.create(PACKAGES, [
   ...TEST_RUNNERS,
   "@arethetypeswrong/cli@0.18.5",
-  "@opentelemetry/api@1.9.1",
+  // An example imports these.
+  ...Object.entries(devDependencies)
+    .filter(([name]) => name.startsWith("@opentelemetry/"))
+    .map((entry) => entry.join("@")),
   "publint@0.3.25",
 ]);
 writeTests(project, ["leveldb"]);
