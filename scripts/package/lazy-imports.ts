@@ -10,7 +10,14 @@ const LAZY_IMPORTS: readonly (readonly [importer: RegExp, ...specifiers: RegExp[
   [/client.src.namespace\.ts$/, /concurrency\/(?!session)/],
   [/client.src.concurrency.session\.ts$/, /^\./],
   [/client.src.rpc.keyspace-client\.ts$/, /watcher/, /txn-builder/],
-  [/client.src.failover.invoker\.ts$/, /resuming-stream/],
+  [
+    /client.src.failover.invoker\.ts$/,
+    /resuming-stream/,
+    /call-trace/,
+    /certificate-store/,
+    /connection-renewer/,
+  ],
+  [/client.src.transport.channel\.ts$/, /tls-credentials/],
   [/ctl.src.commands.cluster.member\.ts$/, /^\.(?!\.\/shared\/arguments)/],
 ];
 const NAMED_IMPORTS = /^import \{([^}]*)\} from "([^"]*)";/gm;

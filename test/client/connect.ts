@@ -3,7 +3,7 @@ import { allKeys, type Client, type ClientOptions, createClient } from "@kvorum/
 import { Cluster, type ClusterOptions } from "../harness/cluster.ts";
 
 /** A test context, or `{ after }` from node:test to clean up at the end of the file. */
-interface Scope {
+export interface Scope {
   readonly after: (release: () => Promise<void> | void) => void;
 }
 

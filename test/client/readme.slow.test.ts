@@ -19,8 +19,27 @@ const OUTPUTS: Readonly<Record<string, string>> = {
     "leads\nno longer leads\n[ 'host-a 10.0.0.1:8080', 'worker-0000000001 ' ] 2 0\n",
   "Loss, fencing and cleanup": "true\n",
   Namespaces: "1\n",
+  "Users and roles": "[ 'web' ] false\n",
   "Password login": "",
+  "Types and other RPCs": "true false other\n",
+  Diagnostics: "",
 };
+
+/** Registers OpenTelemetry's SDK, and prints each span with the name of its parent. */
+const TRACING_SDK = `
+  import * as api from "@opentelemetry/api";
+  import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
+  import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
+  const exporter = new InMemorySpanExporter();
+  api.context.setGlobalContextManager(new AsyncLocalStorageContextManager());
+  api.trace.setGlobalTracerProvider(new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }));
+  process.on("exit", () => {
+    const all = exporter.getFinishedSpans();
+    for (const { name, parentSpanContext, status, attributes } of all) {
+      const parent = all.find((each) => each.spanContext().spanId === parentSpanContext?.spanId);
+      console.log([name, parent?.name, attributes["kvorum.outcome"], status.message].join());
+    }
+  });`;
 
 describe("README examples", () => {
   let cluster: Cluster;
@@ -33,6 +52,23 @@ describe("README examples", () => {
     assert.deepEqual(
       examples.map(({ title }) => title),
       Object.keys(OUTPUTS),
+    );
+  });
+
+  test("the tracing example gives OpenTelemetry's SDK a child span for each call", async () => {
+    const { code } = examples.find(({ title }) => title === "Diagnostics")!;
+    const program = `${TRACING_SDK}${code}await client.kv.put({}).catch(() => {});`;
+    const { stdout, stderr } = await runExample(
+      program.replace("127.0.0.1:2379", cluster.member(0).endpoint),
+    );
+    assert.deepEqual(
+      stdout.trim().split("\n"),
+      [
+        "etcdserverpb.KV/Put,checkout,ok,",
+        "checkout,,,",
+        "etcdserverpb.KV/Put,,failed,etcdserver: key is not provided",
+      ],
+      stderr,
     );
   });
 

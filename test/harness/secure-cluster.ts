@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { IssuedFiles } from "../../packages/server/src/tls/testing/test-ca.ts";
+import type { IssuedFiles, TestCa } from "../../packages/server/src/tls/testing/test-ca.ts";
 import { waitForPromotion } from "../e2e/invitation-helpers.ts";
 import { makeTempDir } from "./cleanup.ts";
 import { Cluster, type ClusterOptions } from "./cluster.ts";
@@ -14,6 +14,7 @@ export interface SecureCluster {
   readonly ctl: Ctl;
   /** The directory that holds all certificates and keys. */
   readonly secretsDir: string;
+  readonly ca: TestCa;
   readonly caFile: string;
   /** Issues a client certificate for a user. */
   readonly issue: (user: string) => IssuedFiles;
@@ -41,6 +42,7 @@ export async function createSecureCluster(options: ClusterOptions): Promise<Secu
   return {
     cluster,
     secretsDir,
+    ca,
     caFile,
     issue: (commonName) => ca.issueFiles(secretsDir, `user-${commonName}`, { commonName }),
     ctl: certificates.rootCtl(`https://${cluster.member(0).endpoint}`, ["--dial-timeout=25s"]),

@@ -7,6 +7,7 @@ import { BackupClient } from "./rpc/backup-client.ts";
 import { MaintenanceClient } from "./rpc/maintenance-client.ts";
 import { TrafficClient } from "./rpc/traffic-client.ts";
 import { Invoker } from "./failover/invoker.ts";
+import { checkOptions } from "./transport/check-options.ts";
 import type { CallOptions, ClientLog, RetryPolicy, TransportOptions } from "./transport/options.ts";
 import { toEtcdError } from "./transport/to-etcd-error.ts";
 
@@ -42,6 +43,7 @@ export class Client extends Namespace {
   #isSyncing = false;
 
   constructor(options: ClientOptions) {
+    checkOptions(options);
     const invoker = new Invoker(options);
     super(invoker, new Uint8Array());
     this.#invoker = invoker;

@@ -75,6 +75,12 @@ export { StmConflictError, type StmOptions, type StmResult } from "./concurrency
 export type { Isolation, StmTransaction } from "./concurrency/stm-transaction.ts";
 export type { WaitOptions } from "./concurrency/wait.ts";
 export type { LockOptions, LockWork } from "./concurrency/with-session.ts";
+export type {
+  AttemptMessage,
+  CallMessage,
+  CertificatesMessage,
+  ConnectionMessage,
+} from "./diagnostics/channels.ts";
 export {
   type CallDetails,
   CallError,
@@ -90,7 +96,7 @@ export { type Namespace, Session } from "./namespace.ts";
 export { type Endpoint, parseEndpoint } from "./net/endpoint.ts";
 export { type Environment, type Proxy, proxyFor } from "./net/proxy.ts";
 export { lookUpService, type ServiceAddress, type SrvResolver } from "./net/look-up-service.ts";
-export { type TlsOptions, verifyHost } from "./net/verify-host.ts";
+export { type TlsCertificates, type TlsOptions, verifyHost } from "./net/verify-host.ts";
 export * from "./protocol.ts";
 export type { Access, AuthClient } from "./rpc/auth-client.ts";
 export type { DisposableGenerator } from "./rpc/cancelable.ts";

@@ -86,6 +86,20 @@ export class EndpointSlot {
     this.#closeSpare();
   }
 
+  /** Opens a further connection, which the caller must close or pass to `replace`. */
+  openSuccessor(): EndpointHealth {
+    return this.#track(this.#options.pool.open(this.#current.connection.endpoint.text), true);
+  }
+
+  /** Replaces a connection that has no fault, so its calls finish on it. Streams move, as from a removed endpoint. */
+  replace(successor: EndpointHealth): void {
+    this.endSearch();
+    successor.usedAt = this.#current.usedAt;
+    this.#current = successor;
+    this.#options.pool.replace(successor.connection);
+    this.#options.onChange();
+  }
+
   #track(connection: Connection, isSpare = false): EndpointHealth {
     return new EndpointHealth(connection, {
       ...this.#options,

@@ -18,7 +18,10 @@ import {
   type ResponseHeader,
   takesWriteId,
 } from "@kvorum/proto";
+import { isTracing } from "../diagnostics/channels.ts";
 import { CallScope } from "../transport/call-scope.ts";
+import { CallTrace } from "../transport/call-trace.ts";
+import { CertificateStore } from "../transport/certificate-store.ts";
 import type {
   CallOptions,
   EndpointCheck,
@@ -27,6 +30,7 @@ import type {
   WriteOptions,
 } from "../transport/options.ts";
 import { readStream } from "../transport/read-stream.ts";
+import { ConnectionRenewer } from "./connection-renewer.ts";
 import { type Invoke, LeaderCheck } from "./leader-check.ts";
 import { ResumingStream, type StreamHandler } from "./resuming-stream.ts";
 import { RetryingCall, type Send } from "./retrying-call.ts";
@@ -48,7 +52,13 @@ export class Invoker {
   constructor(options: TransportOptions) {
     this.#options = options;
     const expectsWrites = (): boolean => this.#writes !== undefined;
-    this.#router = new Router({ ...options, expectsWrites }, this.#closed.signal);
+    const { tls, log } = options;
+    const closed = this.#closed.signal;
+    let renewer: ConnectionRenewer | undefined;
+    const onChange = (): void =>
+      (renewer ??= new ConnectionRenewer(this.#router, certificates!)).start();
+    const certificates = tls ? new CertificateStore(tls, { closed, log, onChange }) : undefined;
+    this.#router = new Router({ ...options, expectsWrites, certificates }, closed);
     if (options.failFast === true) {
       const invoke: Invoke = (method, request, callOptions) =>
         this.#unary(method, request, "nonRepeatable", callOptions);
@@ -169,14 +179,21 @@ export class Invoker {
           { scope, renewalMs, onHeaders: headers?.onResponse },
         ),
     });
-    return call.run(this.scope(options, this.commandTimeoutMs));
+    return this.#run(call, path, options);
+  }
+
+  #run<Result>(call: RetryingCall<Result>, path: string, options: CallOptions): Promise<Result> {
+    const scope = this.scope(options, this.commandTimeoutMs);
+    if (!isTracing()) return call.run(scope);
+    const trace = new CallTrace(path, "unary");
+    return trace.unary(() => call.run(scope, trace));
   }
 
   /** Runs an exchange that changes nothing, with the retries of a unary read. @internal */
   read<Result>(path: string, options: WriteOptions, send: Send<Result>): Promise<Result> {
     const isRepeatable = options.retry !== "nonRepeatable";
     const spec = { path, isWrite: false, isRepeatable, isOpenEnded: false, options, send };
-    return new RetryingCall(this.#router, spec).run(this.scope(options, this.commandTimeoutMs));
+    return this.#run(new RetryingCall(this.#router, spec), path, options);
   }
 
   /**
@@ -192,6 +209,8 @@ export class Invoker {
   ): AsyncGenerator<Response, void, void> {
     const { message, check } = this.#applyGuard(method, request);
     const { path } = method;
+    const scope = this.scope(options);
+    const trace = isTracing() ? new CallTrace(path, "stream") : undefined;
     const call = new RetryingCall(this.#router, {
       path,
       isWrite: isMutation(path, message as object),
@@ -200,26 +219,29 @@ export class Invoker {
       request: message as object,
       options,
       check,
-      send: async (connection, metadata, scope) => {
+      send: async (connection, metadata, attemptScope) => {
         const stream = connection.serverStream(
           method,
           message,
           { ...metadata, extra: headers?.request },
-          scope,
+          attemptScope,
         );
         if (headers !== undefined) stream.on("metadata", headers.onResponse);
-        const iterator = readStream(stream, scope);
+        const iterator = readStream(stream, attemptScope);
         return { iterator, first: await iterator.next() };
       },
     });
-    const { iterator, first } = await call.run(this.scope(options));
-    try {
-      for (let next = first; next.done !== true; next = await iterator.next()) {
-        yield next.value;
+    async function* read(): AsyncGenerator<Response, void, void> {
+      const { iterator, first } = await call.run(scope, trace);
+      try {
+        for (let next = first; next.done !== true; next = await iterator.next()) {
+          yield next.value;
+        }
+      } finally {
+        await iterator.return();
       }
-    } finally {
-      await iterator.return();
     }
+    yield* trace?.stream(read(), scope) ?? read();
   }
 
   /** @internal */

@@ -9,8 +9,10 @@ import {
   type MethodDefinition,
   type ResponseHeader,
 } from "@kvorum/proto";
+import { isTracing } from "../diagnostics/channels.ts";
 import { CallError } from "../diagnostics/errors.ts";
 import type { CallScope } from "../transport/call-scope.ts";
+import { CallTrace } from "../transport/call-trace.ts";
 import type { Connection } from "../transport/connection.ts";
 import type { CallOptions } from "../transport/options.ts";
 import { readStream } from "../transport/read-stream.ts";
@@ -75,12 +77,20 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
   }
 
   /** Yields the responses until the scope is aborted. Throws an error that reopening would not resolve. */
-  async *responses(scope: CallScope): AsyncGenerator<Response, void, void> {
+  responses(scope: CallScope): AsyncGenerator<Response, void, void> {
+    if (!isTracing()) return this.#resume(scope);
+    const trace = new CallTrace(this.#method.path, "stream");
+    return trace.stream(this.#resume(scope, trace), scope);
+  }
+
+  async *#resume(scope: CallScope, trace?: CallTrace): AsyncGenerator<Response, void, void> {
     const backoff = new Backoff(REOPEN_INITIAL_MS, REOPEN_MS_MAX);
     while (!scope.isAborted) {
       let route: Route | undefined;
+      let endAttempt: ((error: EtcdError) => void) | undefined;
       try {
         route = await this.#route(scope);
+        endAttempt = trace?.startAttempt(route.connection.endpoint.text);
         for await (const response of this.#read(route, scope)) {
           backoff.reset();
           yield response;
@@ -89,6 +99,7 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
         if (scope.isAborted) return;
         const error = toEtcdError(thrown);
         this.#failure = error;
+        endAttempt?.(error);
         if (!this.#canResume(route, error)) {
           throw isEndpointFailure(error) ? this.explain(error) : error;
         }

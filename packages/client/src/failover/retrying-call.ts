@@ -19,6 +19,7 @@ import {
 } from "@kvorum/proto";
 import { CallError, type EndpointFault } from "../diagnostics/errors.ts";
 import { type CallScope, Canceler } from "../transport/call-scope.ts";
+import type { CallTrace } from "../transport/call-trace.ts";
 import type { Connection, RequestMetadata } from "../transport/connection.ts";
 import type { EndpointCheck, WriteOptions } from "../transport/options.ts";
 import { isRecorded, toEtcdError } from "../transport/to-etcd-error.ts";
@@ -84,6 +85,7 @@ export class RetryingCall<Result> {
   readonly #faults = new Map<string, EndpointFault>();
   /** One for the first series of attempts and one for each hedge. Only the last series retries. */
   #series: Canceler[] = [];
+  #trace: CallTrace | undefined;
   #failedAt: number | undefined;
   #attempts = 0;
   #hedges = 0;
@@ -107,7 +109,8 @@ export class RetryingCall<Result> {
       });
   }
 
-  async run(scope: CallScope): Promise<Result> {
+  async run(scope: CallScope, trace?: CallTrace): Promise<Result> {
+    this.#trace = trace;
     try {
       const { isWrite, options } = this.#spec;
       const canHedge = (this.#isRepeatable || !isWrite) && options.endpoint === undefined;
@@ -310,7 +313,8 @@ export class RetryingCall<Result> {
       const { hasLeader } = isOpenEnded ? options : metadata;
       // A spread that adds a property is slow enough to show in a profile.
       const { token, canFailOver, clusterId } = metadata;
-      result = await send(connection, { token, hasLeader, canFailOver, clusterId, write }, scope);
+      const sent = send(connection, { token, hasLeader, canFailOver, clusterId, write }, scope);
+      result = await (this.#trace?.attempt(connection.endpoint.text, sent) ?? sent);
     } finally {
       this.#busy.delete(connection);
       untrack?.();

@@ -139,6 +139,16 @@ export class Router {
     return !this.endpoints.isForeign(health);
   }
 
+  /** Closes the matching connections that only calls with `endpoint` use, once these have ended. */
+  drainUnlisted(matches: (connection: Connection) => boolean): void {
+    for (const connection of this.#pool.connections.filter(matches)) {
+      const isListed = this.endpoints.slots.some(
+        ({ current }) => current.connection === connection,
+      );
+      if (!isListed) this.#pool.remove(connection.endpoint.text);
+    }
+  }
+
   close(): void {
     this.#pool.close();
   }

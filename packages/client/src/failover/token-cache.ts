@@ -1,3 +1,4 @@
+import { EtcdError, GrpcCode } from "@kvorum/proto";
 import type { CallScope } from "../transport/call-scope.ts";
 
 export type TokenSource = (endpoint: string | undefined) => Promise<string | undefined>;
@@ -8,6 +9,15 @@ export interface Token {
 }
 
 export const NO_TOKEN: Token = { value: undefined };
+
+/** grpc-js would quote an invalid token in its error, and so in logs and traces. */
+function checkToken(token: string | undefined): string | undefined {
+  if (!/[^ -~]/.test(token ?? "")) return token;
+  throw new EtcdError(
+    GrpcCode.Unknown,
+    "the auth token contains a line break or another invalid character",
+  );
+}
 
 /** The auth token that all calls and streams of a client share. Concurrent rejections cause one login. */
 export class TokenCache {
@@ -31,7 +41,9 @@ export class TokenCache {
   async logIn(scope: CallScope): Promise<Token> {
     // The source may make calls, so it starts only after the assignment.
     this.#login ??= Promise.resolve()
-      .then(async () => (this.#current = { value: await this.#source?.(this.#rejectedBy) }))
+      .then(
+        async () => (this.#current = { value: checkToken(await this.#source?.(this.#rejectedBy)) }),
+      )
       .finally(() => {
         this.#login = undefined;
         this.#rejectedBy = undefined;

@@ -7,11 +7,25 @@ import { isIP } from "node:net";
 import { checkServerIdentity, type PeerCertificate } from "node:tls";
 
 /** Certificates and keys are PEM-encoded. */
-export interface TlsOptions {
+export interface TlsCertificates {
   /** The CA bundle. Default: the CAs that Node trusts. */
-  readonly ca?: Buffer | undefined;
-  readonly cert?: Buffer | undefined;
-  readonly key?: Buffer | undefined;
+  readonly ca?: string | Buffer | undefined;
+  readonly cert?: string | Buffer | undefined;
+  readonly key?: string | Buffer | undefined;
+}
+
+export interface TlsOptions extends TlsCertificates {
+  /** A file to use instead of `ca`. The client follows changes of this file, `certFile` and `keyFile`. */
+  readonly caFile?: string | undefined;
+  readonly certFile?: string | undefined;
+  readonly keyFile?: string | undefined;
+  /**
+   * Returns the current certificates. It is called before the first connection, periodically, and on reconnects. Each
+   * change replaces the connections, so it should not issue a certificate on every call. An omitted field keeps its value.
+   */
+  readonly getCertificates?: (() => TlsCertificates | Promise<TlsCertificates>) | undefined;
+  /** The interval between reloads. Default: 1 s, or 10 s with `getCertificates`. */
+  readonly reloadIntervalMs?: number | undefined;
   /** Skips verification of the server's certificate. */
   readonly insecureSkipVerify?: boolean | undefined;
   /** The name to verify the server's certificate against, instead of the endpoint's host. */

@@ -3,18 +3,18 @@
  * connection, which may lead to another server than the one that the caller has checked.
  */
 import { isIP, type Socket } from "node:net";
-import { type ConnectionOptions, createSecureContext } from "node:tls";
 import type { ChannelCredentials, ChannelOptions, Client } from "@grpc/grpc-js";
 import { CLUSTER_ID_METADATA, GrpcCode, LOG_POSITION_METADATA } from "@kvorum/proto";
+import { channels, type ConnectionMessage } from "../diagnostics/channels.ts";
 import { parseAddress, type Endpoint } from "../net/endpoint.ts";
 import { proxyFor } from "../net/proxy.ts";
-import { type TlsOptions, verifyHost } from "../net/verify-host.ts";
 import { EarlyQuery, findSession } from "./early-query.ts";
 import type { GrpcJs } from "./grpc-js.ts";
 import { LogPosition } from "./log-position.ts";
 import type { TransportOptions } from "./options.ts";
 import { rotateTarget, type Rotation } from "./rotating-resolver.ts";
 import { SocketRefs } from "./socket-refs.ts";
+import { tlsCredentials } from "./tls-credentials.ts";
 
 export const API_VERSION = "3.7";
 
@@ -24,6 +24,8 @@ const KEEPALIVE_TIMEOUT_MS = 10_000;
 const SEND_BYTES_MAX = 2 * 1024 * 1024;
 const RECONNECT_INITIAL_MS = 50;
 const RECONNECT_MS_MAX = 1000;
+
+let lastId = 0;
 
 interface Handshake {
   readonly startedAt: number;
@@ -48,6 +50,8 @@ export class Channel {
   nextKeepaliveMs: number | undefined;
   readonly #options: TransportOptions;
   readonly #authority: string;
+  readonly #id = ++lastId;
+  readonly #endpoint: string;
   #query: EarlyQuery | undefined;
   readonly #grpc: GrpcJs;
   /** Sockets in their TLS or HTTP/2 handshake, which grpc-js leaves open when it closes a channel. */
@@ -60,8 +64,9 @@ export class Channel {
   constructor(grpc: GrpcJs, endpoint: Endpoint, options: DialOptions, onChange: () => void) {
     this.#grpc = grpc;
     this.#options = options;
+    this.#endpoint = endpoint.text;
     const credentials = endpoint.isSecure
-      ? tlsCredentials(grpc, options.tls ?? {})
+      ? tlsCredentials(grpc, options, this.position)
       : grpc.credentials.createInsecure();
     onSocket(credentials, (socket) => this.#addSocket(socket));
     const route = resolveRoute(grpc, endpoint, options.rotation);
@@ -111,8 +116,14 @@ export class Channel {
   close(): void {
     if (!this.isReady) for (const socket of this.#handshaking.keys()) socket.destroy();
     this.#query?.cancel();
+    const wasOpen = this.#readyAt !== undefined && !this.#isClosed;
     this.#isClosed = true;
     this.client.close();
+    if (wasOpen) this.#publish("closed");
+  }
+
+  #publish(state: ConnectionMessage["state"]): void {
+    channels.connection.publish({ id: this.#id, endpoint: this.#endpoint, state });
   }
 
   #addSocket(socket: Socket): (secured: Socket) => void {
@@ -140,6 +151,7 @@ export class Channel {
 
   #onReady(): void {
     this.#readyAt = performance.now();
+    this.#publish("connected");
     const sockets = [...this.#handshaking.keys()];
     // grpc-js leaves the socket to a frozen address open when another address of the name responds.
     this.#socket = sockets.find(({ bytesRead }) => bytesRead > 0) ?? this.#socket;
@@ -184,7 +196,8 @@ export class Channel {
         this.#isClosed = true;
         // grpc-js is in the middle of a state change, whose remaining steps would reopen a closed channel.
         setImmediate(() => this.close());
-      }
+        this.#publish("lost");
+      } else if (this.hasFailed) this.#publish("failed");
       onChange();
       if (!this.#isClosed) this.#watchState(onChange);
     });
@@ -242,39 +255,6 @@ function resolveRoute(grpc: GrpcJs, endpoint: Endpoint, rotation: Rotation | und
       "grpc.default_authority": target.slice("dns:".length),
       ...(credentials !== "" && { "grpc.http_connect_creds": credentials }),
     },
-  };
-}
-
-function tlsCredentials(grpc: GrpcJs, tls: TlsOptions): ChannelCredentials {
-  const { ca = null, key = null, cert = null } = tls;
-  const verify =
-    tls.insecureSkipVerify === true
-      ? { rejectUnauthorized: false }
-      : { checkServerIdentity: verifyHost };
-  // Go trusts an intermediate CA without its root, and an invitation pins one. Node.js needs this option for that.
-  const options = { ca: tls.ca, key: tls.key, cert: tls.cert, allowPartialTrustChain: true };
-  // `createSsl` finds the default CAs, and rejects half of a key pair.
-  const credentials =
-    ca === null || (key === null) !== (cert === null)
-      ? grpc.credentials.createSsl(ca, key, cert, verify)
-      : grpc.credentials.createFromSecureContext(createSecureContext(options), verify);
-  omitAddressFromSni(credentials);
-  return credentials;
-}
-
-/**
- * grpc-js always sends the host as the TLS server name (SNI). RFC 6066 forbids IP addresses there, and Node.js 26
- * throws on them. Without a server name, the certificate is still verified against the address.
- */
-function omitAddressFromSni(credentials: ChannelCredentials): void {
-  const createConnector = credentials._createSecureConnector.bind(credentials);
-  credentials._createSecureConnector = (...args) => {
-    const connector = createConnector(...args);
-    const { connectionOptions: options } = connector as { connectionOptions?: ConnectionOptions };
-    if (options?.servername !== undefined && isIP(options.servername) !== 0) {
-      options.servername = "";
-    }
-    return connector;
   };
 }
 

@@ -49,6 +49,10 @@ export class ConnectionPool {
     return connection;
   }
 
+  get connections(): Connection[] {
+    return [...this.#connections.values()];
+  }
+
   /** Returns a further connection, which the caller must close or pass to `replace`. */
   open(text: string, rotation?: Rotation): Connection {
     const endpoint = parseEndpoint(text, this.#options.tls !== undefined);

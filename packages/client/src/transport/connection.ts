@@ -336,7 +336,12 @@ export class Connection {
 
   async #probe(): Promise<EndpointFailure | undefined> {
     const { probeEndpoint } = await import("../diagnostics/probe-endpoint.ts");
-    const failure = await probeEndpoint(this.endpoint, this.#options.tls);
+    const { tls, certificates } = this.#options;
+    const text = this.endpoint.isSecure ? certificates?.failure : undefined;
+    const failure =
+      text === undefined
+        ? await probeEndpoint(this.endpoint, { ...tls, ...certificates?.current })
+        : toFailure(this.endpoint, { reason: "other", text, isTransient: true });
     if (failure !== undefined && failure.text !== this.#loggedFailure) {
       this.#loggedFailure = failure.text;
       const fields = { target: this.endpoint.text, error: failure.text };

@@ -2,6 +2,7 @@ import type { MemberListResponse } from "@kvorum/proto";
 import type { NoLeaderError, UnreachableError } from "../diagnostics/errors.ts";
 import type { TlsOptions } from "../net/verify-host.ts";
 import type { CallScope } from "./call-scope.ts";
+import type { CertificateStore } from "./certificate-store.ts";
 
 export type Balancing = "roundRobin" | "pinned" | "ordered";
 
@@ -79,6 +80,8 @@ export interface TransportOptions {
   /** The HTTP/2 flow control window, which limits a stream's bytes per round trip and its unread bytes. Default: 4 MiB. */
   readonly receiveWindowBytes?: number | undefined;
   readonly log?: ClientLog | undefined;
+  /** Set if `tls` is. @internal */
+  readonly certificates?: CertificateStore | undefined;
   /** Reports whether a new connection should query the log position at once. @internal */
   readonly expectsWrites?: (() => boolean) | undefined;
   /**

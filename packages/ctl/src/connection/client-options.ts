@@ -4,6 +4,7 @@ import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
+import type { LoadedTls } from "./read-tls-options.ts";
 import type { Login } from "./token-source.ts";
 
 /** Rejects empty file names. Runs before any other check. */
@@ -20,13 +21,21 @@ export function isTlsEnabled(flags: FlagValues): boolean {
   return hasFiles || !flags.bool("insecure-transport") || flags.bool("insecure-skip-tls-verify");
 }
 
-export async function tlsOptions(flags: FlagValues): Promise<TlsOptions | undefined> {
+export async function tlsOptions(flags: FlagValues): Promise<LoadedTls | undefined> {
   if (!isTlsEnabled(flags)) return undefined;
   const options = await (await import("./read-tls-options.ts")).readTlsOptions(flags);
   // SRV records can be forged, so server certificates must be valid for the discovery domain unless
   // --insecure-discovery is set.
   const domain = flags.bool("insecure-discovery") ? "" : flags.string("discovery-srv");
   return domain === "" ? options : { ...options, serverName: domain };
+}
+
+/** A command such as `watch` or `lock` may run for longer than its certificate is valid. */
+async function renewableTlsOptions(flags: FlagValues): Promise<TlsOptions | undefined> {
+  const options = await tlsOptions(flags);
+  if (options === undefined) return undefined;
+  const { rereadTlsFiles } = await import("./read-tls-options.ts");
+  return { ...options, getCertificates: () => rereadTlsFiles(flags) };
 }
 
 /** Reads the credentials and creates their token source. Prompts for the password if only a user is given. */
@@ -79,7 +88,7 @@ export async function clientOptions(
     endpoints: await resolveEndpoints(flags, io),
     // With a random start, successive commands could write to different clusters.
     balancing: "ordered",
-    tls: await tlsOptions(flags),
+    tls: await renewableTlsOptions(flags),
     keepaliveTimeMs: flags.number("keepalive-time") / MILLISECOND,
     keepaliveTimeoutMs: flags.number("keepalive-timeout") / MILLISECOND,
     maxSendBytes: flags.number("max-request-bytes") || undefined,

@@ -3,11 +3,13 @@ import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { pemToUtf8 } from "@kvorum/proto/text";
-import type { TlsOptions } from "@kvorum/client";
+import type { TlsCertificates, TlsOptions } from "@kvorum/client";
 import { CtlError, Explanation } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import { formatOpenError } from "../io/os-error.ts";
+
+export type LoadedTls = TlsOptions & Readonly<Record<keyof TlsCertificates, Buffer | undefined>>;
 
 interface TlsFile {
   readonly path: string;
@@ -98,8 +100,21 @@ function checkCaFile(file: TlsFile): void {
   throw badFile(explainMissingCertificate(file));
 }
 
+/** Omits a pipe, and a file that has become unreadable, for which the client keeps the earlier content. */
+export function rereadTlsFiles(flags: FlagValues): TlsCertificates {
+  const [ca, cert, key] = ["cacert", "cert", "key"].map((name) => {
+    const path = flags.string(name);
+    try {
+      return path !== "" && statSync(path).isFile() ? pemToUtf8(readFileSync(path)) : undefined;
+    } catch {
+      return undefined;
+    }
+  });
+  return { ca, cert, key };
+}
+
 /** Reads the TLS files. A missing or invalid file is reported as a bad argument. */
-export async function readTlsOptions(flags: FlagValues): Promise<TlsOptions> {
+export async function readTlsOptions(flags: FlagValues): Promise<LoadedTls> {
   const [cert, key, cacert] = [flags.string("cert"), flags.string("key"), flags.string("cacert")];
   const insecureSkipVerify = flags.bool("insecure-skip-tls-verify");
   if ((cert === "") !== (key === "")) {

@@ -42,7 +42,7 @@ export class RotationCaller {
 
   static async open(command: CommandContext): Promise<RotationCaller> {
     const session = await command.session();
-    const tls = (await tlsOptions(session.flags)) ?? {};
+    const tls: TlsOptions = (await tlsOptions(session.flags)) ?? {};
     const context = await appliedCredentials(command);
     const usesContext =
       context?.paths.cacert === session.flags.string("cacert") &&
