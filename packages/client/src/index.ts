@@ -54,7 +54,7 @@ export type { Fence } from "./concurrency/held-key.ts";
 export { Group, type JoinOptions } from "./concurrency/group/group.ts";
 export type { GroupMember } from "./concurrency/group/group-keys.ts";
 export type { GroupChange } from "./concurrency/group/group-state.ts";
-export type { Membership } from "./concurrency/group/membership.ts";
+export type { Membership, MembershipOptions } from "./concurrency/group/membership.ts";
 export { Election } from "./concurrency/leader/election.ts";
 export { type LatchOptions, LeaderLatch } from "./concurrency/leader/leader-latch.ts";
 export type {
@@ -65,6 +65,7 @@ export type {
 export { Mutex } from "./concurrency/mutex.ts";
 export type { QueueLock } from "./concurrency/queue-lock.ts";
 export { Barrier, type HoldOptions } from "./concurrency/recipes/barrier.ts";
+export type { Work as QueueWork } from "./concurrency/recipes/claimed-item.ts";
 export { DoubleBarrier } from "./concurrency/recipes/double-barrier.ts";
 export { type AddOptions, Queue } from "./concurrency/recipes/queue.ts";
 export { RwLock } from "./concurrency/recipes/rw-lock.ts";
@@ -72,9 +73,9 @@ export { Semaphore } from "./concurrency/recipes/semaphore.ts";
 export { type RetryLimits, retryTransient } from "./rpc/retry.ts";
 export type { SessionOptions } from "./concurrency/obtain-lease.ts";
 export { StmConflictError, type StmOptions, type StmResult } from "./concurrency/stm.ts";
-export type { Isolation, StmTransaction } from "./concurrency/stm-transaction.ts";
+export type { Isolation, StmSnapshot, StmTransaction } from "./concurrency/stm-transaction.ts";
 export type { WaitOptions } from "./concurrency/wait.ts";
-export type { LockOptions, LockWork } from "./concurrency/with-session.ts";
+export type { LockOptions, LockWork, ScopedSessionOptions } from "./concurrency/with-session.ts";
 export type {
   AttemptMessage,
   CallMessage,
@@ -124,3 +125,43 @@ export type {
   TransportOptions,
   WriteOptions,
 } from "./transport/options.ts";
+// `maintenance.status` can also return `MemberDetails`, which consists of these types.
+export type {
+  BackupSetting,
+  CatchUp,
+  CertificateValidity,
+  ClientPressure,
+  ConnectionCount,
+  DivergenceDetails,
+  EarlyCompactionDetails,
+  EtcdUsage,
+  FullConnection,
+  KeyHolder,
+  ListenerDetails,
+  MemberDetails,
+  MemberFault,
+  MemberHealth,
+  MemoryDetails,
+  MemoryUsage,
+  MigrationDetails,
+  MoveDetails,
+  OldMember,
+  PeerLink,
+  PkiDetails,
+  RecordedBackupSettings,
+  RejectedMember,
+  RescueDetails,
+  RescueSummary,
+  RestoreDetails,
+  RivalMember,
+  RotationPhase,
+  RotationStatus,
+  SecurityDetails,
+  SecuritySetting,
+  ServedCertificate,
+  SharedNamesDetails,
+  TlsMode,
+  TlsModeDetails,
+  TrustedCa,
+  UnlistedPeer,
+} from "@kvorum/proto";

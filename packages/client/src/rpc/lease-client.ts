@@ -39,6 +39,7 @@ export class LeaseClient {
   /**
    * Returns the lease client for a namespace. Leases are shared, but only attached keys within the namespace
    * are listed.
+   * @internal
    */
   within(prefix: KeyPrefix): LeaseClient {
     return new LeaseClient(this.#invoker, prefix, this.#keepAlives);

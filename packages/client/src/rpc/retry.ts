@@ -14,6 +14,17 @@ export interface RetryLimits {
 }
 
 /** Retries an idempotent call through member failures, timeouts, elections and the classes of errors in `also`. */
+export function retryTransient<Result>(
+  limits: RetryLimits,
+  call: (options: WriteOptions) => Promise<Result>,
+  ...also: readonly ErrorClass[]
+): Promise<Result>;
+/** @internal */
+export function retryTransient<Result>(
+  limits: CallScope,
+  call: (options: WriteOptions) => Promise<Result>,
+  ...also: readonly ErrorClass[]
+): Promise<Result>;
 export async function retryTransient<Result>(
   limits: RetryLimits | CallScope,
   call: (options: WriteOptions) => Promise<Result>,

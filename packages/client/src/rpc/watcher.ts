@@ -86,6 +86,7 @@ export class Watcher implements AsyncIterable<WatchResponse> {
   #idleIntervals = 0;
   #isRestored = false;
 
+  /** @internal */
   constructor(invoker: Invoker, prefix: KeyPrefix, options: WatchOptions) {
     this.#invoker = invoker;
     this.#prefix = prefix;
