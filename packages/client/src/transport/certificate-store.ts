@@ -14,7 +14,6 @@ import {
 } from "../net/certificates.ts";
 import type { TlsOptions } from "../net/verify-host.ts";
 import { CallScope, TIMER_MS_MAX } from "./call-scope.ts";
-import type { ClientLog } from "./options.ts";
 
 const FILE_INTERVAL_MS = 1000;
 const CALLBACK_INTERVAL_MS = 10_000;
@@ -25,7 +24,7 @@ const RELOAD_TIMEOUT_MS = 60_000;
 
 export interface StoreOptions {
   readonly closed: AbortSignal;
-  readonly log?: ClientLog | undefined;
+  readonly log?: ((level: "warn", message: string, fields: { error: string }) => void) | undefined;
   readonly onChange: () => void;
 }
 
