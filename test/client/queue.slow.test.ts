@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { after, describe, test } from "node:test";
 import { type EtcdError, EtcdErrors, type KeyValue } from "@kvorum/proto";
 import { prefixRange, Queue, toText } from "@kvorum/client";
@@ -131,3 +132,29 @@ describe("processing an item", () => {
     await waitForOnlyItems("failing", 0);
   });
 });
+
+for (const method of ["take", "process"] as const) {
+  test(`an item is not lost if ${method} is aborted while its claim has no response`, async (t) => {
+    const space = client.namespace(`aborted ${method}:`);
+    const queue = new Queue(await space.session(), "jobs");
+    await queue.add("wash", { priority: 3 });
+    const [stop, responded] = [new AbortController(), new AbortController()];
+    const txn = space.kv.txn.bind(space.kv);
+    const delayed = t.mock.method(space.kv, "txn", async (...args: Parameters<typeof txn>) => {
+      const response = await txn(...args);
+      if (args[0].success?.[0]?.requestPut === undefined) return response;
+      delayed.mock.restore();
+      stop.abort();
+      await once(responded.signal, "abort");
+      return response;
+    });
+    const options = { signal: stop.signal };
+    await assert.rejects(
+      method === "take" ? queue.take(options) : queue.process(() => assert.fail(), options),
+      /context canceled/,
+    );
+    responded.abort();
+    const { key, value } = await queue.take();
+    assert.match(`${toText(key)} ${toText(value)}`, /^jobs\/00003\/\d+ wash$/);
+  });
+}

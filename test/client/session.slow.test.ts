@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { Event_EventType, type EtcdError, EtcdErrors } from "@kvorum/proto";
 import { Session } from "@kvorum/client";
 import { connect, sharedCluster, startCluster } from "./connect.ts";
@@ -44,6 +45,23 @@ describe("sessions", () => {
     const adoptRevoked = Session.create(client, { leaseId: first.leaseId });
     await assert.rejects(adoptRevoked, (error: EtcdError) => error.is(EtcdErrors.leaseNotFound));
   });
+
+  for (const [title, stallMs] of [
+    ["most of", 1500],
+    ["more than", 3000],
+  ] as const) {
+    test(`a session whose grant takes ${title} its TTL starts with a fresh one`, async (t) => {
+      const client = connect(t, await singleMember());
+      const grant = client.lease.grant.bind(client.lease);
+      const slowGrant = async (...args: Parameters<typeof grant>) =>
+        sleep(stallMs, await grant(...args));
+      t.mock.method(client.lease, "grant", slowGrant, { times: 1 });
+      const renewal = t.mock.method(client.lease, "keepAliveOnce");
+      const session = await client.session({ ttlSeconds: 2 });
+      assert.deepEqual([session.isAlive, renewal.mock.callCount() > 0], [true, true]);
+      await client.kv.put({ key: "here", lease: session.leaseId });
+    });
+  }
 
   test("a session survives while every member is killed in turn", async (t) => {
     const cluster = await startCluster(t, { size: 3 });

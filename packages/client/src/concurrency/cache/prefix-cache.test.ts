@@ -1,0 +1,72 @@
+/** Tests restores that leave no trace in the headers, and members that only look restored. */
+import assert from "node:assert/strict";
+import { test, type TestContext } from "node:test";
+import * as rpc from "@kvorum/proto";
+import { createClient } from "../../client.ts";
+import { ScriptedServer, toStatus } from "../../testing/scripted-server.ts";
+import type { CacheChange } from "./key-set.ts";
+
+const kv = (key: string, value: string, modRevision: number) =>
+  rpc.KeyValue.create({ key: Buffer.from(key), value: Buffer.from(value), modRevision });
+const header = (revision: number) =>
+  rpc.ResponseHeader.create({ clusterId: 7n, raftTerm: 2, revision });
+
+/** Breaks the first watch stream, and serves `after` from then on. The second stream reports `streamRevision`. */
+async function serve(t: TestContext, after: rpc.KeyValue[], streamRevision = 9) {
+  let kvs = [kv("a", "1", 3), kv("b", "2", 5)];
+  let streams = 0;
+  const server = new ScriptedServer()
+    .unary(rpc.KV.range, ({ minModRevision }) =>
+      rpc.RangeResponse.create({
+        header: header(9),
+        count: kvs.length,
+        kvs: kvs.filter(({ modRevision }) => modRevision >= minModRevision),
+      }),
+    )
+    .bidi(rpc.Watch.watch, (stream) =>
+      stream.once("data", () => {
+        stream.write(
+          rpc.WatchResponse.create({
+            header: header(++streams === 2 ? streamRevision : 9),
+            created: true,
+          }),
+        );
+        kvs = after;
+        const events = [rpc.Event.create({ kv: kv("next", "", 10) })];
+        if (streams === 1) stream.emit("error", toStatus({ code: 14, message: "connection lost" }));
+        else stream.write(rpc.WatchResponse.create({ header: header(10), events }));
+      }),
+    );
+  await server.start();
+  const client = createClient({ endpoints: [server.endpoint] });
+  t.after(() => {
+    client.close();
+    server.stop();
+  });
+  return client;
+}
+
+const CASES = {
+  "nothing has changed": [[kv("a", "1", 3), kv("b", "2", 5)], "next"],
+  "a value differs at the same revision": [[kv("a", "1", 3), kv("b", "other", 5)], "b"],
+  "an old key is missing": [[kv("b", "2", 5)], "a"],
+  "a key was written before the watch's revision": [[kv("a", "new", 7), kv("b", "2", 5)], "a"],
+} satisfies Record<string, [rpc.KeyValue[], string]>;
+
+for (const [title, [after, key]] of Object.entries(CASES)) {
+  test(`a cache that resumes its watch finds out that ${title}`, async (t) => {
+    const cache = await (await serve(t, after)).cache("");
+    const { events, isRelist } = await new Promise<CacheChange>((resolve) =>
+      cache.onChange(resolve),
+    );
+    assert.deepEqual(
+      [events.map((event) => rpc.toText(event.kv.key)), isRelist],
+      [[key], key !== "next"],
+    );
+  });
+}
+
+test("a watch that resumes on a lagging member reports no restore", async (t) => {
+  const { value } = await (await serve(t, [], 4)).watch(rpc.allKeys()).events().next();
+  assert.equal(rpc.toText(value?.kv?.key), "next");
+});
