@@ -10,6 +10,7 @@ import {
   Group,
   Mutex,
   prefixRange,
+  Queue,
   type WriteOptions,
 } from "@kvorum/client";
 import { waitFor } from "../harness/wait-for.ts";
@@ -84,6 +85,52 @@ test("a wait-queue entry that is created late is removed", async (t) => {
   await member.received[0]?.();
   const other = new Mutex(await client.session(), "late");
   await waitFor(() => other.tryLock(), "the lock to be free");
+});
+
+test("the late notice of a lost key does not delete the key that replaces it", async (t) => {
+  const { kv } = client;
+  const mutex = new Mutex(await client.session(), "replaced");
+  await mutex.lock();
+  const { signal } = mutex;
+  const [txn, range] = [kv.txn.bind(kv), kv.range.bind(kv)];
+  const enterLate = async (...args: Parameters<typeof txn>) => {
+    await kv.deleteRange({ key: mutex.key });
+    await waitFor(() => signal.aborted, "the notice");
+    return txn(...args);
+  };
+  t.mock.method(kv, "txn", enterLate, { times: 1 });
+  const relocking = mutex.lock();
+  t.mock.method(kv, "range", (...args: Parameters<typeof range>) =>
+    relocking.then(() => range(...args)),
+  );
+  // A cleanup would take two requests.
+  for (let count = 0; count < 10; count++) assert.equal(await countKeys("replaced/"), 1);
+});
+
+test("a claim that is put late does not block its item", async (t) => {
+  const slowClient = connect(t, cluster);
+  const queue = new Queue(await client.session(), "claimed");
+  await queue.add("item");
+  const slowQueue = new Queue(await slowClient.session(), "claimed");
+  const member = stall(slowClient, 2);
+  const processing = slowQueue.process(() => Promise.reject(new Error("no")));
+  await waitFor(() => member.received.length > 0, "the claim to be sent");
+  member.failOver();
+  await assert.rejects(processing, /^Error: no$/);
+  await waitFor(async () => (await countKeys("__claimed/held/")) === 0, "the release of the claim");
+  await member.resume();
+  await waitFor(() => queue.tryTake(), "the item to be free");
+});
+
+test("a barrier is held although the lease of its first attempt is revoked", async (t) => {
+  const slowClient = connect(t, cluster);
+  const member = stall(slowClient, 1);
+  const holding = new Barrier(slowClient, "revoked").hold();
+  await waitFor(() => member.received.length > 0, "the second write to be sent");
+  await client.lease.revoke((await client.kv.get("revoked"))!.lease);
+  member.failOver();
+  await holding;
+  assert.equal((await client.kv.get("revoked"))?.lease, 0n);
 });
 
 test("a delayed hold does not block a released barrier", async (t) => {

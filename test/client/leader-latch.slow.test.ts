@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { after, describe, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { type EtcdError, EtcdErrors, toText } from "@kvorum/proto";
 import {
   Election,
@@ -88,6 +89,16 @@ describe("leader latches", () => {
       requeue: true,
     });
     await assert.rejects(failing, /^Error: no$/);
+  });
+
+  test("work that resigns is rerun only if it goes on afterward", async () => {
+    let runs = 0;
+    const work: LeaderWork<number> = async (_leadership, election) => {
+      if (++runs < 5) await election.resign();
+      if (runs === 1) await sleep(10);
+      return runs;
+    };
+    assert.equal(await client.withLeadership("resigning", work, { requeue: true }), 2);
   });
 
   test("the deprecated withLead and its option `again` still requeue", async () => {

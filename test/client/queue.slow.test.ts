@@ -136,7 +136,8 @@ describe("processing an item", () => {
 for (const method of ["take", "process"] as const) {
   test(`an item is not lost if ${method} is aborted while its claim has no response`, async (t) => {
     const space = client.namespace(`aborted ${method}:`);
-    const queue = new Queue(await space.session(), "jobs");
+    const session = await space.session();
+    const queue = new Queue(session, "jobs");
     await queue.add("wash", { priority: 3 });
     const [stop, responded] = [new AbortController(), new AbortController()];
     const txn = space.kv.txn.bind(space.kv);
@@ -153,8 +154,10 @@ for (const method of ["take", "process"] as const) {
       method === "take" ? queue.take(options) : queue.process(() => assert.fail(), options),
       /context canceled/,
     );
+    const closed = method === "take" ? session.close() : undefined;
     responded.abort();
-    const { key, value } = await queue.take();
+    await closed;
+    const { key, value } = await new Queue(await space.session(), "jobs").take();
     assert.match(`${toText(key)} ${toText(value)}`, /^jobs\/00003\/\d+ wash$/);
   });
 }

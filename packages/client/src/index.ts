@@ -67,7 +67,7 @@ export type { QueueLock } from "./concurrency/queue-lock.ts";
 export { Barrier, type HoldOptions } from "./concurrency/recipes/barrier.ts";
 export type { Work as QueueWork } from "./concurrency/recipes/claimed-item.ts";
 export { DoubleBarrier } from "./concurrency/recipes/double-barrier.ts";
-export { type AddOptions, Queue } from "./concurrency/recipes/queue.ts";
+export { type AddOptions, Queue, TakeInterruptedError } from "./concurrency/recipes/queue.ts";
 export { RwLock } from "./concurrency/recipes/rw-lock.ts";
 export { Semaphore } from "./concurrency/recipes/semaphore.ts";
 export { type RetryLimits, retryTransient } from "./rpc/retry.ts";

@@ -65,7 +65,7 @@ async function observeAll(client: Client) {
     relists,
     expect: (value: string) =>
       waitFor(() => matches(value), `all observers to report ${value}`, SETTLE),
-    async close() {
+    close: async () => {
       cache.close();
       stop.abort();
       await Promise.all([members.return(), leaders[Symbol.asyncDispose]()]);

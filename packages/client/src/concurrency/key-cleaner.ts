@@ -27,6 +27,7 @@ export class KeyCleaner {
   #expectsLatePut = false;
   /** The create revision of the key while it is in use, or 0 while it is being put. */
   #usedRevision: number | undefined;
+  #attempt: object | undefined;
   #wasPut = false;
   #stop = new Canceler();
 
@@ -49,14 +50,26 @@ export class KeyCleaner {
     this.#expectsLatePut = this.#wasPut = true;
   }
 
+  /** Stops the cleanup, because the key is about to be put. `attempt` identifies the caller to `isSuperseded`. */
+  reserve(attempt: object): void {
+    this.#stop.abort();
+    this.#attempt = attempt;
+    this.#usedRevision = 0;
+  }
+
+  /** Reports whether a later attempt uses the key, so that the failure of this one must not delete it. */
+  isSuperseded(attempt: object): boolean {
+    return this.#usedRevision !== undefined && this.#attempt !== attempt;
+  }
+
   /** Finishes any pending cleanup, so that the cleanup cannot delete the key that the session is about to put. */
   async finishCleanup(scope: CallScope): Promise<void> {
-    this.#stop.abort();
-    this.#usedRevision ??= 0;
     if (this.#mayExist) await this.#remove(scope);
   }
 
   markInUse(createRevision: number): void {
+    this.#stop.abort();
+    this.#mayExist = false;
     this.#usedRevision = createRevision;
     this.#wasPut = true;
   }
@@ -69,22 +82,22 @@ export class KeyCleaner {
       const header = await this.#delete(createRevision, scope);
       if (stop.aborted) return header;
       this.#mayExist = false;
-      if (this.#expectsLatePut) this.cleanInBackground();
+      if (this.#expectsLatePut) void this.clean();
       else this.#evict(header);
       return header;
     } catch (error) {
-      if (!stop.aborted) this.cleanInBackground();
+      if (!stop.aborted) void this.clean();
       throw error;
     }
   }
 
   /**
-   * Deletes the key in the background, unless it was put again after `createRevision`. If a delayed put may arrive, keeps
-   * watching and deletes the key again, until the session requeues or expires.
+   * Deletes the key, unless it was put again after `createRevision`. If a delayed put may arrive, keeps
+   * watching and deletes the key again, until the session requeues or expires. Never rejects.
    */
-  cleanInBackground(createRevision?: number): void {
+  async clean(createRevision?: number): Promise<void> {
     if (createRevision !== undefined && !this.#isLatest(createRevision)) return;
-    void this.#cleanLoop(this.#session.scope().fork(this.#abandon()));
+    await this.#cleanLoop(this.#session.scope().fork(this.#abandon()));
   }
 
   #isLatest(createRevision: number): boolean {
@@ -144,7 +157,7 @@ export class KeyCleaner {
     cleaners.get(session)?.delete(id);
     session.sweeper.add(this.#key, header, (key) => {
       const isIdle = keyToString(key) === id && cleaners.get(session)?.has(id) !== true;
-      if (isIdle) KeyCleaner.forKey(session, key).cleanInBackground();
+      if (isIdle) void KeyCleaner.forKey(session, key).clean();
     });
   }
 }

@@ -20,14 +20,16 @@ export class Ownership {
   readonly changes: Listeners<[isHeld: boolean]> = new Listeners();
   /** Also aborts after a permanent error. */
   readonly #closed = new Canceler();
-  #session: Session | undefined;
+  /** The revocation of a lost session may be pending beside the current one. */
+  #sessions: readonly Session[] = [];
   #held: HeldKey | undefined;
   #failure: Error | undefined;
 
   constructor(client: KeyspaceClient, options: OwnershipOptions, acquire: Acquire<HeldKey>) {
-    this.done = this.#run(client, options, (session, limits) =>
-      acquire((this.#session = session), limits),
-    );
+    this.done = this.#run(client, options, (session, limits) => {
+      this.#sessions = [...this.#sessions.filter(({ isRevoked }) => !isRevoked), session];
+      return acquire(session, limits);
+    });
   }
 
   /** Undefined while the resource is not held. */
@@ -60,8 +62,12 @@ export class Ownership {
   /** With a timeout or a signal, waits for the cleanup and throws if that ends the wait. Otherwise, waits a few seconds. */
   async close({ timeoutMs, signal }: WaitOptions = {}): Promise<void> {
     const canceled = this.cancel();
-    if (timeoutMs === undefined && signal === undefined) await this.#session?.release();
-    else await this.#session?.close({ timeoutMs: timeoutMs ?? 0, signal });
+    const hasLimit = timeoutMs !== undefined || signal !== undefined;
+    await Promise.all(
+      this.#sessions.map((session) =>
+        hasLimit ? session.close({ timeoutMs: timeoutMs ?? 0, signal }) : session.release(),
+      ),
+    );
     await canceled;
   }
 

@@ -55,6 +55,8 @@ export class QueueWaiter {
   #held: HeldKey | undefined;
   /** Aborts the attempts in progress. */
   #disposed = new Canceler();
+  /** Resolves when the last attempt has succeeded, or its key is deleted. */
+  #settled: Promise<unknown> | undefined;
 
   constructor(session: Session, name: Bytes, { competitors, limit = 1 }: QueueOptions = {}) {
     this.#session = session;
@@ -86,25 +88,28 @@ export class QueueWaiter {
    * session; the next attempt waits for that deletion, for at most `cleanupMs` if that is set.
    * Throws `sessionExpired` if the session has expired.
    */
-  async attempt<Result>(
+  attempt<Result>(
     options: WaitOptions,
     work: (scope: CallScope) => Promise<Result>,
     cleanupMs = 0,
   ): Promise<Result> {
-    try {
-      return await this.#session.run(options, async (sessionScope) => {
-        const scope = sessionScope.fork(this.#disposed);
-        await this.#cleaner.finishCleanup(scope.limit(cleanupMs));
-        const result = await repeatAfterRestore(() => work(scope));
-        // The lease may have expired while the last response waited for the event loop.
-        if (!this.#session.isAlive) throw this.#session.lifetime.reason;
-        return result;
-      });
-    } catch (error) {
+    const attempt = {};
+    this.#cleaner.reserve(attempt);
+    const outcome = this.#session.run(options, async (sessionScope) => {
+      const scope = sessionScope.fork(this.#disposed);
+      await this.#cleaner.finishCleanup(scope.limit(cleanupMs));
+      const result = await repeatAfterRestore(() => work(scope));
+      // The lease may have expired while the last response waited for the event loop.
+      const { reason } = this.#session.lifetime;
+      if (reason !== undefined) throw reason;
+      return result;
+    });
+    this.#settled = outcome.catch(async () => {
+      if (this.#cleaner.isSuperseded(attempt)) return;
       this.#forget();
-      this.#cleaner.cleanInBackground();
-      throw error;
-    }
+      await this.#cleaner.clean();
+    });
+    return outcome;
   }
 
   /** Puts the key, retrying through an outage. A key that the session already has keeps its position and its value. */
@@ -187,7 +192,7 @@ export class QueueWaiter {
         createRevision,
         header,
         isAtHead: async (options) => !isExclusive || this.#isAtHead(createRevision, options),
-        onLost: () => this.#cleaner.cleanInBackground(createRevision),
+        onLost: () => void this.#cleaner.clean(createRevision),
       }));
   }
 
@@ -220,7 +225,8 @@ export class QueueWaiter {
   async dispose(): Promise<void> {
     this.#disposed.abort();
     this.#disposed = new Canceler();
-    const released = this.release({ timeoutMs: 0 });
+    this.#held?.release();
+    const released = Promise.resolve(this.#settled).then(() => this.release({ timeoutMs: 0 }));
     await this.#session
       .awaitCleanup(released, new CallScope(CLEANUP_WAIT_MS))
       .catch(() => undefined);

@@ -21,6 +21,7 @@ export class RestoreSweeper {
   /** The least recently used comes first. */
   readonly #sweeps = new Map<string, Sweep>();
   #restores = new RestoreDetector();
+  #isSuspected = false;
 
   constructor(client: KeyspaceClient, leaseId: bigint, scope: CallScope) {
     this.#client = client;
@@ -39,11 +40,17 @@ export class RestoreSweeper {
     else this.#restores.record(header, false);
   }
 
+  /** Makes the next renewal start a sweep. The headers of a restored etcd cluster may show no sign of the restore. */
+  suspectRestore(): void {
+    this.#isSuspected = true;
+  }
+
   /** Takes the header of a renewal. One that is merely late costs one needless read. */
   observe(header: ResponseHeader | undefined): void {
-    const isRestored = this.#restores.isRestored(header);
+    const isRestored = this.#isSuspected || this.#restores.isRestored(header);
+    this.#isSuspected = false;
     this.#restores = new RestoreDetector(header);
-    if (isRestored && this.#sweeps.size > 0) this.#sweep().catch(() => undefined);
+    if (isRestored && this.#sweeps.size > 0) this.#sweep().catch(() => this.suspectRestore());
   }
 
   async #sweep(): Promise<void> {

@@ -38,7 +38,10 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
   readonly lifetime: Lifetime;
   /** @internal */
   readonly sweeper: RestoreSweeper;
+  /** @internal */
+  isRevoked = false;
   readonly #listeners = new Listeners<[reason: EtcdError]>();
+  readonly #deferred = new Set<Promise<unknown>>();
   #expiresAt: number;
   #latencyMs: number;
   #isOrphaned = false;
@@ -107,12 +110,12 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
    * continues in the background. The default timeout is the client's or 10 s, whichever is longer, and at most the TTL.
    */
   async close(options: CallOptions = {}): Promise<void> {
-    await this.orphan();
     const usualMs = Math.max(this.client.commandTimeoutMs || Infinity, CLOSE_TIMEOUT_MS_MIN);
     const { timeoutMs = Math.min(usualMs, this.ttlSeconds * 1000) } = options;
+    const scope = this.client.scope({ ...options, timeoutMs });
+    await this.#stopRenewing(scope);
     try {
-      await this.#revoke(this.client.scope({ ...options, timeoutMs }), options);
-      this.#revoking ??= Promise.resolve();
+      await this.#revoke(scope, options);
     } catch (error) {
       void this.#revokeInBackground();
       throw error;
@@ -126,10 +129,9 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
 
   /** Closes the session, but waits for the revocation only briefly once `caller` is done. Never rejects. @internal */
   async release(caller: CallScope = new CallScope(undefined)): Promise<void> {
-    await this.orphan();
-    await this.awaitCleanup(this.#revokeInBackground(), caller.limit(CLEANUP_WAIT_MS)).catch(
-      () => undefined,
-    );
+    const scope = caller.limit(CLEANUP_WAIT_MS);
+    await this.#stopRenewing(scope);
+    await this.awaitCleanup(this.#revokeInBackground(), scope).catch(() => undefined);
   }
 
   /** Waits for `task` until `scope` is done, and then for a few round trips and `graceMs`. The task goes on. @internal */
@@ -168,12 +170,27 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
     }
   }
 
+  /** Makes `close` wait, within its limits, for a background task that needs the lease. Ignores its error. @internal */
+  defer(task: Promise<unknown>): void {
+    const settled: Promise<unknown> = Promise.allSettled([task]).then(() =>
+      this.#deferred.delete(settled),
+    );
+    this.#deferred.add(settled);
+  }
+
+  async #stopRenewing(scope: CallScope): Promise<void> {
+    if (this.#deferred.size > 0)
+      await scope.race(Promise.all(this.#deferred)).catch(() => undefined);
+    await this.orphan();
+  }
+
   /** Goes on past the TTL, because a new Raft leader restarts the TTL of every lease. Never rejects. */
   #revokeInBackground(): Promise<void> {
     return (this.#revoking ??= this.#revoke(this.client.scope().unref()).catch(() => undefined));
   }
 
   async #revoke(scope: CallScope, options: CallOptions = {}): Promise<void> {
+    if (this.isRevoked) return;
     const revoke = (limits: CallOptions): Promise<unknown> =>
       this.client.lease.revoke(this.leaseId, { ...options, ...limits });
     try {
@@ -183,13 +200,15 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
     } catch (error) {
       if (!toEtcdError(error).is(EtcdErrors.leaseNotFound)) throw error;
     }
+    this.isRevoked = true;
   }
 
   async #keepAlive(graceMs: number): Promise<EtcdError | undefined> {
     const options: KeepAliveOptions = {
       firstResponseTimeoutMs: this.#expiresAt - performance.now(),
       graceMs,
-      onRenewed: ({ expiresAt, latencyMs }) => {
+      onRenewed: ({ expiresAt, latencyMs, isResumed }) => {
+        if (isResumed) this.sweeper.suspectRestore();
         this.#expiresAt = expiresAt;
         this.#latencyMs = Math.min(this.#latencyMs, latencyMs);
       },

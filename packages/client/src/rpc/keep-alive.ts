@@ -38,7 +38,9 @@ export interface KeepAliveOptions {
 }
 
 /** `expiresAt` is the monotonic time at which the lease counts as lost. */
-type RenewalListener = (lease: Readonly<Pick<LeaseState, "expiresAt" | "latencyMs">>) => void;
+type RenewalListener = (
+  lease: Readonly<Pick<LeaseState, "expiresAt" | "latencyMs" | "isResumed">>,
+) => void;
 
 interface LeaseState {
   /** The TTL minus the grace period. */
@@ -52,6 +54,8 @@ interface LeaseState {
   /** How long the last response took, in active time. */
   latencyMs: number;
   isAcked: boolean;
+  /** True until the first response on a new stream has been delivered. */
+  isResumed: boolean;
   expiresAt: number;
   readonly queues: Map<ResponseQueue<LeaseKeepAliveResponse>, RenewalListener | undefined>;
 }
@@ -127,6 +131,7 @@ export class KeepAliveLoop {
         activeSentAt: 0,
         latencyMs: 0,
         isAcked: true,
+        isResumed: false,
         expiresAt: now + firstResponseTimeoutMs,
         queues: new Map(),
       };
@@ -247,6 +252,7 @@ export class KeepAliveLoop {
       onRenewed?.(lease);
       queue.push(response);
     }
+    lease.isResumed = false;
     // The response may have waited during a stall, and the next tick may follow another.
     if (performance.now() - lease.sentAt > ACTIVE_TICK_MS)
       this.#sendIfDue(response.ID, lease, performance.now());
@@ -288,6 +294,7 @@ export class KeepAliveLoop {
   #sendAll(): void {
     for (const lease of this.#leases.values()) {
       lease.nextSendAt = 0;
+      lease.isResumed = true;
       lease.isAcked = true;
     }
     this.#sendDue(performance.now());

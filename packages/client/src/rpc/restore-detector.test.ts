@@ -29,7 +29,7 @@ for (const [title, changes, elapsedMs, isRestored] of CASES) {
 }
 
 test("the term of a member that is cut off does not make the cluster's look lower", () => {
-  const detector = new RestoreDetector(BEFORE);
+  const detector = new RestoreDetector();
   detector.record({ ...BEFORE, raftTerm: BEFORE.raftTerm + 9 }, false);
   assert.equal(detector.isRestored(BEFORE), false);
 });

@@ -17,19 +17,21 @@ export class RestoreDetector {
   #clusterId = 0n;
   #revision = 0;
   #term = 0;
+  #quorumTerm = 0;
   #recordedAt = 0;
 
   constructor(position?: HistoryPosition) {
     this.record(position);
   }
 
-  /** A member that is cut off can raise its own term, so a higher one counts only if `isInQuorum`. */
+  /** A member that is cut off can raise its own term, so only one that `isInQuorum` shows the cluster's. */
   record(position: HistoryPosition | undefined, isInQuorum = true): void {
     if (position === undefined) return;
     this.#clusterId ||= position.clusterId;
     this.#revision = Math.max(this.#revision, position.revision);
-    if (isInQuorum || this.#term === 0) this.#term = position.raftTerm;
-    if (position.raftTerm === this.#term) this.#recordedAt = performance.now();
+    this.#term = Math.max(this.#term, position.raftTerm);
+    if (isInQuorum) this.#quorumTerm = position.raftTerm;
+    this.#recordedAt = performance.now();
   }
 
   /** Reports whether the header of a linearizable response is from another history. Any other may only lag. */
@@ -38,7 +40,7 @@ export class RestoreDetector {
     if (!header?.clusterId) return false;
     const { revision, raftTerm } = header;
     if (this.isOtherCluster(header) || this.isBumped(header)) return true;
-    if (revision < this.#revision || (raftTerm > 0 && raftTerm < this.#term)) return true;
+    if (revision < this.#revision || (raftTerm > 0 && raftTerm < this.#quorumTerm)) return true;
     if (this.#term === 0 || !isRestoredTerm(raftTerm)) return false;
     const electionsMax = getRestoreTerm(this.#elapsedMs) - getRestoreTerm(0);
     return raftTerm - this.#term > TERM_SLACK + electionsMax;

@@ -37,7 +37,7 @@ export async function retryTransient<Result>(
     signal?.throwIfAborted();
     let delayMs = RETRY_DELAY_MS;
     try {
-      return await call({ ...repeatableOptions(scope), signal });
+      return await call(repeatableOptions(scope));
     } catch (thrown) {
       const error = toEtcdError(thrown);
       const isOver = scope.isExpired || (scope === limits && scope.isAborted);

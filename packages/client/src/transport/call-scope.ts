@@ -181,9 +181,15 @@ export class CallScope {
   }
 
   /** Options for a call within this scope. Without a deadline, the client's default timeout applies. */
-  callOptions(): { timeoutMs: number | undefined; parent: CallScope } {
+  callOptions(): {
+    timeoutMs: number | undefined;
+    signal: AbortSignal | undefined;
+    parent: CallScope;
+  } {
     const timeoutMs = this.#expiresAt === Infinity ? undefined : Math.max(1, this.remainingMs);
-    return { timeoutMs, parent: this };
+    // The application's own calls in `retryTransient` know only `signal`.
+    const signal = this.#signals.find((each): each is AbortSignal => !(each instanceof Canceler));
+    return { timeoutMs, signal, parent: this };
   }
 
   /** Resolves after the delay, or as soon as the scope is aborted or expires. Never rejects. */

@@ -29,6 +29,8 @@ import type { WaitOptions } from "../wait.ts";
  * A leader whose session or key is lost no longer leads: watch `signal`.
  */
 export class Election {
+  /** True from the end of a leader's `resign` until the next iteration of the event loop. @internal */
+  hasJustResigned = false;
   readonly #session: Session;
   readonly #client: KeyspaceClient;
   readonly #waiter: QueueWaiter;
@@ -109,7 +111,10 @@ export class Election {
    * the key is deleted in the background, and another `resign` waits for that.
    */
   async resign(options: WaitOptions = {}): Promise<void> {
+    const wasLeader = this.#waiter.held !== undefined;
     this.#header = (await this.#waiter.release(options)) ?? this.#header;
+    this.hasJustResigned = wasLeader;
+    setImmediate(() => (this.hasJustResigned = false));
   }
 
   /** Resigns, or stops campaigning. Waits only a few seconds for the cluster, and never rejects. */

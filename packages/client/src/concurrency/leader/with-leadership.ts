@@ -15,8 +15,8 @@ export interface LeadershipOptions extends ScopedSessionOptions {
   /** The value that observers of the election read, such as the leader's address. Default: "". */
   readonly value?: Bytes | undefined;
   /**
-   * After losing leadership, campaigns again and reruns the work, until the work finishes during leadership.
-   * The timeout applies to each campaign. Default: false.
+   * After losing leadership, campaigns again and reruns the work, until the work finishes during leadership
+   * or resigns as its last step. The timeout applies to each campaign. Default: false.
    */
   readonly requeue?: boolean | undefined;
   /** @deprecated Use `requeue`. */
@@ -54,8 +54,15 @@ export async function withLeadership<Result>(
       campaign,
       requeue ? REACQUIRE_ERRORS : [],
     );
-    const lead = (): Promise<Result> => work(held.lifetime.signal, election, held.fence);
+    let endedWithResign = false;
+    const lead = async (): Promise<Result> => {
+      try {
+        return await work(held.lifetime.signal, election, held.fence);
+      } finally {
+        endedWithResign = election.hasJustResigned;
+      }
+    };
     const { result, wasHeld } = await runWhileHeld(session, held, lead, options);
-    if (wasHeld || !requeue) return result();
+    if (wasHeld || endedWithResign || !requeue) return result();
   }
 }

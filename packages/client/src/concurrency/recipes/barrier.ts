@@ -4,6 +4,7 @@ import {
   EtcdErrors,
   getOp,
   keyMissing,
+  type KeyValue,
   leaveQueue,
   putOp,
   toBytes,
@@ -44,8 +45,9 @@ export class Barrier {
     // Create the key with a temporary lease first, so that a stalled member that applies the put late cannot recreate
     // the key after the barrier is released.
     const options = { ...scope.callOptions(), ttlSeconds: TEMP_LEASE_TTL_SECONDS };
+    const ownLeases = new Set<bigint>();
     const [session, hasLease] = await acquireInSession(this.#client, options, (own, limits) =>
-      own.run(limits, (attempt) => this.#holdIn(own, lease, attempt)),
+      own.run(limits, (attempt) => this.#holdIn(own, ownLeases, lease, attempt)),
     );
     await session.release(scope);
     if (!hasLease) throw EtcdError.from(EtcdErrors.leaseNotFound);
@@ -79,25 +81,40 @@ export class Barrier {
   }
 
   /** Resolves to false if `lease` does not exist, which a new session would not resolve. */
-  async #holdIn(session: Session, lease: bigint, scope: CallScope): Promise<boolean> {
-    const createRevision = await this.#put(session, scope);
-    if (createRevision === undefined) return true;
-    const change = updateInQueue(this.key, createRevision, { lease });
+  async #holdIn(
+    session: Session,
+    ownLeases: Set<bigint>,
+    lease: bigint,
+    scope: CallScope,
+  ): Promise<boolean> {
+    ownLeases.add(session.leaseId);
+    const held = await this.#put(session, scope);
+    // The key of an earlier session is about to be deleted with its lease, so it is not another client's hold.
+    if (held === undefined || !ownLeases.has(held.lease)) return true;
+    const change = updateInQueue(this.key, held.createRevision, { lease });
     try {
-      const { succeeded } = await retryThroughOutage(scope, (options) =>
-        this.#client.kv.txn(change, options),
-      );
-      // The key is gone either because of a release, or because the temporary lease has expired.
-      if (!succeeded && !session.isAlive) throw EtcdError.from(EtcdErrors.sessionExpired);
-      return true;
+      if (
+        (await retryThroughOutage(scope, (options) => this.#client.kv.txn(change, options)))
+          .succeeded
+      )
+        return true;
     } catch (error) {
       if (toEtcdError(error).is(EtcdErrors.leaseNotFound)) return false;
       throw error;
     }
+    // The key is gone either because of a release, or with its temporary lease.
+    const { TTL } = await retryThroughOutage(scope, (options) =>
+      this.#client.lease.timeToLive({ ID: held.lease }, options),
+    );
+    if (TTL <= 0) throw EtcdError.from(EtcdErrors.sessionExpired);
+    return true;
   }
 
-  /** Resolves to the create revision of the new key, or to undefined if another client holds the barrier. */
-  async #put({ leaseId: lease }: Session, scope: CallScope): Promise<number | undefined> {
+  /** Resolves to the new key, or to the one that exists. */
+  async #put(
+    { leaseId: lease }: Session,
+    scope: CallScope,
+  ): Promise<Pick<KeyValue, "createRevision" | "lease"> | undefined> {
     const put = {
       compare: [keyMissing(this.key)],
       success: [putOp(this.key, "", { lease })],
@@ -106,9 +123,9 @@ export class Barrier {
     const { succeeded, header, responses } = await retryThroughOutage(scope, (options) =>
       this.#client.kv.txn(put, options),
     );
-    if (succeeded) return header?.revision;
-    const existing = responses[0]?.responseRange?.kvs[0];
-    return existing?.lease === lease ? existing.createRevision : undefined;
+    return succeeded
+      ? { createRevision: header?.revision ?? 0, lease }
+      : responses[0]?.responseRange?.kvs[0];
   }
 
   #callScope(timeoutMs: number | undefined, signal: AbortSignal | undefined): CallScope {

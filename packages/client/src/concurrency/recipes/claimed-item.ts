@@ -11,7 +11,7 @@ import { retryThroughOutage } from "../../rpc/retry.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
 import type { Fence } from "../held-key.ts";
 import { CLEANUP_WAIT_MS, type Session } from "../session.ts";
-import type { WaitOptions } from "../wait.ts";
+import { type WaitOptions, waitUntil } from "../wait.ts";
 import { deleteIfValue, IdempotencyKey } from "./idempotency-key.ts";
 import type { QueueKeys } from "./queue-keys.ts";
 
@@ -47,7 +47,8 @@ export class ClaimedItem {
       this.#releaseAfter(claiming);
       throw error;
     }
-    activeIds.delete(this.#claim.id);
+    if (this.#claim.wasRetried) this.#releaseAfter();
+    else activeIds.delete(this.#claim.id);
     return undefined;
   }
 
@@ -86,6 +87,19 @@ export class ClaimedItem {
       activeIds.delete(this.#claim.id);
       const header = await this.#claim.release();
       this.#session.sweeper.add(this.#keys.claimPrefix, header, sweepClaims(this.#session));
+      if (this.#claim.wasRetried) await this.#deleteLateClaims().catch(() => undefined);
+    });
+  }
+
+  /** A late attempt can put the claim again for as long as the item is unchanged. */
+  #deleteLateClaims(): Promise<void> {
+    const { client } = this.#session;
+    const { key, modRevision } = this.#item;
+    return waitUntil(client, this.#session.scope(), async (options) => {
+      const { kvs, header } = await client.kv.range({ key, keysOnly: true }, options);
+      await this.#claim.release();
+      if (kvs[0]?.modRevision !== modRevision) return { result: undefined };
+      return { after: header, watches: [{ key }, { key: this.#keys.claimKey(key) }] };
     });
   }
 }

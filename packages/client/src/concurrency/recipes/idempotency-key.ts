@@ -25,7 +25,8 @@ export class IdempotencyKey {
   readonly #key: Uint8Array;
   /** Distinguishes this transaction from others that use the same key. */
   readonly id: string = randomUUID();
-  #wasRetried = false;
+  /** True if a stalled member may still apply an attempt. */
+  wasRetried = false;
   #createRevision = 0;
   #header: ResponseHeader | undefined;
 
@@ -47,7 +48,7 @@ export class IdempotencyKey {
       success: [putOp(this.#key, this.id, { lease: this.#session.leaseId }), ...changes],
       failure: [getOp(this.#key)],
     };
-    const onOutcomeUnknown = (): void => void (this.#wasRetried = true);
+    const onOutcomeUnknown = (): void => void (this.wasRetried = true);
     const { succeeded, responses, header } = await retryThroughOutage(scope, (options) =>
       this.#session.client.kv.txn(request, { ...options, onOutcomeUnknown }),
     );
@@ -71,7 +72,7 @@ export class IdempotencyKey {
    * session expires, because a stalled member may still apply the first attempt.
    */
   discard(): void {
-    if (!this.#wasRetried) void this.release();
+    if (!this.wasRetried) void this.release();
   }
 
   /** Deletes the key even after a retry. For claim keys, whose deletion other consumers wait for. */

@@ -2,9 +2,11 @@ import {
   type Bytes,
   compare,
   deleteOp,
+  type EtcdError,
   keyMissing,
   keyRange,
   type KeyValue,
+  KV,
   prefixRange,
   putOp,
   RangeRequest_SortOrder,
@@ -12,8 +14,10 @@ import {
   type TxnRequest,
   WatchCreateRequest_FilterType,
 } from "@kvorum/proto";
+import { CallError } from "../../diagnostics/errors.ts";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
+import { toEtcdError } from "../../transport/to-etcd-error.ts";
 import { joinKey } from "../keys.ts";
 import { LocalMutex } from "../local-mutex.ts";
 import { retryThroughOutage } from "../../rpc/retry.ts";
@@ -27,6 +31,20 @@ import { PRIORITY_MAX, QueueKeys } from "./queue-keys.ts";
 export interface AddOptions extends WaitOptions {
   /** 0 to 65535; lower numbers are dequeued first. Set it for all items of a queue or for none. */
   readonly priority?: number | undefined;
+}
+
+/** The wait for the removal of `item` has ended. The item is lost if that is applied, and the session ends before it learns so. */
+export class TakeInterruptedError extends CallError {
+  readonly item: KeyValue;
+
+  constructor(error: EtcdError, item: KeyValue) {
+    super(
+      error,
+      { method: KV.txn.path, faults: [], isOutcomeUnknown: true, target: { key: item.key } },
+      error.cause,
+    );
+    this.item = item;
+  }
 }
 
 /** Tries to claim an item. Resolves to undefined if another consumer claimed it first. */
@@ -67,7 +85,8 @@ export class Queue {
 
   /**
    * Waits for an item, removes it and resolves to it. The timeout and the signal apply to the wait. A removal
-   * that is in flight gets a few more seconds to return its item. If it succeeds after that, the item is added again.
+   * that is in flight gets a few more seconds to return its item. Then the call throws a `TakeInterruptedError`, and
+   * the session adds the item again if it was removed.
    */
   take(options: WaitOptions = {}): Promise<KeyValue> {
     return this.#waitAndClaim((item, scope) => this.#remove(item, scope), options);
@@ -150,11 +169,10 @@ export class Queue {
     try {
       return (await session.awaitCleanup(removing, scope, CLEANUP_WAIT_MS)) ? item : undefined;
     } catch (error) {
+      if (!scope.isDone) throw error;
       const options = { priority: this.#keys.priorityOf(item.key), timeoutMs: 0 };
-      removing
-        .then(async (isRemoved) => isRemoved && this.add(item.value, options))
-        .catch(() => undefined);
-      throw error;
+      session.defer(removing.then(async (isRemoved) => isRemoved && this.add(item.value, options)));
+      throw new TakeInterruptedError(toEtcdError(error), item);
     }
   }
 
