@@ -6,6 +6,9 @@
  * member is assumed to be stalled or partitioned, and the stream is reopened on another member. A stall of this process
  * does not count toward that. A lease is lost when the server reports a TTL of 0, or when a full TTL has elapsed since
  * the last acknowledged request was sent.
+ *
+ * grpc-js writes one message of a stream per iteration of the event loop. While iterations are slow, each lease is
+ * therefore renewed with a call of its own.
  */
 import {
   EtcdError,
@@ -16,9 +19,11 @@ import {
 } from "@kvorum/proto";
 import { ACTIVE_TICK_MS, activeNow } from "../transport/active-time.ts";
 import type { CallScope } from "../transport/call-scope.ts";
+import type { CallOptions } from "../transport/options.ts";
 import type { Invoker } from "../failover/invoker.ts";
 import type { OpenStream, ResumingStream } from "../failover/resuming-stream.ts";
 import { cancelable, type DisposableGenerator } from "./cancelable.ts";
+import { ResponseQueue } from "./response-queue.ts";
 
 const REOPEN_MS = 500;
 /** The timeout for the first response, while the TTL is unknown. */
@@ -47,15 +52,18 @@ interface LeaseState {
   ttlMs: number;
   graceMs: number;
   nextSendAt: number;
-  /** The send time of the latest request. */
+  /** The send time of the latest request on the stream. */
   sentAt: number;
   /** The same in active time. */
   activeSentAt: number;
   /** How long the last response took, in active time. */
   latencyMs: number;
   isAcked: boolean;
+  hasOwnCall: boolean;
   /** True until the first response on a new stream has been delivered. */
   isResumed: boolean;
+  /** The send time of the latest request that has a response. */
+  renewedAt: number;
   expiresAt: number;
   readonly queues: Map<ResponseQueue<LeaseKeepAliveResponse>, RenewalListener | undefined>;
 }
@@ -66,6 +74,8 @@ export class KeepAliveLoop {
   #resuming: ResumingStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse> | undefined;
   #stream: OpenStream<LeaseKeepAliveRequest> | undefined;
   #stop: AbortController | undefined;
+  /** The active time of the last response on the stream. */
+  #respondedAt = 0;
   #tickedAt = 0;
   /** The length of the event loop's last stall, until a tick is on time again. */
   #stallMs = 0;
@@ -131,7 +141,9 @@ export class KeepAliveLoop {
         activeSentAt: 0,
         latencyMs: 0,
         isAcked: true,
+        hasOwnCall: false,
         isResumed: false,
+        renewedAt: 0,
         expiresAt: now + firstResponseTimeoutMs,
         queues: new Map(),
       };
@@ -202,7 +214,7 @@ export class KeepAliveLoop {
         },
         waitingSince: () => {
           const sentAt = this.#oldestUnacked()?.[1].activeSentAt ?? Infinity;
-          return performance.now() - (activeNow() - sentAt);
+          return performance.now() - (activeNow() - Math.max(sentAt, this.#respondedAt));
         },
       },
     );
@@ -237,24 +249,30 @@ export class KeepAliveLoop {
 
   #onResponse(response: LeaseKeepAliveResponse): void {
     const lease = this.#leases.get(response.ID);
+    this.#respondedAt = activeNow();
     if (lease === undefined) return;
+    lease.latencyMs = this.#respondedAt - lease.activeSentAt;
+    lease.isAcked = true;
+    this.#accept(lease, response, lease.sentAt);
+  }
+
+  #accept(lease: LeaseState, response: LeaseKeepAliveResponse, sentAt: number): void {
     if (response.TTL <= 0) {
       this.#fail(response.ID, EtcdError.from(EtcdErrors.leaseNotFound));
       return;
     }
     const ttlMs = response.TTL * 1000 - lease.graceMs;
     lease.ttlMs = ttlMs;
-    lease.nextSendAt = lease.sentAt + ttlMs / 3;
-    lease.expiresAt = lease.sentAt + ttlMs;
-    lease.latencyMs = activeNow() - lease.activeSentAt;
-    lease.isAcked = true;
+    lease.renewedAt = Math.max(lease.renewedAt, sentAt);
+    lease.nextSendAt = lease.renewedAt + ttlMs / 3;
+    lease.expiresAt = lease.renewedAt + ttlMs;
     for (const [queue, onRenewed] of lease.queues) {
       onRenewed?.(lease);
       queue.push(response);
     }
     lease.isResumed = false;
     // The response may have waited during a stall, and the next tick may follow another.
-    if (performance.now() - lease.sentAt > ACTIVE_TICK_MS)
+    if (performance.now() - sentAt > ACTIVE_TICK_MS)
       this.#sendIfDue(response.ID, lease, performance.now());
   }
 
@@ -283,7 +301,8 @@ export class KeepAliveLoop {
     const isUnresponsive = [...this.#leases.values()].some(
       (lease) =>
         !lease.isAcked &&
-        now - lease.activeSentAt > Math.max(lease.ttlMs / 3, 1.5 * lease.latencyMs),
+        now - Math.max(lease.activeSentAt, this.#respondedAt) >
+          Math.max(lease.ttlMs / 3, 1.5 * lease.latencyMs),
     );
     if (isUnresponsive) {
       this.#stream?.abandon();
@@ -306,65 +325,43 @@ export class KeepAliveLoop {
 
   /** A renewal is sent early if another stall would make it late. */
   #sendIfDue(ID: bigint, lease: LeaseState, now: number): void {
-    const isDue = lease.isAcked && now + this.#stallMs >= lease.nextSendAt && now < lease.expiresAt;
-    if (!isDue || this.#stream === undefined) return;
-    lease.sentAt = now;
-    lease.activeSentAt = activeNow();
-    lease.isAcked = false;
-    this.#stream.write(LeaseKeepAliveRequest.create({ ID }));
+    const stream = this.#stream;
+    const isDue = now + this.#stallMs >= lease.nextSendAt && now < lease.expiresAt;
+    if (!isDue || stream === undefined) return;
+    const isQueued = !lease.isAcked && stream.hasBacklog() && now - lease.sentAt > lease.ttlMs / 10;
+    if (isQueued || this.#stallMs > Math.max(ACTIVE_TICK_MS, lease.ttlMs / 10)) {
+      if (!lease.hasOwnCall) void this.#sendOwnCall(ID, lease, now);
+    } else if (lease.isAcked) {
+      lease.sentAt = now;
+      lease.activeSentAt = activeNow();
+      lease.isAcked = false;
+      stream.write(LeaseKeepAliveRequest.create({ ID }));
+    }
   }
+
+  /** After a failure, the lease is still due at the next tick. */
+  async #sendOwnCall(ID: bigint, lease: LeaseState, sentAt: number): Promise<void> {
+    lease.hasOwnCall = true;
+    const options = { timeoutMs: Math.ceil(lease.ttlMs), signal: this.#stop?.signal };
+    const response = await renewOnce(this.#invoker, ID, options).catch(() => undefined);
+    lease.hasOwnCall = false;
+    if (response !== undefined && this.#leases.get(ID) === lease)
+      this.#accept(lease, response, sentAt);
+  }
+}
+
+export function renewOnce(
+  invoker: Invoker,
+  ID: bigint,
+  options: CallOptions,
+): Promise<LeaseKeepAliveResponse> {
+  const method = Lease.leaseKeepAlive;
+  return invoker.read(method.path, options, (connection, metadata, scope) =>
+    connection.exchange(method, LeaseKeepAliveRequest.create({ ID }), metadata, scope),
+  );
 }
 
 export function leaseExpiredError(): EtcdError {
   const cause = new Error("no keep-alive response within the lease TTL");
   return EtcdError.from(EtcdErrors.leaseNotFound, { cause });
-}
-
-/** A single-producer, single-consumer queue. Beyond `max` items, the oldest are dropped. */
-export class ResponseQueue<T> implements AsyncIterable<T> {
-  readonly #max: number;
-  readonly #items: T[] = [];
-  #isClosed = false;
-  #error: Error | undefined;
-  #wake: (() => void) | undefined;
-
-  constructor(max: number) {
-    this.#max = max;
-  }
-
-  push(item: T): void {
-    if (this.#isClosed) return;
-    if (this.#items.length === this.#max) this.#items.shift();
-    this.#items.push(item);
-    this.#wake?.();
-  }
-
-  /** Ends iteration after the queued items. */
-  end(): void {
-    this.#isClosed = true;
-    this.#wake?.();
-  }
-
-  /** Makes iteration throw `error` after the queued items. */
-  fail(error: Error): void {
-    this.#error ??= error;
-    this.end();
-  }
-
-  async *[Symbol.asyncIterator](): AsyncGenerator<T, void, void> {
-    for (;;) {
-      const item = this.#items.shift();
-      if (item !== undefined) {
-        yield item;
-      } else if (this.#error !== undefined) {
-        throw this.#error;
-      } else if (this.#isClosed) {
-        return;
-      } else {
-        await new Promise<void>((resolve) => {
-          this.#wake = resolve;
-        });
-      }
-    }
-  }
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { ResponseQueue } from "./keep-alive.ts";
+import { ResponseQueue } from "./response-queue.ts";
 
 async function drain<T>(queue: ResponseQueue<T>): Promise<T[]> {
   const items: T[] = [];
