@@ -11,6 +11,7 @@ import { proxyFor } from "../net/proxy.ts";
 import { EarlyQuery, findSession } from "./early-query.ts";
 import type { GrpcJs } from "./grpc-js.ts";
 import { LogPosition } from "./log-position.ts";
+import { neverIndexWriteIds } from "./never-index.ts";
 import type { TransportOptions } from "./options.ts";
 import { rotateTarget, type Rotation } from "./rotating-resolver.ts";
 import { SocketRefs } from "./socket-refs.ts";
@@ -167,6 +168,7 @@ export class Channel {
       for (const { query } of handshakes) query?.cancel();
       return;
     }
+    neverIndexWriteIds(findSession(first.secured));
     this.#query = first.query;
     const query = first.query?.response.then((headers) => {
       this.lacksHealthService ||= Number(headers?.["grpc-status"]) === GrpcCode.Unimplemented;

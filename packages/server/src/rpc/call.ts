@@ -6,6 +6,7 @@ import type { Deadlines, Expiring } from "./deadlines.ts";
 import type { Http2Connection } from "./http2/connection.ts";
 import { Http2Code } from "./http2/error-codes.ts";
 import { RAPID_RESET_MS } from "./http2/limits.ts";
+import type { RequestHead } from "./http2/request-head.ts";
 import type { Http2Stream } from "./http2/stream.ts";
 import {
   decodeBinary,
@@ -36,6 +37,7 @@ export interface CallContext extends BaseCallContext {
 export interface ServerCallOptions {
   readonly stream: Http2Stream;
   readonly connection: Http2Connection;
+  readonly head: RequestHead;
   readonly request: GrpcRequest;
   readonly context: CallContext;
 }
@@ -46,6 +48,7 @@ export abstract class ServerCall extends BaseCall implements Expiring {
   protected readonly connection: Http2Connection;
   protected readonly request: GrpcRequest;
   protected readonly context: CallContext;
+  readonly #head: RequestHead;
   heapIndex: number = -1;
   #hasSentHeaders = false;
   /** The number of this call's handlers whose promises have not settled. */
@@ -60,7 +63,8 @@ export abstract class ServerCall extends BaseCall implements Expiring {
 
   constructor(counts: MethodCounts, options: ServerCallOptions) {
     super(counts);
-    this.path = options.request.head.path;
+    this.path = options.head.path;
+    this.#head = options.head;
     this.stream = options.stream;
     this.connection = options.connection;
     this.request = options.request;
@@ -89,7 +93,7 @@ export abstract class ServerCall extends BaseCall implements Expiring {
   }
 
   get(key: string): string | undefined {
-    const value = this.request.head.get(key);
+    const value = this.#head.get(key);
     if (value === undefined || !isBinary(key)) return value;
     return decodeBinary(value).toString("latin1");
   }

@@ -23,7 +23,7 @@ export interface MessageSink {
 }
 
 export class MessageReader {
-  readonly #call: ServerCallOptions;
+  readonly #call: Omit<ServerCallOptions, "head">;
   readonly #sink: MessageSink;
   #prefixBytes = 0;
   /** The flags and length parsed from the prefix so far. */
@@ -33,7 +33,7 @@ export class MessageReader {
   #bytes = 0;
   #isStopped = false;
 
-  constructor(call: ServerCallOptions, sink: MessageSink) {
+  constructor(call: Omit<ServerCallOptions, "head">, sink: MessageSink) {
     this.#call = call;
     this.#sink = sink;
   }

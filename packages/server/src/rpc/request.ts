@@ -23,7 +23,6 @@ import { timeoutErrorMessage, parseTimeoutMs } from "./timeout.ts";
 const INVALID_ARGUMENT = 3;
 
 export class GrpcRequest {
-  readonly head: RequestHead;
   readonly registration: MethodRegistration | undefined;
   /** The complete response, if the request is rejected. */
   readonly rejection: Fields | undefined;
@@ -38,7 +37,6 @@ export class GrpcRequest {
     head: RequestHead,
     outcome: { registration?: MethodRegistration; rejection?: Fields; timeoutMs?: number },
   ) {
-    this.head = head;
     this.registration = outcome.registration;
     this.rejection = outcome.rejection;
     this.timeoutMs = outcome.timeoutMs ?? Infinity;

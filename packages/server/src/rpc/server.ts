@@ -210,7 +210,7 @@ export class RpcServer {
       stream.host.reset(stream, Http2Code.REFUSED_STREAM);
       return NOOP_OWNER;
     }
-    const parts: ServerCallOptions = { stream, connection, request, context: this.#context };
+    const parts: ServerCallOptions = { stream, connection, head, request, context: this.#context };
     if (registration.kind === "unary") return new UnaryCall(registration, parts);
     const call = new StreamingCall(registration, parts);
     if (mustAbort) call.abortForStop(this.#options.stopStatus);

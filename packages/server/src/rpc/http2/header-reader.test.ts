@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { WRITE_ID_METADATA } from "@kvorum/proto";
+import fc from "fast-check";
 import { HeaderReader } from "./header-reader.ts";
 import { HpackDecoder } from "./hpack/decoder.ts";
 import { OutgoingField } from "./hpack/encoder.ts";
 import { HeaderList } from "./hpack/header-list.ts";
+import { parseRequestHead, type RequestHead } from "./request-head.ts";
 
 const POST_OVER_HTTP = Buffer.from([0x83, 0x86]);
 /** A literal without indexing, with the name of the newest dynamic entry. */
@@ -53,4 +56,46 @@ test("a field with an indexed name is valid only if that name and its own value 
     const head = read(reader, "/", Buffer.from([...NEWEST_NAME, 1, value.charCodeAt(0)]));
     assert.equal(head?.get(name), isValid ? value : undefined);
   }
+});
+
+const encodeId = (id: string): Buffer => new OutgoingField(WRITE_ID_METADATA, id).plain;
+
+test("requests that differ only in their write ID share what the server has prepared", () => {
+  const reader = new HeaderReader();
+  const readId = (id: string) =>
+    read(reader, "/", Buffer.concat([encodeId(id), new OutgoingField("a", "b").plain]))!;
+  const first = readId("1");
+  first.prepared = "prepared";
+  const second = readId("a longer one");
+  assert.equal(second.prepared, "prepared");
+  assert.equal(first.get(WRITE_ID_METADATA), "1");
+  assert.equal(second.get(WRITE_ID_METADATA), "a longer one");
+});
+
+test("the caches do not change the head of any block with write IDs", () => {
+  const ids = ["", "1", "22", "0".repeat(40), "~~~~", " 1", "\n", "~".repeat(127)];
+  const id = fc.constantFrom(...ids.map(encodeId));
+  const other = fc.constantFrom(
+    Buffer.of(0x80 + 62),
+    Buffer.from([...NEWEST_NAME, 1, 0x31]),
+    encodeId("other"),
+    new OutgoingField(WRITE_ID_METADATA, "indexed").indexing,
+    new OutgoingField("a", "indexed").indexing,
+    new OutgoingField("a", "b").plain,
+  );
+  const others = fc.array(other, { maxLength: 1 });
+  const describe = (head?: RequestHead) =>
+    head && [head.fields, head.bytes, head.get(WRITE_ID_METADATA), head.get("a")];
+  fc.assert(
+    fc.property(fc.array(fc.tuple(others, id, others), { minLength: 30 }), (requests) => {
+      const [reader, decoder] = [new HeaderReader(), new HpackDecoder(4096)];
+      for (const fields of [[new OutgoingField("a", "first").indexing], ...requests]) {
+        const block = Buffer.concat([POST_OVER_HTTP, encodePath("/"), ...fields.flat()]);
+        const list = new HeaderList();
+        decoder.decode(block, 0, block.length, list);
+        const head = reader.readRequest(block, 0, block.length);
+        assert.deepEqual(describe(head), describe(parseRequestHead(list)));
+      }
+    }),
+  );
 });

@@ -5,8 +5,9 @@
  * same head, so a few blocks are cached with their heads.
  */
 import { enhanceYourCalm } from "./error-codes.ts";
+import { HeadTemplates } from "./head-templates.ts";
 import { DecodeCache } from "./hpack/decode-cache.ts";
-import { HeaderList } from "./hpack/header-list.ts";
+import { HeaderList, type Literal } from "./hpack/header-list.ts";
 import { HpackDecoder } from "./hpack/decoder.ts";
 import { CONTINUATIONS_MAX, HEADER_BLOCK_BYTES_MAX, HEADER_TABLE_BYTES_MAX } from "./limits.ts";
 import { areTrailersValid, parseRequestHead, type RequestHead } from "./request-head.ts";
@@ -16,6 +17,7 @@ const CACHED_BLOCK_BYTES_MAX = 512;
 export class HeaderReader {
   readonly #decoder = new HpackDecoder(HEADER_TABLE_BYTES_MAX);
   readonly #cache = new DecodeCache<RequestHead>(CACHED_BLOCK_BYTES_MAX);
+  readonly #templates = new HeadTemplates();
   #tableVersion = 0;
   #fragments: Buffer[] = [];
   #fragmentBytes = 0;
@@ -52,7 +54,7 @@ export class HeaderReader {
     const list = new HeaderList();
     this.#decoder.decode(bytes, start, end, list);
     const head = parseRequestHead(list);
-    if (head !== undefined) this.#addToCache(bytes, start, end, head);
+    if (head !== undefined) this.#addToCache(bytes, start, end, head, list.writeId);
     return head;
   }
 
@@ -65,18 +67,28 @@ export class HeaderReader {
 
   #lookUp(bytes: Buffer, start: number, end: number): RequestHead | undefined {
     if (this.#tableVersion !== this.#decoder.version) return undefined;
-    return this.#cache.get(bytes, start, end);
+    return this.#cache.get(bytes, start, end) ?? this.#templates.get(bytes, start, end);
   }
 
-  #addToCache(bytes: Buffer, start: number, end: number, head: RequestHead): void {
+  #addToCache(
+    bytes: Buffer,
+    start: number,
+    end: number,
+    head: RequestHead,
+    writeId?: Literal,
+  ): void {
     const { version } = this.#decoder;
     if (version !== this.#tableVersion) {
       // The table has changed, so clear the cache. Do not cache this block either: it may have made the change itself,
       // and then the same bytes may decode differently next time.
       this.#tableVersion = version;
       this.#cache.clear();
+      this.#templates.clear();
       return;
     }
-    this.#cache.add(bytes, start, end, head);
+    if (writeId === undefined) this.#cache.add(bytes, start, end, head);
+    else if (end - start <= CACHED_BLOCK_BYTES_MAX && !head.isTruncated) {
+      this.#templates.add(bytes, start, end, writeId, head);
+    }
   }
 }

@@ -1,6 +1,8 @@
 /** Parses the header block of a request (RFC 9113, section 8.3.1). */
-import { FieldKind, type HeaderField } from "./hpack/header-field.ts";
+import { WRITE_ID_METADATA } from "@kvorum/proto";
+import { FieldKind, type HeaderField, isValidValue } from "./hpack/header-field.ts";
 import type { HeaderList } from "./hpack/header-list.ts";
+import { HEADER_LIST_BYTES_MAX } from "./limits.ts";
 
 /**
  * The parsed headers of a request. Immutable except for `prepared`, because requests on a connection that
@@ -14,29 +16,46 @@ export class RequestHead {
   readonly authority: string;
   /** -1 when absent. */
   readonly contentLength: number;
-  /** All fields except pseudo-headers, in order. */
-  readonly fields: readonly HeaderField[];
   /** Size of the header list. */
   readonly bytes: number;
   /** True if the list exceeded the limit and fields were dropped. The request must be rejected. */
   readonly isTruncated: boolean;
-  /** Data that the server derived from these headers, cached for later requests that share them. */
+  /** Data that the server derived from the headers other than the write ID, cached for later requests that share them. */
   prepared: unknown = undefined;
+  readonly #parts: HeadParts;
+  /** Replaces the write ID in `#parts`, which several heads can share. */
+  readonly #writeId: string | undefined;
 
-  constructor(parts: HeadParts) {
+  constructor(parts: HeadParts, writeId: string | undefined = parts.writeId?.value) {
+    this.#parts = parts;
+    this.#writeId = writeId;
     this.method = parts.method ?? "";
     this.scheme = parts.scheme ?? "";
     this.path = parts.path ?? "";
     this.authority = parts.authority ?? parts.host ?? "";
     this.contentLength = parts.contentLength;
-    this.fields = parts.fields;
-    this.bytes = parts.bytes;
+    this.bytes = parts.bytes + (writeId?.length ?? 0) - (parts.writeId?.value.length ?? 0);
     this.isTruncated = parts.isTruncated;
+  }
+
+  /** All fields except pseudo-headers, in order. */
+  get fields(): readonly HeaderField[] {
+    const { fields, writeId } = this.#parts;
+    if (writeId === undefined || writeId.value === this.#writeId) return fields;
+    return fields.with(fields.indexOf(writeId), writeId.withValue(this.#writeId!));
+  }
+
+  /** Copies a head that has a write ID. Returns `undefined` if the copy would be malformed or too large. */
+  withWriteId(id: string): RequestHead | undefined {
+    const head = new RequestHead(this.#parts, id);
+    head.prepared = this.prepared;
+    return isValidValue(id) && head.bytes <= HEADER_LIST_BYTES_MAX ? head : undefined;
   }
 
   /** The first value of a field; `undefined` when absent. */
   get(name: string): string | undefined {
-    for (const field of this.fields) if (field.name === name) return field.value;
+    if (name === WRITE_ID_METADATA) return this.#writeId;
+    for (const field of this.#parts.fields) if (field.name === name) return field.value;
     return undefined;
   }
 }
@@ -49,6 +68,7 @@ interface HeadParts {
   host: string | undefined;
   contentLength: number;
   fields: HeaderField[];
+  writeId: HeaderField | undefined;
   readonly bytes: number;
   readonly isTruncated: boolean;
 }
@@ -103,6 +123,7 @@ function addField(parts: HeadParts, field: HeaderField): boolean {
       if (!setHost(parts, value)) return false;
       break;
     default:
+      if (field.name === WRITE_ID_METADATA) parts.writeId ??= field;
       break;
   }
   parts.fields.push(field);
@@ -119,6 +140,7 @@ export function parseRequestHead(list: HeaderList): RequestHead | undefined {
     host: undefined,
     contentLength: -1,
     fields: [],
+    writeId: undefined,
     bytes: list.bytes,
     isTruncated: list.isOverLimit,
   };

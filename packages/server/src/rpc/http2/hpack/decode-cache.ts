@@ -5,7 +5,7 @@ interface Entry<T> {
   readonly decoded: T;
 }
 
-function equalsRange(encoded: Buffer, bytes: Buffer, start: number, end: number): boolean {
+export function equalsRange(encoded: Buffer, bytes: Buffer, start: number, end: number): boolean {
   if (encoded.length !== end - start) return false;
   for (let index = 0; index < encoded.length; index++) {
     if (encoded[index] !== bytes[start + index]) return false;

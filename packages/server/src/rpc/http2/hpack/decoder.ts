@@ -9,6 +9,8 @@ import { decodeHuffman } from "./huffman.ts";
 /** Receives the decoded fields; it may throw to end the connection. */
 export interface FieldSink {
   add(field: HeaderField): void;
+  /** Precedes `add` for a literal that does not enter the table. Its encoded value is at `[start, end)`. */
+  onLiteral?(field: HeaderField, start: number, end: number): void;
 }
 
 /** No valid length or index is larger. */
@@ -27,6 +29,7 @@ export class HpackDecoder {
   #bytes: Buffer = Buffer.alloc(0);
   #offset = 0;
   #end = 0;
+  #lastStringOffset = 0;
 
   constructor(tableBytesMax: number) {
     this.#tableBytesMax = tableBytesMax;
@@ -44,7 +47,7 @@ export class HpackDecoder {
     this.#offset = start;
     this.#end = end;
     this.#readTableSizeUpdates();
-    while (this.#offset < this.#end) sink.add(this.#readField());
+    while (this.#offset < this.#end) sink.add(this.#readField(sink));
   }
 
   /** Dynamic table size updates are allowed only at the start of a block. */
@@ -58,7 +61,7 @@ export class HpackDecoder {
     }
   }
 
-  #readField(): HeaderField {
+  #readField(sink: FieldSink): HeaderField {
     const first = this.#bytes[this.#offset]!;
     if ((first & 0x80) !== 0) return this.#lookUpEntry(this.#readInteger(7));
     if ((first & 0x40) !== 0) {
@@ -67,7 +70,9 @@ export class HpackDecoder {
       return field;
     }
     if ((first & 0x20) !== 0) throw compressionError("table size update in the middle of a block");
-    return this.#readLiteral(this.#readInteger(4), false);
+    const field = this.#readLiteral(this.#readInteger(4), false);
+    sink.onLiteral?.(field, this.#lastStringOffset, this.#offset);
+    return field;
   }
 
   #readLiteral(nameIndex: number, isIndexed: boolean): HeaderField {
@@ -116,6 +121,7 @@ export class HpackDecoder {
   /** Returns the offset of the string's content, which follows its length. */
   #skipString(): number {
     if (this.#offset >= this.#end) throw compressionError("truncated string");
+    this.#lastStringOffset = this.#offset;
     const length = this.#readInteger(7);
     const start = this.#offset;
     if (start + length > this.#end) throw compressionError("truncated string");

@@ -36,6 +36,10 @@ const BAD_VALUE = /[\0\r\n]|^[ \t]|[ \t]$/;
 /** RFC 7541, section 4.1. */
 const ENTRY_OVERHEAD_BYTES = 32;
 
+export function isValidValue(value: string): boolean {
+  return !BAD_VALUE.test(value);
+}
+
 function classifyName(name: string): number {
   const kind = KINDS.get(name);
   if (kind !== undefined) return kind;
@@ -53,7 +57,7 @@ export class HeaderField {
   constructor(name: string, value: string, nameKind: number = classifyName(name)) {
     this.name = name;
     this.value = value;
-    this.kind = BAD_VALUE.test(value) ? FieldKind.Malformed : nameKind;
+    this.kind = isValidValue(value) ? nameKind : FieldKind.Malformed;
     this.size = name.length + value.length + ENTRY_OVERHEAD_BYTES;
   }
 
