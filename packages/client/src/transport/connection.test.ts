@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { constants, createServer, type ServerHttp2Stream } from "node:http2";
+import { constants, createServer, sensitiveHeaders, type ServerHttp2Stream } from "node:http2";
 import { type AddressInfo, createServer as createTcpServer, type Socket } from "node:net";
 import { test, type TestContext } from "node:test";
-import { KV, PROBE_SERVICE } from "@kvorum/proto";
+import { GrpcCode, KV, PROBE_SERVICE, WRITE_ID_METADATA } from "@kvorum/proto";
 import { isNotSent } from "../failover/classify-failure.ts";
 import { Invoker } from "../failover/invoker.ts";
 import { CallScope } from "./call-scope.ts";
@@ -11,10 +11,10 @@ import { ConnectionPool } from "./connection-pool.ts";
 
 const scope = new CallScope(undefined);
 
-function respond(stream: ServerHttp2Stream): void {
+function respond(stream: ServerHttp2Stream, hex = "0000000000"): void {
   stream.respond({ "content-type": "application/grpc" }, { waitForTrailers: true });
   stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));
-  stream.resume().end(Buffer.alloc(5));
+  stream.resume().end(Buffer.from(hex, "hex"));
 }
 
 function refuse(stream: ServerHttp2Stream): void {
@@ -29,9 +29,11 @@ function goAway(stream: ServerHttp2Stream): void {
 /** Handles the first puts by the script, and responds to the rest. */
 async function serve(t: TestContext, ...script: ((stream: ServerHttp2Stream) => void)[]) {
   const sessions: unknown[] = [];
+  const neverIndexed: unknown[] = [];
   const server = createServer().on("stream", (stream: ServerHttp2Stream, headers) => {
     stream.on("error", () => undefined);
     if (headers[":path"] !== KV.put.path) return respond(stream);
+    neverIndexed.push(Reflect.get(headers, sensitiveHeaders));
     sessions.push(stream.session);
     (script.shift() ?? respond)(stream);
   });
@@ -55,7 +57,7 @@ async function serve(t: TestContext, ...script: ((stream: ServerHttp2Stream) => 
       {},
       { scope },
     );
-  return { invoker, endpoint, sessions, pool, put };
+  return { invoker, endpoint, sessions, neverIndexed, pool, put };
 }
 
 test("a call that a GOAWAY rejects does not move to the next connection", async (t) => {
@@ -97,4 +99,32 @@ test("a write queries the position before the server has sent its settings", asy
   invoker.close();
   await ended;
   assert.ok(received.includes(PROBE_SERVICE));
+});
+
+test("a failed call formats no stack trace, which is slow with source maps", async (t) => {
+  const { put } = await serve(t, (stream) =>
+    stream.respond({ "grpc-status": "14", "grpc-message": "gone" }, { endStream: true }),
+  );
+  const original: unknown = Reflect.get(Error, "prepareStackTrace");
+  const format = t.mock.fn(() => "");
+  Reflect.set(Error, "prepareStackTrace", format);
+  t.after(() => Reflect.set(Error, "prepareStackTrace", original));
+  await assert.rejects(put(), { code: GrpcCode.Unavailable, message: "gone" });
+  assert.equal(format.mock.callCount(), 0);
+});
+
+test("a missing or malformed response fails the call, although its status is OK", async (t) => {
+  const { put } = await serve(
+    t,
+    (stream) => respond(stream, ""),
+    (stream) => respond(stream, "0000000001ff"),
+  );
+  await assert.rejects(put(), { code: GrpcCode.Unimplemented, message: "No message received" });
+  await assert.rejects(put(), { code: GrpcCode.Internal, message: /^Response message parsing/ });
+});
+
+test("the write ID stays out of the HPACK table", async (t) => {
+  const { put, neverIndexed } = await serve(t);
+  await put();
+  assert.deepEqual(neverIndexed, [[WRITE_ID_METADATA]]);
 });

@@ -26,6 +26,7 @@ import type { GrpcJs } from "./grpc-js.ts";
 import { hasReachedHandler, type LogPosition } from "./log-position.ts";
 import { readStream } from "./read-stream.ts";
 import { toEtcdError } from "./to-etcd-error.ts";
+import { UnaryCall } from "./unary-call.ts";
 
 const HEDGE_INITIAL_MS = 2000;
 /** The time that gRPC's connection backoff protocol gives an attempt. */
@@ -174,34 +175,29 @@ export class Connection {
     }
     let headers: Metadata | undefined;
     return new Promise((resolve, reject) => {
-      const call = channel.client.makeUnaryRequest(
-        method.path,
-        method.requestType.encode,
-        method.responseType.decode,
-        request,
-        encoded,
-        { deadline: isRenewable ? Infinity : scope.deadline },
-        (error, response) => {
-          clearTimeout(timer);
-          unsubscribe();
-          const failure = error && scope.explain(toEtcdError(error));
-          channel.lacksHealthService ||=
-            failure?.code === GrpcCode.Unimplemented && method.path === Health.check.path;
-          headers ??= error?.metadata;
-          const [value] = headers?.get(LOG_POSITION_METADATA) ?? [];
-          const isAnswered = isQuery && (failure === null || hasReachedHandler(failure));
-          if (isAnswered || value !== undefined)
-            position.update(value, findClusterId(headers, response));
-          else if (id !== undefined && failure === null) position.confirmedAt = performance.now();
-          if (failure === null) resolve(response as Response);
-          else reject(failure);
-        },
-      );
-      call.on("metadata", (received: Metadata) => {
+      const deadline = isRenewable ? Infinity : scope.deadline;
+      const call = new UnaryCall(channel.client.getChannel(), method, deadline);
+      const setHeaders = (received: Metadata): void => {
         headers = received;
         onHeaders?.(headers);
+      };
+      call.start(request, encoded, setHeaders, (error, response) => {
+        clearTimeout(timer);
+        unsubscribe();
+        const failure = error && scope.explain(toEtcdError(error));
+        channel.lacksHealthService ||=
+          failure?.code === GrpcCode.Unimplemented && method.path === Health.check.path;
+        headers ??= error?.metadata;
+        const [value] = headers?.get(LOG_POSITION_METADATA) ?? [];
+        const isAnswered = isQuery && (failure === null || hasReachedHandler(failure));
+        if (isAnswered || value !== undefined)
+          position.update(value, findClusterId(headers, response));
+        else if (id !== undefined && failure === null) position.confirmedAt = performance.now();
+        if (failure === null) resolve(response as Response);
+        else reject(failure);
+        release();
       });
-      this.#count(call, scope);
+      const release = this.#retain(scope);
       const unsubscribe = scope.onCancel(() => call.cancel());
       const expireAfter = (ms: number, bytesBefore = channel.bytesRead): NodeJS.Timeout =>
         setTimeout(() => {
@@ -309,13 +305,18 @@ export class Connection {
   }
 
   #count<Call extends EventEmitter>(call: Call, scope: CallScope): Call {
+    return call.on("status", this.#retain(scope));
+  }
+
+  /** Counts a call. Returns a function to call when it has ended. */
+  #retain(scope: CallScope): () => void {
     const sockets = scope.isBackground ? undefined : this.#channel.sockets;
     sockets?.ref();
     this.#calls++;
-    return call.on("status", () => {
+    return () => {
       sockets?.unref();
       if (--this.#calls === 0 && this.#isClosed) this.close();
-    });
+    };
   }
 
   #isSilent(): boolean {

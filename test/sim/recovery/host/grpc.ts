@@ -36,6 +36,12 @@ interface Receiver {
   readonly onEnd: (error: Error | null) => void;
 }
 
+interface CallListener {
+  readonly onReceiveMetadata: (headers: Metadata) => void;
+  readonly onReceiveMessage: (bytes: unknown) => void;
+  readonly onReceiveStatus: (status: object) => void;
+}
+
 class Client {
   readonly #target: string;
   readonly #host = getHost();
@@ -62,17 +68,26 @@ class Client {
     });
   }
 
-  makeUnaryRequest(
-    ...args: [...CallArguments, (error: Error | null, response: unknown) => void]
-  ): EventEmitter {
-    const events = new EventEmitter();
-    let response: unknown;
-    const cancel = this.#call(args, {
-      events,
-      onMessage: (message) => void (response = message),
-      onEnd: (error) => args[6](error, response),
-    });
-    return Object.assign(events, { cancel });
+  createCall(path: string, deadline: number): object {
+    let metadata: Metadata;
+    let listener: CallListener;
+    let cancel: (() => void) | undefined;
+    return {
+      start: (...args: [Metadata, CallListener]) => void ([metadata, listener] = args),
+      sendMessageWithContext: (_context: unknown, request: Uint8Array) => {
+        cancel = this.#call(
+          [path, () => request, (bytes) => bytes, request, metadata, { deadline }],
+          {
+            events: new EventEmitter().on("metadata", listener.onReceiveMetadata),
+            onMessage: listener.onReceiveMessage,
+            onEnd: (error) => listener.onReceiveStatus(error ?? { code: GrpcCode.OK }),
+          },
+        );
+      },
+      cancelWithStatus: () => cancel?.(),
+      startRead: () => {},
+      halfClose: () => {},
+    };
   }
 
   makeServerStreamRequest(...args: CallArguments): Readable {
@@ -90,7 +105,7 @@ class Client {
 
   /** Returns a function that cancels the call. */
   #call(
-    [path, encode, decode, request, metadata, { deadline }]: [...CallArguments, ...unknown[]],
+    [path, encode, decode, request, metadata, { deadline }]: CallArguments,
     { events, onMessage, onEnd }: Receiver,
   ): () => void {
     const clock = this.#clock;
