@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { stayAlive } from "../env/stay-alive.ts";
 import type { SegmentSource } from "../history/segments/backfill.ts";
 import { singleKey } from "../history/segments/key-ranges.ts";
+import { createDeferred } from "../lib/deferred.ts";
 import { Prng } from "../lib/testing/prng.ts";
 import { HistoryLog } from "../history/testing/history-log.ts";
 import { changesOf, unknownRangesAt } from "../history/testing/history-queries.ts";
@@ -117,4 +119,24 @@ test("backfill respects the receiving member's retention limits", async () => {
   const brief = await setUp({ retentionMs: 60_000 });
   brief.log.nowMs += 120_000;
   assert.equal(await backfill(brief.fresh, toSegmentSource(brief.old)), 0);
+});
+
+test("a backfill starts only after a reset has removed the old files", async (t) => {
+  const log = new HistoryLog();
+  const [old, replaced] = [await log.open(), await log.open()];
+  await writeRound(log);
+  const remove = replaced.fs.remove.bind(replaced.fs);
+  const removal = createDeferred<void>();
+  t.mock.method(replaced.fs, "remove", (path: string) => removal.promise.then(() => remove(path)));
+  const source = toSegmentSource(old);
+  const list = t.mock.method(source, "list");
+  const { history, backend } = replaced.state;
+  history!.reset(backend, { finished: log.revision, scheduled: log.revision });
+  const fetching = backfill(replaced, source);
+  await setImmediate();
+  const listsDuringRemoval = list.mock.callCount();
+  removal.resolve();
+  assert.equal(await fetching, 1);
+  assert.equal(listsDuringRemoval, 0);
+  assert.deepEqual(await changesOf(replaced), await changesOf(old));
 });
