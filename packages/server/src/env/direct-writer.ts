@@ -15,8 +15,11 @@ type ResizableArrayBuffer = new (bytes: number, options: { maxByteLength: number
 
 export class DirectWriter {
   readonly #file: File;
-  /** V8 maps a resizable buffer directly from the kernel, which aligns it to a page. */
-  readonly #buffer = Buffer.from(
+  /**
+   * V8 maps a resizable buffer directly from the kernel, which aligns it to a page. Each `Buffer` view of one would get a
+   * hidden class of its own, and slow all code that handles buffers.
+   */
+  readonly #buffer = new Uint8Array(
     new (ArrayBuffer as ResizableArrayBuffer)(BUFFER_BYTES, { maxByteLength: BUFFER_BYTES }),
   );
   /** Where the last write ended, if the buffer starts with the page that contains that position. */
@@ -43,7 +46,7 @@ export class DirectWriter {
     buffer.fill(0, end, alignedEnd);
     const written = await this.#file.write(buffer.subarray(0, alignedEnd), position - head);
     if (written < end) return Math.max(0, written - head);
-    buffer.copy(buffer, 0, end - (end % PAGE_BYTES), end);
+    buffer.copyWithin(0, end - (end % PAGE_BYTES), end);
     this.#end = position + end - head;
     return end - head;
   }
