@@ -65,5 +65,5 @@ export function getStatus(raft: Raft): Status {
       });
     }
   }
-  return { ...getBasicStatus(raft), config: raft.tracker.config, progress };
+  return Object.assign(getBasicStatus(raft), { config: raft.tracker.config, progress });
 }

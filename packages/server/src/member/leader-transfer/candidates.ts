@@ -26,12 +26,16 @@ export class Candidates {
     this.#options = options;
   }
 
-  /** Returns the other connected voters, best first. */
-  list(): Candidate[] {
+  /** Returns the other connected voters, best first, whose priority is above `priority`. */
+  list(priority: number = -Infinity): Candidate[] {
     const { memberId, voters, transport, matches, lagTracker } = this.#options;
+    const eligible = voters().filter(
+      ({ id }) =>
+        id !== memberId && transport.leaderPriority(id) > priority && this.#isConnected(id),
+    );
+    if (eligible.length === 0) return [];
     const matchIndexes = matches();
-    return voters()
-      .filter(({ id }) => id !== memberId && this.#isConnected(id))
+    return eligible
       .map(({ id }) => ({
         id,
         priority: transport.leaderPriority(id),

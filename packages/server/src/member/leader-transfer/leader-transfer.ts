@@ -214,7 +214,7 @@ export class PreferredLeader {
     const { priority, candidates, isSendingSnapshot, backoff, transferTo } = this.#options;
     if (!backoff.hasElapsed(nowMs)) return;
     const preferred = candidates
-      .list()
+      .list(priority)
       .find((item) => item.priority > priority && item.caughtUpTimeouts >= CAUGHT_UP_TIMEOUTS_MIN);
     if (preferred === undefined || isSendingSnapshot()) return;
     backoff.start(nowMs);

@@ -426,8 +426,12 @@ export class Proposals {
 
   #listInOrder(): PendingProposal[] {
     const ring = this.#inOrder;
-    const all = Array.from({ length: ring.size }, (_none, position) => ring.at(position)!);
-    return all.filter(({ reply }) => !reply.isSettled);
+    const unsettled: PendingProposal[] = [];
+    for (let position = 0; position < ring.size; position++) {
+      const pending = ring.at(position)!;
+      if (!pending.reply.isSettled) unsettled.push(pending);
+    }
+    return unsettled;
   }
 
   /** Returns the position in `#inOrder` of the proposal with this ID, or -1. It is usually near the head. */

@@ -239,8 +239,11 @@ export class RaftDriver {
 
   /** Returns each member's match index. Empty unless this member is the leader. */
   matches(): ReadonlyMap<NodeId, number> {
-    const { progress } = this.#options.node.status();
-    return new Map([...progress].map(([id, { match }]) => [id, match]));
+    const { state, tracker } = this.#options.node.raft;
+    const matches = new Map<NodeId, number>();
+    if (state === "StateLeader")
+      for (const { id, match } of tracker.ordered) matches.set(id, match);
+    return matches;
   }
 
   /** True if this member is the leader and a follower needs a snapshot. */

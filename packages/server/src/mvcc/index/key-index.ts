@@ -266,9 +266,15 @@ export class KeyIndex implements HistorySize {
 
   #pushNewestToHistory(): void {
     if (this.#packed !== undefined) return this.#packed.push(this);
-    const entry = [this.main, this.sub, this.created, this.version];
-    // Unlike `push`, `concat` allocates no spare capacity.
-    this.#history = this.#history?.concat(entry) ?? entry;
+    // `push` would allocate spare capacity, and `concat` is a call into V8's runtime.
+    const offset = this.#history?.length ?? 0;
+    const history: number[] = new Array(offset + STRIDE);
+    for (let i = 0; i < offset; i++) history[i] = this.#history![i]!;
+    history[offset + MAIN] = this.main;
+    history[offset + SUB] = this.sub;
+    history[offset + CREATED] = this.created;
+    history[offset + VERSION] = this.version;
+    this.#history = history;
     this.packHistory();
   }
 }

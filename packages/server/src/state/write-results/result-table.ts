@@ -12,7 +12,7 @@ import { EMPTY_BYTES } from "../../raft/messages.ts";
 import { formatPosition, mix32 } from "../../lib/write-id.ts";
 import type { Backend } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
-import { type MarkPosition, readKeyWord, readMarkPosition } from "./write-mark.ts";
+import { type MarkPosition, readKeyWord, readMarkIndex } from "./write-mark.ts";
 
 export interface WriteResult {
   readonly userHash: number;
@@ -132,7 +132,7 @@ export class ResultTable {
     const key0 = readKeyWord(data, 0);
     const key1 = readKeyWord(data, 1);
     const key2 = readKeyWord(data, 2);
-    const { index } = readMarkPosition(data);
+    const index = readMarkIndex(data);
     const head = this.#heads?.[this.#bucketOf(key0, key1, key2)] ?? 0;
     for (let offset = head - this.#firstPage * PAGE_BYTES; offset > 0; ) {
       const { view, bytes, lastIndex } = this.#pages[Math.floor(offset / PAGE_BYTES)]!;

@@ -4,7 +4,7 @@
  *
  *   mark := tag (field 2009)  length:u8  key:u96  epoch:u64  index:u64     (big-endian)
  */
-import { getUint32, setUint32 } from "../../lib/bytes.ts";
+import { setUint32 } from "../../lib/bytes.ts";
 import type { WriteId } from "../../lib/write-id.ts";
 
 export const WRITE_MARK_BYTES = 31;
@@ -37,7 +37,7 @@ export function clearEpoch(data: Uint8Array): void {
 
 /** Returns one of the key's three words, as a signed integer. */
 export function readKeyWord(data: Uint8Array, word: 0 | 1 | 2): number {
-  return getUint32(data, KEY_OFFSET + 4 * word) | 0;
+  return getInt32(data, KEY_OFFSET + 4 * word);
 }
 
 /** Reports whether both entries are attempts of one write. */
@@ -49,8 +49,17 @@ export function isSameWrite(a: Uint8Array, b: Uint8Array): boolean {
 
 export function readMarkPosition(data: Uint8Array): MarkPosition {
   return {
-    epochHigh: getUint32(data, EPOCH_OFFSET) | 0,
-    epochLow: getUint32(data, EPOCH_OFFSET + 4) | 0,
-    index: getUint32(data, INDEX_OFFSET) * 2 ** 32 + getUint32(data, INDEX_OFFSET + 4),
+    epochHigh: getInt32(data, EPOCH_OFFSET),
+    epochLow: getInt32(data, EPOCH_OFFSET + 4),
+    index: readMarkIndex(data),
   };
+}
+
+export function readMarkIndex(data: Uint8Array): number {
+  return getInt32(data, INDEX_OFFSET) * 2 ** 32 + (getInt32(data, INDEX_OFFSET + 4) >>> 0);
+}
+
+/** Unlike an unsigned word, a signed one needs no floating-point arithmetic. */
+function getInt32(data: Uint8Array, at: number): number {
+  return (data[at]! << 24) | (data[at + 1]! << 16) | (data[at + 2]! << 8) | data[at + 3]!;
 }
