@@ -8,7 +8,7 @@ const NEVER_INDEXED = [WRITE_ID_METADATA];
  * other fields, so that the member would have to decode all of them again.
  */
 export function neverIndexWriteIds(session: ClientHttp2Session | undefined): void {
-  if (session === undefined) return;
+  if (session === undefined || !Reflect.has(process, "getBuiltinModule")) return;
   // A static import would slow the commands that open no connection.
   const { sensitiveHeaders } = process.getBuiltinModule("node:http2");
   const request = session.request.bind(session);
