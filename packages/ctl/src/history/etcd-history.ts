@@ -42,7 +42,7 @@ export class EtcdHistory implements History {
       if (this.#compactRevision === undefined) await this.#eventsFrom(range, 1, 1).next();
       this.#compactRevision ??= 0;
     } catch (error) {
-      if (!(error instanceof WatchCompactedError)) throw error;
+      if (!(error instanceof WatchCompactedError) || error.isRestored) throw error;
     }
     return { revision: this.#compactRevision ?? 0 };
   }
@@ -84,7 +84,7 @@ export class EtcdHistory implements History {
       if (from === undefined) this.#compactRevision = 0;
     } catch (error) {
       // If the watch was compacted after it delivered events, resuming would leave a gap.
-      if (!(error instanceof WatchCompactedError) || hasAny) throw error;
+      if (!(error instanceof WatchCompactedError) || error.isRestored || hasAny) throw error;
       const [requested, revision] = [from ?? to, error.compactRevision];
       if (requested < revision) {
         throw new HistoryUnavailableError(`revision ${requested}`, { revision });

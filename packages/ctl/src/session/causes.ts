@@ -8,6 +8,7 @@ import {
   NoLeaderError,
   UnreachableError,
   type UnreachableReason,
+  WatchCompactedError,
 } from "@kvorum/client";
 import { Auth, Backup, EtcdErrors, WRITE_APPLIED } from "@kvorum/proto";
 import { adviseOnOutcome } from "../advice/check-outcome.ts";
@@ -25,6 +26,8 @@ const ADVICE: Partial<Record<UnreachableReason, string>> = {
 
 const EPOCH_CHANGED =
   "the change could not be resent, because the cluster was restored, rescued or rolled back meanwhile";
+const RESTORED =
+  "the cluster was restored, which may have undone earlier changes; read the keys again";
 const RENEW = "renew the member's certificate, or correct the clock; do not replace the member";
 const CORRECT_SCHEME = "correct the scheme in --endpoints";
 
@@ -68,6 +71,7 @@ function unreachableLines({ failures }: UnreachableError): string[] {
 
 function causeLines(error: unknown): string[] {
   if (error instanceof UnreachableError) return unreachableLines(error);
+  if (error instanceof WatchCompactedError && error.isRestored) return [RESTORED];
   if (error instanceof NoLeaderError || error instanceof Explanation) return [error.message];
   return error instanceof Error ? causeLines(error.cause) : [];
 }

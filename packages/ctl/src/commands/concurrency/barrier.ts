@@ -45,7 +45,8 @@ export const barrierWait: Command = async (context) => {
 };
 
 /** Waits for all participants to enter, runs the program if there is one, and waits for all to leave. */
-export const barrierEnter: Command = async ({ args, flags, io, session }) => {
+export const barrierEnter: Command = async (context) => {
+  const { args, flags, io } = context;
   const [name, countArgument = "", ...program] = args;
   const count = /^[1-9]\d{0,8}$/.test(countArgument) ? Number(countArgument) : undefined;
   if (name === undefined || name === "" || count === undefined) {
@@ -54,7 +55,7 @@ export const barrierEnter: Command = async ({ args, flags, io, session }) => {
     );
   }
   await withLease(
-    await session(),
+    context,
     leaseTimingFromFlags(flags, program),
     async ({ lease, interruption }) => {
       const { signal } = interruption;

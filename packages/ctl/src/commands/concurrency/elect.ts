@@ -23,7 +23,7 @@ async function observe(
   if (!interruption.signal.aborted) throw new CtlError(ExitCode.error, "elect: observer lost");
 }
 
-/** Campaigns, holds leadership until interrupted, then resigns. */
+/** Campaigns, and holds leadership until interrupted. Revoking the lease then resigns. */
 async function campaign(
   context: CommandContext,
   { election, lease, interruption }: Campaign,
@@ -36,7 +36,6 @@ async function campaign(
   if (!(await waitWhileHeld(election.signal, interruption))) {
     throw lossError("elect: session expired", lease);
   }
-  await election.resign();
 }
 
 export const elect: Command = async (context) => {
@@ -45,13 +44,13 @@ export const elect: Command = async (context) => {
   if (name === undefined || args.length > 2) {
     throw badArguments("elect takes one election name argument and an optional proposal argument");
   }
-  const openSession = await session();
+  await session();
   const isListening = flags.bool("listen");
   if (proposal === undefined && !isListening) {
     throw badArguments("no proposal argument but -l not set");
   }
   if (proposal !== undefined && isListening) throw badArguments("proposal given but -l is set");
-  await withLease(openSession, {}, async (held) => {
+  await withLease(context, {}, async (held) => {
     const state = { ...held, election: new Election(held.lease, toBytes(name)) };
     if (proposal === undefined) await observe(context, state);
     else await campaign(context, state, proposal);

@@ -1,8 +1,10 @@
 /** Lease handling for commands such as `lock` and `elect`, which hold a resource until interrupted. */
 import { once } from "node:events";
 import { Session as LeaseSession, type SessionOptions } from "@kvorum/client";
+import type { CommandContext } from "../../command.ts";
 import { CtlError, Explanation } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
+import { formatError } from "../../format-error.ts";
 import { type SignalTrap, trapSignals } from "../../io/signals.ts";
 import type { Session } from "../../session/session.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
@@ -22,21 +24,32 @@ type LeaseTiming = Pick<SessionOptions, "ttlSeconds" | "graceSeconds">;
  * afterward, so that the next waiter takes over immediately.
  */
 export async function withLease(
-  { client, call }: Session,
+  { io, session }: CommandContext,
   timing: LeaseTiming,
   work: (held: HeldLease) => Promise<void>,
 ): Promise<void> {
+  const { client, call } = await session();
   const interruption = trapSignals();
   const { signal } = interruption;
   let lease: LeaseSession | undefined;
+  const revoke = (): Promise<void> => {
+    interruption.release();
+    // A lost lease expires on its own.
+    return call(async (options) => (lease?.isAlive ? lease.close(options) : undefined));
+  };
   try {
     lease = await call((options) => LeaseSession.create(client, { ...options, ...timing, signal }));
     await work({ lease, interruption });
-  } finally {
-    interruption.release();
-    // A lost lease expires on its own, and a failed revoke would mask the original error.
-    if (lease?.isAlive) await lease.close();
+  } catch (error) {
+    // A failed revocation would mask the original error.
+    await revoke().catch(() => undefined);
+    throw error;
   }
+  await revoke().catch((error: unknown) => {
+    // An interruption is the request to release. Otherwise the work is done, and a script must not repeat it.
+    if (signal.aborted) throw error;
+    io.err(`Warning: could not revoke the lease (${formatError(error)}); it expires by itself\n`);
+  });
 }
 
 /** Returns the error for a lost resource. A session that is still alive has no cause of its own. */
@@ -53,15 +66,21 @@ export async function waitWhileHeld(held: AbortSignal, interruption: SignalTrap)
 
 /**
  * Confirms that a holder's key outlasted its program. The notice of a loss may not have arrived yet, for example if this
- * process was suspended. Waits for the cluster for as long as the resource counts as held.
+ * process was suspended. Waits for the cluster for as long as the resource counts as held, but after an
+ * interruption only for `--command-timeout`.
  */
 export async function isStillHeld(
-  { client }: Session,
+  { client, call }: Session,
   key: Uint8Array,
-  held: AbortSignal,
+  { held, interruption }: HoldSignals,
 ): Promise<boolean> {
+  const signal = AbortSignal.any([held, interruption]);
   try {
-    return (await client.kv.get(key, { signal: held })) !== undefined;
+    const found = await client.kv.get(key, { signal }).catch((error: unknown) => {
+      if (!signal.aborted) throw error;
+      return call((options) => client.kv.get(key, { ...options, signal: held }));
+    });
+    return found !== undefined;
   } catch (error) {
     if (held.aborted) return false;
     throw error;

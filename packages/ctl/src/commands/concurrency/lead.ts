@@ -30,7 +30,10 @@ function leaderTask(
     const env = leaderEnv(context, election);
     const outcome = await runWhileHeld(flags, { held, interruption }, program, env);
     const mustConfirm = outcome === undefined && !interruption.aborted;
-    if (mustConfirm && !(await isStillHeld(await context.session(), election.key, held))) {
+    if (
+      mustConfirm &&
+      !(await isStillHeld(await context.session(), election.key, { held, interruption }))
+    ) {
       throw new CtlError(ExitCode.error, "lost leadership before the program finished");
     }
     if (outcome === LOST && flags.bool("again")) io.err(`${LOST_MESSAGE}; campaigning again\n`);

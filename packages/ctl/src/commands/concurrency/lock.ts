@@ -54,7 +54,13 @@ async function holdWhileRunning(
   held.removeEventListener("abort", warn);
   if (failure === LOST) throw lockError("lost the lock; the program was terminated", lease);
   if (failure !== undefined) throw new CtlError(failure.exitCode, failure.message);
-  if (held.aborted || !(await isStillHeld(await context.session(), mutex.key, held))) {
+  if (
+    held.aborted ||
+    !(await isStillHeld(await context.session(), mutex.key, {
+      held,
+      interruption: interruption.signal,
+    }))
+  ) {
     throw lockError("lost the lock before the program finished", lease);
   }
 }
@@ -78,11 +84,11 @@ export async function holdLock(
   createLock: (lease: Session) => QueueLock,
   program: readonly string[],
 ): Promise<void> {
-  const { flags, session } = context;
+  const { flags } = context;
   const timing = terminatesOnLoss(context)
     ? leaseTimingFromFlags(flags, program)
     : { ttlSeconds: flags.number("ttl") };
-  await withLease(await session(), timing, async (held) => {
+  await withLease(context, timing, async (held) => {
     const mutex = createLock(held.lease);
     await mutex.lock({ signal: held.interruption.signal });
     if (program.length > 0) await holdWhileRunning(context, mutex, held, program);

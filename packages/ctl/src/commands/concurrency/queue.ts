@@ -39,7 +39,7 @@ export const queueAdd: Command = async (context) => {
   const priority = parsePriority(context);
   const value = await readValue(context);
   const openSession = await session();
-  await withLease(openSession, {}, async ({ lease, interruption: { signal } }) => {
+  await withLease(context, {}, async ({ lease, interruption: { signal } }) => {
     const queue = new Queue(lease, toBytes(name));
     await openSession.call((callOptions) => queue.add(value, { ...callOptions, priority, signal }));
   });
@@ -85,13 +85,13 @@ async function processNext(
 }
 
 export const queueTake: Command = async (context) => {
-  const { args, flags, session } = context;
+  const { args, flags } = context;
   const [name, ...program] = args;
   if (name === undefined || name === "") {
     throw badArguments("queue take takes a queue name and an optional command to execute");
   }
   const timing = leaseTimingFromFlags(flags, program);
-  await withLease(await session(), timing, async ({ lease, interruption }) => {
+  await withLease(context, timing, async ({ lease, interruption }) => {
     const queue = new Queue(lease, toBytes(name));
     const options = { signal: interruption.signal };
     const hadItem =

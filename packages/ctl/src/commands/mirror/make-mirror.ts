@@ -9,12 +9,14 @@ import {
   PutRequest,
   RangeRequest,
   RequestOp,
+  RESTORE_BUMP_DEFAULT,
+  type ResponseHeader,
   TxnRequest,
 } from "@kvorum/proto";
-import { type Client, putOp } from "@kvorum/client";
+import { type Client, putOp, WatchCompactedError, type WatchOptions } from "@kvorum/client";
 import { toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { CtlError, Explanation } from "../../ctl-error.ts";
 import { formatError, formatWatchError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
@@ -42,6 +44,11 @@ const REPORT_INTERVAL_MS = 30_000;
 const ZERO_BYTE: Uint8Array = Buffer.of(0);
 
 const PROBE_TTL_SECONDS = 60;
+
+const SOURCE_RESTORED =
+  "the source was restored, so the destination may have newer data; to mirror the source again, delete the mirrored keys and rerun the command without --rev";
+const DESTINATION_RESTORED =
+  "Warning: the destination was restored, and may lack earlier changes; to copy all keys again, rerun the command without --rev";
 
 /** A mirror runs unattended, so it outwaits a rate limit however long that takes. */
 const persist = <T>(send: () => Promise<T>): Promise<T> => backOff(send, { patienceMs: Infinity });
@@ -86,15 +93,24 @@ async function isSameCluster({ source, destination, advice }: Clusters): Promise
   }
 }
 
+/** Compares the headers of two successive writes. */
+function isRestored(before: ResponseHeader, after: ResponseHeader): boolean {
+  const advance = after.revision - before.revision;
+  return after.clusterId !== before.clusterId || advance < 0 || advance >= RESTORE_BUMP_DEFAULT;
+}
+
 class Mirror {
   readonly #clusters: Clusters;
   readonly #prefix: string;
   readonly #destinationPrefix: Uint8Array;
   readonly #maxTxnOps: number;
+  readonly #warn: (text: string) => void;
+  #lastWrite: ResponseHeader | undefined;
   /** The number of keys written and deleted so far. */
   total = 0;
 
-  constructor(clusters: Clusters, flags: FlagValues) {
+  constructor(clusters: Clusters, { flags, io }: CommandContext) {
+    this.#warn = (text) => io.err(`${text}\n`);
     this.#clusters = clusters;
     this.#prefix = flags.string("prefix");
     this.#maxTxnOps = Number(flags.bigint("max-txn-ops")) || Infinity;
@@ -114,8 +130,8 @@ class Mirror {
     await rejectLoop({ ...this.#clusters, prefix, destinationPrefix });
   }
 
-  /** Copies all keys. Returns the revision at which they were read. */
-  async copy(): Promise<number> {
+  /** Copies all keys. Returns the header with the revision at which they were read. */
+  async copy(): Promise<ResponseHeader | undefined> {
     const { source, destination, advice } = this.#clusters;
     const { header } = await persist(() =>
       source.kv.range({ key: toBytes(this.#prefix || "foo") }),
@@ -129,13 +145,13 @@ class Mirror {
       for (const { key, value } of kvs) {
         const put = PutRequest.create({ key: this.#destinationKey(key), value });
         await window.start(key.length + value.length, async () => {
-          await advice.track(persist(() => destination.kv.put(put)));
+          this.#lastWrite = (await advice.track(persist(() => destination.kv.put(put)))).header;
           this.total++;
         });
       }
       await window.finish();
       const last = kvs.at(-1);
-      if (!more || last === undefined) return revision;
+      if (!more || last === undefined) return header;
       range = { ...range, key: Buffer.concat([last.key, ZERO_BYTE]) };
     }
   }
@@ -170,8 +186,8 @@ class Mirror {
   }
 
   /** Replicates changes from a revision onward, until an error occurs. */
-  async follow(startRevision: number): Promise<void> {
-    const watcher = this.#clusters.source.watch({ ...prefixRange(this.#prefix), startRevision });
+  async follow(start: Pick<WatchOptions, "startRevision" | "after">): Promise<void> {
+    const watcher = this.#clusters.source.watch({ ...prefixRange(this.#prefix), ...start });
     await replayRevisions(watcher, this.#maxTxnOps, (changes) => this.#write(changes));
   }
 
@@ -186,7 +202,12 @@ class Mirror {
     });
     for (let start = 0; start < operations.length; start += this.#maxTxnOps) {
       const success = operations.slice(start, start + this.#maxTxnOps);
-      await advice.track(persist(() => destination.kv.txn(TxnRequest.create({ success }))));
+      const { header } = await advice.track(
+        persist(() => destination.kv.txn(TxnRequest.create({ success }))),
+      );
+      if (header && this.#lastWrite && isRestored(this.#lastWrite, header))
+        this.#warn(DESTINATION_RESTORED);
+      this.#lastWrite = header;
       this.total += success.length;
     }
   }
@@ -229,7 +250,7 @@ async function run(
       "`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one",
     );
   }
-  const mirror = new Mirror({ source, destination, advice }, flags);
+  const mirror = new Mirror({ source, destination, advice }, context);
   if (flags.bool("once")) {
     if (flags.changed("rev")) throw badArguments("--once and --rev are mutually exclusive");
     return retryOnCompaction(() => mirror.copyOnce(call));
@@ -238,11 +259,13 @@ async function run(
   try {
     await mirror.checkForLoop();
     const rev = flags.number("rev");
-    await mirror.follow(rev > 1 ? rev : (await mirror.copy()) + 1);
+    await mirror.follow(rev > 1 ? { startRevision: rev } : { after: await mirror.copy() });
     return undefined;
   } catch (error) {
     if (error instanceof CtlError) throw error;
-    throw new CtlError(ExitCode.error, formatWatchError(error), { cause: error });
+    const isSourceRestored = error instanceof WatchCompactedError && error.isRestored;
+    const cause = isSourceRestored ? new Explanation(SOURCE_RESTORED) : error;
+    throw new CtlError(ExitCode.error, formatWatchError(error), { cause });
   } finally {
     clearInterval(timer);
   }

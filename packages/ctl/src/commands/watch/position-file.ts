@@ -1,4 +1,5 @@
 import { readFile } from "node:fs/promises";
+import { getRestoreTerm, isLaterRestore, type ResponseHeader } from "@kvorum/proto";
 import { toUtf8 } from "@kvorum/proto/text";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -26,7 +27,10 @@ export interface WatchIdentity {
 
 export class PositionFile {
   readonly #path: string;
-  readonly #identity: Readonly<Record<"cluster" | "key" | "rangeEnd" | "glob", string | undefined>>;
+  readonly #identity: Record<"cluster" | "key" | "rangeEnd" | "glob", string | undefined>;
+  #stored: Readonly<Record<string, unknown>> = {};
+  /** The Raft term of a linearizable read, and the time of that read. */
+  #seen: { readonly term: number; readonly termAt: number } | undefined;
   #unsaved: number | undefined;
   #delay: NodeJS.Timeout | undefined;
   #cancelExitSave: (() => void) | undefined;
@@ -58,7 +62,23 @@ export class PositionFile {
     if (!isSameRange) throw this.#invalidFileError("belongs to a watch on other keys");
     if (stored["glob"] !== glob)
       throw this.#invalidFileError("belongs to a watch with another --glob");
+    this.#stored = stored;
     return Number(stored["revision"]);
+  }
+
+  /** Compares the file as `read` found it with a linearizable read, because a restore may keep the cluster ID. */
+  precedesRestore({ revision, raftTerm }: ResponseHeader): boolean {
+    const { revision: position, term, termAt } = this.#stored;
+    if (revision < Number(position) || (raftTerm > 0 && raftTerm < Number(term))) return true;
+    // Elections raise the term too, but more slowly than the clock from which a restore takes it.
+    return isLaterRestore(raftTerm, Number(term)) && raftTerm >= getRestoreTerm(Number(termAt));
+  }
+
+  /** Makes the later positions refer to the cluster that has sent this header of a linearizable read. */
+  setCluster({ clusterId, raftTerm }: ResponseHeader): void {
+    this.#save();
+    this.#identity.cluster = clusterId.toString(16);
+    this.#seen = { term: raftTerm, termAt: Date.now() };
   }
 
   /** Saves the position at once, unless a save has just ended. It is then saved after a delay, or when the process exits. */
@@ -82,7 +102,7 @@ export class PositionFile {
     this.#delay = undefined;
     if (this.#unsaved === undefined) return;
     const [path, startMs] = [this.#path, performance.now()];
-    const text = `${JSON.stringify({ ...this.#identity, revision: this.#unsaved })}\n`;
+    const text = `${JSON.stringify({ ...this.#identity, ...this.#seen, revision: this.#unsaved })}\n`;
     try {
       AtomicFile.writeSync({ path, text });
     } catch (error) {

@@ -2,7 +2,7 @@
  * A watch that resumes where a previous run stopped. The position is saved only after the consumer requests
  * the next response, so delivery is at least once: a crash may repeat an event but never loses one.
  */
-import { WatchCompactedError, type WatchOptions } from "@kvorum/client";
+import { retryTransient, WatchCompactedError, type WatchOptions } from "@kvorum/client";
 import { Event, Event_EventType, KeyValue, ResponseHeader, WatchResponse } from "@kvorum/proto";
 import type { KeyRange } from "../../input/key-range.ts";
 import type { KeyGlob } from "../../input/key-glob.ts";
@@ -34,6 +34,13 @@ function toEvent({ key, revision, before, after }: Change): Event {
   });
 }
 
+async function readHeader({ store, watch: { key } }: ResumedWatchOptions): Promise<ResponseHeader> {
+  const { header } = await store.call((options) =>
+    store.client.kv.range({ key, keysOnly: true }, options),
+  );
+  return header ?? ResponseHeader.create();
+}
+
 class ResumedWatch {
   readonly #options: ResumedWatchOptions;
   readonly #file: PositionFile;
@@ -45,8 +52,10 @@ class ResumedWatch {
     this.#position = position;
   }
 
-  async *run(): Responses {
+  async *run(header: ResponseHeader): Responses {
     try {
+      if (this.#file.precedesRestore(header)) yield* this.#startOver();
+      else this.#file.setCluster(header);
       yield* this.#watchAcrossCompactions();
     } finally {
       this.#file.close();
@@ -61,9 +70,26 @@ class ResumedWatch {
       } catch (error) {
         const position = this.#position;
         if (!(error instanceof WatchCompactedError) || position === undefined) throw error;
-        this.#advanceTo(yield* this.#catchUp(position, error.compactRevision));
+        if (error.isRestored) yield* this.#startOver();
+        else this.#advanceTo(yield* this.#catchUp(position, error.compactRevision));
       }
     }
+  }
+
+  /** After a restore, the history does not describe the changes that were undone, and the revision may be lower. */
+  async *#startOver(): Responses {
+    const options = this.#options;
+    options.warn(
+      "The cluster was restored: listing all current keys; keys that the restore has removed are not reported.",
+    );
+    // The restored members may still be starting.
+    const header = await retryTransient({ signal: options.watch.signal }, () =>
+      readHeader(options),
+    );
+    const revision = yield* this.#list(header.revision);
+    this.#file.setCluster(header);
+    this.#position = undefined;
+    this.#advanceTo(revision);
   }
 
   #advanceTo(revision: number): void {
@@ -142,15 +168,12 @@ class ResumedWatch {
 
 /** Reads the position file before the watch starts, so that an invalid file fails the command. */
 export async function resumeWatch(options: ResumedWatchOptions): Promise<Responses> {
-  const { store, watch, path } = options;
-  const { key } = watch;
-  const { header } = await store.call((callOptions) =>
-    store.client.kv.range({ key, keysOnly: true }, callOptions),
-  );
+  const { watch, path } = options;
+  const header = await readHeader(options);
   const file = new PositionFile(path, {
     range: watch,
     glob: options.glob?.pattern,
-    clusterId: header?.clusterId ?? 0n,
+    clusterId: header.clusterId,
   });
-  return new ResumedWatch(options, file, await file.read()).run();
+  return new ResumedWatch(options, file, await file.read()).run(header);
 }

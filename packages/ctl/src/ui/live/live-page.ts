@@ -1,5 +1,5 @@
 /** The live page: a feed of the changes under a prefix. */
-import type { Watcher } from "@kvorum/client";
+import { WatchCompactedError, type Watcher } from "@kvorum/client";
 import type { Event } from "@kvorum/proto";
 import { fromBytes, toBytes } from "@kvorum/proto/go";
 import { prefixRange } from "../../input/key-range.ts";
@@ -82,6 +82,7 @@ export class LivePage implements Page {
   #changes = new RecentChanges();
   #watcher: Watcher | undefined;
   #errorMessage = "";
+  #wasRestored = false;
   #keyWidth = 0;
   readonly #rows = new SelectList<RecentChange>({
     getName: ({ key }) => formatKey(key),
@@ -112,6 +113,7 @@ export class LivePage implements Page {
   setPrefix(prefix: string): void {
     if (prefix === this.#prefix) return;
     this.#prefix = prefix;
+    this.#wasRestored = false;
     this.#changes = new RecentChanges();
     this.#watcher?.cancel();
     this.#watcher = undefined;
@@ -137,7 +139,8 @@ export class LivePage implements Page {
       count === 0
         ? "waiting for changes"
         : `${count.toLocaleString("en")} ${count === 1 ? "change" : "changes"}`;
-    return textLine(`${scope}: ${state}`, "dim");
+    const since = this.#wasRestored ? " since the cluster was restored" : "";
+    return textLine(`${scope}: ${state}${since}`, "dim");
   }
 
   #cells(change: RecentChange): Line["cells"] {
@@ -163,6 +166,11 @@ export class LivePage implements Page {
       }
     } catch (error) {
       if (this.#watcher !== watcher) return;
+      if (error instanceof WatchCompactedError && error.isRestored) {
+        this.#changes = new RecentChanges();
+        this.#wasRestored = true;
+        return this.#watch();
+      }
       this.#errorMessage = summarizeError(error);
       this.#watcher = undefined;
     }
