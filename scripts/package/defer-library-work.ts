@@ -9,6 +9,8 @@ const EDITS: readonly (readonly [file: RegExp, eager: string, lazy: string])[] =
     `let resolver;
     Object.defineProperty(this, "alternativeResolver", { get: () => (resolver ??= new dns_1.promises.Resolver()) });`,
   ],
+  // Only the load reports of ORCA use this module, and the bundle has no balancer that asks for them.
+  [/grpc-js.build.src.subchannel\.js$/, 'require("./single-subchannel-channel")', "undefined"],
   [
     /yargs-parser.build.lib.index\.js$/,
     "createRequire ? createRequire(import.meta.url) : undefined",

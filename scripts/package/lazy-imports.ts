@@ -7,8 +7,8 @@ import { type Plugin, transform } from "esbuild";
 import { requireChunk } from "./link-chunks.ts";
 
 const LAZY_IMPORTS: readonly (readonly [importer: RegExp, ...specifiers: RegExp[]])[] = [
-  [/client.src.namespace\.ts$/, /concurrency\/(?!session)/],
-  [/client.src.concurrency.session\.ts$/, /^\./],
+  [/client.src.namespace\.ts$/, /concurrency\//],
+  [/client.src.rpc.lease-client\.ts$/, /keep-alive/],
   [/client.src.rpc.keyspace-client\.ts$/, /watcher/, /txn-builder/],
   [
     /client.src.failover.invoker\.ts$/,

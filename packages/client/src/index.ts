@@ -93,7 +93,7 @@ export {
   type UnreachableReason,
   type WriteTarget,
 } from "./diagnostics/errors.ts";
-export { type Namespace, Session } from "./namespace.ts";
+export type { Namespace } from "./namespace.ts";
 export { type Endpoint, parseEndpoint } from "./net/endpoint.ts";
 export { type Environment, type Proxy, proxyFor } from "./net/proxy.ts";
 export { lookUpService, type ServiceAddress, type SrvResolver } from "./net/look-up-service.ts";
@@ -116,6 +116,7 @@ export type {
 } from "./rpc/maintenance-client.ts";
 export type { TxnBuilder } from "./rpc/txn-builder.ts";
 export { WatchCompactedError, Watcher, type WatchOptions } from "./rpc/watcher.ts";
+export { Session } from "./session.ts";
 export type {
   Balancing,
   CallOptions,

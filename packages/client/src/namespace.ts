@@ -9,17 +9,13 @@ import { Mutex } from "./concurrency/mutex.ts";
 import type { SessionOptions } from "./concurrency/obtain-lease.ts";
 import { RwLock } from "./concurrency/recipes/rw-lock.ts";
 import { Semaphore } from "./concurrency/recipes/semaphore.ts";
-import { Session as GenericSession } from "./concurrency/session.ts";
+import { Session } from "./concurrency/session.ts";
 import { runStm, type StmOptions, type StmResult } from "./concurrency/stm.ts";
 import type { StmTransaction } from "./concurrency/stm-transaction.ts";
 import { type LockOptions, type LockWork, withLock } from "./concurrency/with-session.ts";
 import { KeyspaceClient } from "./rpc/keyspace-client.ts";
 import type { LeaseClient } from "./rpc/lease-client.ts";
 import type { Invoker } from "./failover/invoker.ts";
-
-/** A lease that is kept alive while its owner runs. Its `client` is the namespace that created it. */
-export type Session<Client extends KeyspaceClient = Namespace> = GenericSession<Client>;
-export const Session: typeof GenericSession = GenericSession;
 
 /**
  * A view of the keys under a prefix. Keys in requests and responses omit the prefix. The stored keys are the
@@ -44,7 +40,7 @@ export class Namespace extends KeyspaceClient {
   }
 
   /** Creates a lease that is kept alive. Locks and elections need one. */
-  session(options?: SessionOptions): Promise<Session> {
+  session(options?: SessionOptions): Promise<Session<Namespace>> {
     return Session.create<Namespace>(this, options);
   }
 

@@ -22,13 +22,14 @@ import { KeyPrefix } from "./key-prefix.ts";
 /** Leases. When a lease expires or is revoked, its keys are deleted. */
 export class LeaseClient {
   readonly #invoker: Invoker;
-  readonly #keepAlives: KeepAliveLoop;
+  /** All namespaces share one loop, which the first keep-alive creates. */
+  readonly #keepAlives: { loop?: KeepAliveLoop };
   readonly #prefix: KeyPrefix;
 
   constructor(
     invoker: Invoker,
     prefix: KeyPrefix = new KeyPrefix(new Uint8Array()),
-    keepAlives: KeepAliveLoop = new KeepAliveLoop(invoker),
+    keepAlives: { loop?: KeepAliveLoop } = {},
   ) {
     this.#invoker = invoker;
     this.#prefix = prefix;
@@ -104,7 +105,7 @@ export class LeaseClient {
     ID: bigint,
     options: KeepAliveOptions = {},
   ): DisposableGenerator<LeaseKeepAliveResponse> {
-    return this.#keepAlives.keepAlive(ID, options);
+    return (this.#keepAlives.loop ??= new KeepAliveLoop(this.#invoker)).keepAlive(ID, options);
   }
 }
 
