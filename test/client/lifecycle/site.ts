@@ -14,7 +14,7 @@ import { freePorts } from "../../harness/free-ports.ts";
 import { goTools } from "../../harness/go-tools.ts";
 import { type LinkRelay, startLinkRelay } from "../../harness/link-relay.ts";
 import { runCommand } from "../../harness/run-command.ts";
-import { createSecureCluster } from "../../harness/secure-cluster.ts";
+import { createSecureCluster, type SecureCluster } from "../../harness/secure-cluster.ts";
 import { engineFlags, type ServerKind } from "../../harness/server-kind.ts";
 
 const RESTORE_FLAGS = /^(name|data-dir|initial-(cluster|cluster-token|advertise-peer-urls))$/;
@@ -33,6 +33,7 @@ export type RestoreKind = "offline" | "bumped" | "live";
 
 export class Site {
   cluster!: Cluster;
+  secure: SecureCluster | undefined;
   #ctl!: Ctl;
   #options!: ClientOptions;
   readonly #relays: LinkRelay[] = [];
@@ -40,6 +41,7 @@ export class Site {
 
   async start({ kind, size, isSecure = false, roundTripMs }: SiteOptions): Promise<void> {
     const secure = isSecure ? await createSecureCluster({ kind, size }) : undefined;
+    this.secure = secure;
     const cluster = (this.cluster = secure?.cluster ?? (await Cluster.create({ kind, size })));
     this.#ctl = secure?.ctl ?? kvorumctl(cluster.member(0).endpoint);
     for (const { flags, clientPort: port } of cluster.members) {
