@@ -12,7 +12,7 @@ import type { Action, Prepare, Round } from "./round.ts";
 import { REVISION_JUMP } from "./trace.ts";
 import { DATA_PREFIX } from "./workload.ts";
 
-const CONFIG_PREFIX = `${DATA_PREFIX}config/`;
+export const CONFIG_PREFIX = `${DATA_PREFIX}config/`;
 const CONFIG_KEYS = 20;
 
 const SETTINGS: Readonly<Record<string, readonly string[]>> = {

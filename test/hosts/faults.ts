@@ -7,6 +7,8 @@
  * - `status` names each fault, and exits 0 only if all members agree and serve.
  * - A read replica never returns a stale linearizable read, and is never promoted.
  * - A lock never has two holders, and only signers hold the CA key.
+ * - An application's caches and groups equal the cluster at their revision, and converge. Its fencing tokens grow. It loses
+ *   no lease, has no stale cache and sees no restore without a cause.
  *
  * The seed also draws the links between the hosts. The run ends with the checks of progress.ts.
  */
@@ -15,6 +17,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { Random } from "../diff/random.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { ArchiveChecks, waitUntilArchived } from "./archive-checks.ts";
+import { CONFIG_PREFIX } from "./data-actions.ts";
 import { CALLERS, createMachines, FaultCluster, type Machines } from "./fault-cluster.ts";
 import { type Fault, unblock } from "./fault-kinds.ts";
 import { describeProfiles, type LinkProfile } from "./link-profile.ts";
@@ -26,7 +29,7 @@ import { holdsCaKey } from "./repairs.ts";
 import type { Log, Round } from "./round.ts";
 import { ACTIONS, describeDraw, type Draw, FAULTS, shuffle } from "./schedule.ts";
 import { checkStatus, describeQuery } from "./status-check.ts";
-import { Trace } from "./trace.ts";
+import { LOG_PREFIX, Trace } from "./trace.ts";
 import type { Effect } from "./verdict.ts";
 import { readState, Workload } from "./workload.ts";
 
@@ -63,6 +66,7 @@ async function deploy(
   const workload = new Workload(cluster, trace, new Random(seed * 4 + 3));
   await workload.writeBulk();
   await workload.start();
+  await workload.applications.start([LOG_PREFIX, CONFIG_PREFIX]);
   await waitUntilArchived(cluster, await cluster.catchUp());
   return { cluster, trace, workload, archiveChecks: new ArchiveChecks() };
 }
@@ -166,6 +170,7 @@ async function runRound(deployment: Deployment, draw: Draw, isVerbose: boolean, 
     workload.waitForWrites(1),
     workload.waitForLockTurn(),
     workload.counters.check(),
+    workload.applications.check(),
     checkMembers(round),
     archiveChecks.checkAll(round),
   ]);
@@ -186,6 +191,9 @@ function summarize(passed: readonly Draw[], deployments: readonly Deployment[]):
   const [actions, faults] = [passed.map(({ action }) => action), passed.flatMap((d) => d.faults)];
   const drawn = [...actions, ...faults];
   const missing = Object.keys({ ...ACTIONS, ...FAULTS }).filter((name) => !drawn.includes(name));
+  const counters = new Set(
+    deployments.flatMap(({ workload }) => [...workload.applications.counts.keys()]),
+  );
   const checked = [
     `${sum(({ trace }) => trace.acknowledged)} writes`,
     `${sum(({ workload }) => workload.counters.acknowledged)} counted writes`,
@@ -195,6 +203,9 @@ function summarize(passed: readonly Draw[], deployments: readonly Deployment[]):
     `${sum(({ workload }) => workload.counts.watchEvents)} watch events`,
     `${sum(({ workload }) => workload.counts.lockTurns)} lock turns`,
     `${sum(({ archiveChecks }) => archiveChecks.restores)} restores`,
+    ...[...counters].map(
+      (name) => `${sum(({ workload }) => workload.applications.counts.get(name) ?? 0)} ${name}`,
+    ),
   ];
   return [
     `actions: ${tally(actions)}`,
@@ -222,6 +233,7 @@ export async function runFaults(options: FaultOptions, log: Log): Promise<void> 
       step = `round ${passed.length + 1} (${describeDraw(draw)})`;
       const isUpgrade = draw.action === "upgrade";
       if (isUpgrade || deployments.length === 0) {
+        await deployments.at(-1)?.workload.applications.stop();
         await deployments.at(-1)?.workload.stop();
         deployments.push(
           await deploy(machines, isUpgrade ? released! : launcher("kvorum"), draw.seed),
@@ -232,6 +244,7 @@ export async function runFaults(options: FaultOptions, log: Log): Promise<void> 
       passed.push(draw);
     }
     const last = deployments.at(-1);
+    await last?.workload.applications.stop();
     await last?.workload.stop();
     step = "the progress check";
     log(`seed ${seed}: progress`);

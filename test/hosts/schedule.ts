@@ -1,5 +1,6 @@
 /** Draws the rounds of a run from its seed. Actions and faults are drawn independently. */
 import { Random } from "../diff/random.ts";
+import { APPLICATION_STALLS } from "./application-stalls.ts";
 import { BACKUP_ACTIONS } from "./backup-actions.ts";
 import { CLOCK_JUMPS } from "./clock-jumps.ts";
 import { MEMBER_ACTIONS, ONLINE_ACTIONS } from "./cluster-actions.ts";
@@ -16,8 +17,9 @@ export const ACTIONS = {
   ...MEMBER_ACTIONS,
   ...TRAFFIC_ACTIONS,
 };
+const SIMPLE = { ...SIMPLE_FAULTS, ...APPLICATION_STALLS };
 const STAGED = { ...STAGED_FAULTS, ...REVERTED_DISKS, ...CLOCK_JUMPS, ...STREAM_FAULTS };
-export const FAULTS = { ...SIMPLE_FAULTS, ...COMPOUND_FAULTS, ...STAGED };
+export const FAULTS = { ...SIMPLE, ...COMPOUND_FAULTS, ...STAGED };
 
 /** When the action runs, relative to the fault. */
 export type Timing = "before" | "interrupted by" | "during" | "after";
@@ -67,10 +69,10 @@ function possibleTimings(action: string, fault: string): readonly Timing[] {
 export function drawRounds({ seed, rounds, actions, faults }: Selection): Draw[] {
   const random = new Random(seed);
   const [nextAction, nextFault] = [deck(actions, random), deck(faults, random)];
-  const simple = faults.filter((name) => name in SIMPLE_FAULTS);
+  const simple = faults.filter((name) => name in SIMPLE);
   return random.list(rounds, () => {
     const [action, fault] = [nextAction(), nextFault()];
-    const second = fault in SIMPLE_FAULTS && random.chance(0.5) ? [random.pick(simple)] : [];
+    const second = fault in SIMPLE && random.chance(0.5) ? [random.pick(simple)] : [];
     const timing = random.pick(possibleTimings(action, fault));
     const roundSeed = random.below(2 ** 20);
     // The last release has no replicas, and the procedures of a staged fault are written for three members.

@@ -7,6 +7,7 @@ import { EtcdError, GrpcCode, WatchCreateRequest_FilterType } from "@kvorum/prot
 import { describePair, type Pairs } from "../backup/contents.ts";
 import type { Random } from "../diff/random.ts";
 import { waitFor } from "../harness/wait-for.ts";
+import { Applications } from "./applications.ts";
 import { Counters } from "./counters.ts";
 import type { FaultCluster } from "./fault-cluster.ts";
 import { LockContenders } from "./lock-contenders.ts";
@@ -53,6 +54,8 @@ export class Workload {
   /** How much was checked, for the summary. */
   readonly counts = { reads: 0, replicaReads: 0, watchEvents: 0, lockTurns: 0 };
   readonly counters: Counters;
+  /** These keep running while the rest is stopped. */
+  readonly applications: Applications;
   readonly #cluster: FaultCluster;
   readonly #trace: Trace;
   #run: Run | undefined;
@@ -62,6 +65,7 @@ export class Workload {
 
   constructor(cluster: FaultCluster, trace: Trace, random: Random) {
     this.counters = new Counters(cluster, trace, random);
+    this.applications = new Applications(cluster, trace, this.violations);
     this.#cluster = cluster;
     this.#trace = trace;
   }
@@ -84,6 +88,7 @@ export class Workload {
     const configuration = [ca, cert, ...urls].join();
     if (this.#run?.configuration === configuration) return;
     await this.stop();
+    this.applications.updateEndpoints();
     const client = this.#cluster.connect(endpoints);
     const replicaClients = replica === undefined ? [] : [this.#cluster.connect([replica])];
     this.#acknowledgedRevision = 0;
