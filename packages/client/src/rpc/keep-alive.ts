@@ -85,16 +85,14 @@ export class KeepAliveLoop {
   }
 
   /** Starts renewing immediately. Stops when the generator is closed or `signal` aborts. */
-  keepAlive(
-    ID: bigint,
-    {
+  keepAlive(ID: bigint, options: KeepAliveOptions): DisposableGenerator<LeaseKeepAliveResponse> {
+    const {
       signal,
       firstAnswerMs = FIRST_RESPONSE_TIMEOUT_MS,
       firstResponseTimeoutMs = firstAnswerMs,
       graceMs = 0,
       onRenewed,
-    }: KeepAliveOptions,
-  ): DisposableGenerator<LeaseKeepAliveResponse> {
+    } = options;
     const queue = new ResponseQueue<LeaseKeepAliveResponse>(RESPONSE_BUFFER_SIZE);
     const end = (): void => {
       signal?.removeEventListener("abort", end);
