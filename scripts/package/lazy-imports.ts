@@ -10,14 +10,8 @@ const LAZY_IMPORTS: readonly (readonly [importer: RegExp, ...specifiers: RegExp[
   [/client.src.namespace\.ts$/, /concurrency\//],
   [/client.src.rpc.lease-client\.ts$/, /keep-alive/],
   [/client.src.rpc.keyspace-client\.ts$/, /watcher/, /txn-builder/],
-  [
-    /client.src.failover.invoker\.ts$/,
-    /resuming-stream/,
-    /call-trace/,
-    /certificate-store/,
-    /connection-renewer/,
-  ],
-  [/client.src.transport.channel\.ts$/, /tls-credentials/],
+  [/client.src.failover.invoker\.ts$/, /resuming-stream/, /call-trace/, /connection-renewer/],
+  [/client.src.transport.certificate-store\.ts$/, /check-certificates/],
   [/ctl.src.commands.cluster.member\.ts$/, /^\.(?!\.\/shared\/arguments)/],
 ];
 const NAMED_IMPORTS = /^import \{([^}]*)\} from "([^"]*)";/gm;

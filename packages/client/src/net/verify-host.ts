@@ -26,6 +26,8 @@ export interface TlsOptions extends TlsCertificates {
   readonly getCertificates?: (() => TlsCertificates | Promise<TlsCertificates>) | undefined;
   /** The interval between reloads. Default: 1 s, or 10 s with `getCertificates`. */
   readonly reloadIntervalMs?: number | undefined;
+  /** Declares that the caller has just loaded and validated `ca`, `cert` and `key`, which takes milliseconds. */
+  readonly isValidated?: boolean | undefined;
   /** Skips verification of the server's certificate. */
   readonly insecureSkipVerify?: boolean | undefined;
   /** The name to verify the server's certificate against, instead of the endpoint's host. */

@@ -1,17 +1,16 @@
 /** Holds a client's last valid certificates, and reloads them from their files or their callback. */
-import type { X509Certificate } from "node:crypto";
-import { promises as fs, readFileSync } from "node:fs";
+import { X509Certificate } from "node:crypto";
+import { promises as fs } from "node:fs";
 import { resolve } from "node:path";
 import { isError } from "@kvorum/proto";
 import { type CertificatesMessage, channels } from "../diagnostics/channels.ts";
 import {
   type Certificates,
-  checkCertificates,
-  checkComplete,
   PEM_FIELDS,
   type PemField,
   toCertificates,
 } from "../net/certificates.ts";
+import { checkCertificates, checkReplacement, readPemFile } from "../net/check-certificates.ts";
 import type { TlsOptions } from "../net/verify-host.ts";
 import { CallScope, TIMER_MS_MAX } from "./call-scope.ts";
 
@@ -34,7 +33,6 @@ export class CertificateStore {
   readonly #files: Partial<Record<PemField, string>> = {};
   readonly #used = new WeakMap<object, Certificates>();
   #current: Certificates;
-  #leaf: X509Certificate | undefined;
   #isLoaded: boolean;
   #error: Error | undefined;
   #reloading: Promise<void> | undefined;
@@ -48,11 +46,11 @@ export class CertificateStore {
     this.#current = toCertificates(tls);
     for (const field of PEM_FIELDS) this.#addFile(field, tls[`${field}File`]);
     const { cert, key } = this.#current;
-    this.#isLoaded = !tls.getCertificates;
+    this.#isLoaded = !tls.getCertificates || tls.isValidated === true;
     if (this.#isLoaded) this.#reloadedAt = performance.now();
     // The callback may supply the other half of the pair.
-    if (this.#isLoaded || !cert === !key)
-      this.#leaf = checkCertificates(this.#current, this.#files);
+    const isWhole = this.#isLoaded || !cert === !key;
+    if (isWhole && tls.isValidated !== true) checkCertificates(this.#current, this.#files);
     options.closed.addEventListener("abort", () => clearInterval(this.#timer));
   }
 
@@ -111,18 +109,9 @@ export class CertificateStore {
 
   #addFile(field: PemField, path: unknown): void {
     if (path === undefined || path === null) return;
-    if (field in this.#current)
-      throw new TypeError(`set only one of tls.${field} and tls.${field}File`);
-    if (typeof path !== "string" || path === "" || path.includes("-----BEGIN ")) {
-      throw new TypeError(`tls.${field}File takes a path; pass PEM as tls.${field}`);
-    }
+    this.#current[field] = readPemFile(field, path, this.#current);
     // The process may change its working directory.
-    this.#files[field] = resolve(path);
-    try {
-      this.#current[field] = readFileSync(path);
-    } catch (cause) {
-      throw new Error(`cannot read tls.${field}File: ${(cause as Error).message}`, { cause });
-    }
+    this.#files[field] = resolve(path as string);
   }
 
   /** Reads by path, because Kubernetes replaces a secret through a symbolic link, which a file watcher would miss. */
@@ -149,16 +138,10 @@ export class CertificateStore {
       if (this.#error !== undefined) this.#report(undefined);
       return;
     }
-    const leaf = checkCertificates(next, this.#files);
-    checkComplete(next);
-    if (leaf && this.#leaf && isValid(this.#leaf) && !isValid(leaf)) {
-      throw new Error(
-        `the new certificate is valid only from ${leaf.validFrom} to ${leaf.validTo}`,
-      );
-    }
+    checkCertificates(next, this.#files);
+    checkReplacement(next, this.#current);
     const wasLoaded = this.#isLoaded;
     this.#current = next;
-    this.#leaf = leaf;
     this.#isLoaded = true;
     if (wasLoaded) this.#options.onChange();
     this.#report(undefined);
@@ -169,11 +152,8 @@ export class CertificateStore {
     if (closed.aborted || (error && error.message === this.#error?.message)) return;
     this.#error = error;
     if (error) log?.("warn", "failed to reload certificates", { error: error.message });
-    const expiresAt = this.#leaf && new Date(this.#leaf.validTo);
+    const cert = this.#isLoaded ? this.#current.cert : undefined;
+    const expiresAt = cert && new Date(new X509Certificate(cert).validTo);
     channels.certificates.publish({ error, expiresAt } satisfies CertificatesMessage);
   }
-}
-
-function isValid({ validFrom, validTo }: X509Certificate): boolean {
-  return Date.parse(validFrom) <= Date.now() && Date.now() < Date.parse(validTo);
 }

@@ -35,7 +35,7 @@ async function renewableTlsOptions(flags: FlagValues): Promise<TlsOptions | unde
   const options = await tlsOptions(flags);
   if (options === undefined) return undefined;
   const { rereadTlsFiles } = await import("./read-tls-options.ts");
-  return { ...options, getCertificates: () => rereadTlsFiles(flags) };
+  return { ...options, isValidated: true, getCertificates: () => rereadTlsFiles(flags) };
 }
 
 /** Reads the credentials and creates their token source. Prompts for the password if only a user is given. */

@@ -1,0 +1,73 @@
+/** Validates the certificates in the TLS options. No error quotes a value, which could be a private key. */
+import { createPrivateKey, X509Certificate } from "node:crypto";
+import { existsSync, readFileSync } from "node:fs";
+import type { Certificates, PemField } from "./certificates.ts";
+
+export function readPemFile(field: PemField, path: unknown, inline: Certificates): Buffer {
+  if (field in inline) throw new TypeError(`set only one of tls.${field} and tls.${field}File`);
+  if (typeof path !== "string" || path === "" || path.includes("-----BEGIN ")) {
+    throw new TypeError(`tls.${field}File takes a path; pass PEM as tls.${field}`);
+  }
+  try {
+    return readFileSync(path);
+  } catch (cause) {
+    throw new Error(`cannot read tls.${field}File: ${(cause as Error).message}`, { cause });
+  }
+}
+
+/** `files` holds the paths of the fields that come from files. */
+export function checkCertificates(
+  certificates: Certificates,
+  files: Partial<Record<PemField, string>>,
+): void {
+  const nameOf = (field: PemField): string => files[field] ?? `tls.${field}`;
+  const parse = <Parsed>(field: PemField, parser: (pem: Buffer) => Parsed): Parsed | undefined => {
+    const pem = certificates[field];
+    if (pem === undefined) return undefined;
+    const expected = field === "key" ? "unencrypted private key" : "certificate";
+    const problem = `${nameOf(field)} contains no valid ${expected} in PEM format`;
+    if (!pem.includes("-----BEGIN ")) {
+      const isPath = !files[field] && (/\.\w+$/.test(pem.toString()) || existsSync(pem));
+      throw new TypeError(
+        isPath ? `tls.${field} takes PEM, not a path; use tls.${field}File` : problem,
+      );
+    }
+    try {
+      return parser(pem);
+    } catch (cause) {
+      throw new TypeError(problem, { cause });
+    }
+  };
+  parse("ca", (pem) => new X509Certificate(pem));
+  const cert = parse("cert", (pem) => new X509Certificate(pem));
+  const key = parse("key", createPrivateKey);
+  if ((cert === undefined) !== (key === undefined)) {
+    const missing = cert ? "key" : "cert";
+    throw new TypeError(
+      `mTLS needs both a certificate and its key; set tls.${missing} or tls.${missing}File`,
+    );
+  }
+  if (cert && key && !cert.checkPrivateKey(key)) {
+    throw new TypeError(
+      `the key in ${nameOf("key")} does not match the certificate in ${nameOf("cert")}`,
+    );
+  }
+}
+
+/** Rejects certificates that pass `checkCertificates`, but would be worse than the current ones. */
+export function checkReplacement(next: Certificates, current: Certificates): void {
+  for (const [field, pem] of Object.entries(next)) {
+    // OpenSSL ignores a truncated certificate at the end of a bundle, as in a file that is being written.
+    if (pem.lastIndexOf("-----BEGIN ") > pem.lastIndexOf("-----END ")) {
+      throw new TypeError(`the PEM for tls.${field} is truncated`);
+    }
+  }
+  const [leaf, old] = [next, current].map(({ cert }) => cert && new X509Certificate(cert));
+  if (leaf && old && isValid(old) && !isValid(leaf)) {
+    throw new Error(`the new certificate is valid only from ${leaf.validFrom} to ${leaf.validTo}`);
+  }
+}
+
+function isValid({ validFrom, validTo }: X509Certificate): boolean {
+  return Date.parse(validFrom) <= Date.now() && Date.now() < Date.parse(validTo);
+}
