@@ -157,6 +157,16 @@ describe("an STM transaction", () => {
     assert.deepEqual(failures, []);
   });
 
+  test("is retried if a restore has removed its revision", async (t) => {
+    let calls = 0;
+    const client = await serve(t, () => {
+      if (++calls === 2) throw toStatus(EtcdErrors.futureRevision);
+      return rpc.TxnResponse.create({ succeeded: true, header: header(5) });
+    });
+    await client.stm((transaction) => transaction.get("a").then(() => transaction.get("b")));
+    assert.equal(calls, 5);
+  });
+
   test("does not retry a commit whose response is lost", async (t) => {
     let commits = 0;
     const client = await serve(t, () => {

@@ -3,8 +3,6 @@ import {
   compare,
   type Compare,
   deleteOp,
-  EtcdError,
-  EtcdErrors,
   getOp,
   type KeyValue,
   type PutInput,
@@ -18,7 +16,7 @@ import {
 import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
 import type { CallScope } from "../transport/call-scope.ts";
 import { keyToString } from "./keys.ts";
-import { repeatableOptions } from "../rpc/retry.ts";
+import { isRevisionGone, repeatableOptions } from "../rpc/retry.ts";
 
 /**
  * The isolation levels of STM transactions, as in clientv3/concurrency:
@@ -81,7 +79,7 @@ export class StmTransaction {
     if (prefetched !== undefined) this.#readRevision = Promise.resolve(prefetched.revision);
   }
 
-  /** True if the read revision has been compacted. A retry can succeed. */
+  /** True if the read revision was compacted, or lost in a restore. A retry can succeed. */
   get isStale(): boolean {
     return this.#isStale;
   }
@@ -204,7 +202,7 @@ export class StmTransaction {
     try {
       return toSnapshot(names, await client.kv.txn({ success }, repeatableOptions(scope)));
     } catch (error) {
-      this.#isStale ||= error instanceof EtcdError && error.is(EtcdErrors.compacted);
+      this.#isStale ||= isRevisionGone(error);
       throw error;
     }
   }

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { Backoff, classifyError, type ErrorClass, isTransient } from "@kvorum/proto";
+import { Backoff, classifyError, type ErrorClass, EtcdErrors, isTransient } from "@kvorum/proto";
 import { CallScope } from "../transport/call-scope.ts";
 import type { WriteOptions } from "../transport/options.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
@@ -62,4 +62,10 @@ export function retryThroughOutage<Result>(
 /** Options for an idempotent write within `scope`. */
 export function repeatableOptions(scope: CallScope): WriteOptions {
   return { ...scope.callOptions(), retry: "repeatable" };
+}
+
+/** Reports whether a compaction or a restore has removed the revision of a read, so that the caller must start again. */
+export function isRevisionGone(thrown: unknown): boolean {
+  const error = toEtcdError(thrown);
+  return error.is(EtcdErrors.compacted) || error.is(EtcdErrors.futureRevision);
 }

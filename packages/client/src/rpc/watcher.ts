@@ -131,6 +131,11 @@ export class Watcher implements AsyncIterable<WatchResponse> {
     this.#canceled.abort();
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    this.cancel();
+    return Promise.resolve();
+  }
+
   [Symbol.dispose](): void {
     this.cancel();
   }

@@ -1,15 +1,8 @@
-import {
-  classifyError,
-  EtcdErrors,
-  type KeyRange,
-  type KeyValue,
-  type ResponseHeader,
-} from "@kvorum/proto";
+import { classifyError, type KeyRange, type KeyValue, type ResponseHeader } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import { RestoreDetector } from "../../rpc/restore-detector.ts";
-import { retryThroughOutage } from "../../rpc/retry.ts";
+import { isRevisionGone, retryThroughOutage } from "../../rpc/retry.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
-import { toEtcdError } from "../../transport/to-etcd-error.ts";
 import { joinKey, keyToString } from "../keys.ts";
 
 const FIRST_PAGE_KEYS = 256;
@@ -62,9 +55,4 @@ export async function listRange(
       request.limit = Math.ceil(request.limit / 4);
     }
   }
-}
-
-export function isRevisionGone(thrown: unknown): boolean {
-  const error = toEtcdError(thrown);
-  return error.is(EtcdErrors.compacted) || error.is(EtcdErrors.futureRevision);
 }

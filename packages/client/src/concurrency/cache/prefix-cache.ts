@@ -117,6 +117,11 @@ export class PrefixCache implements Iterable<KeyValue> {
     this.#closed.abort();
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    this.close();
+    return Promise.resolve();
+  }
+
   [Symbol.dispose](): void {
     this.close();
   }

@@ -9,13 +9,13 @@ import {
 import { cancelable, type DisposableGenerator } from "../../rpc/cancelable.ts";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import { RestoreDetector } from "../../rpc/restore-detector.ts";
+import { isRevisionGone, retryThroughOutage } from "../../rpc/retry.ts";
 import { WatchCompactedError, type Watcher } from "../../rpc/watcher.ts";
 import { type CallScope, Canceler } from "../../transport/call-scope.ts";
 import type { CallOptions } from "../../transport/options.ts";
-import { retryThroughOutage } from "../../rpc/retry.ts";
 import { pauseAfterWatchError } from "../wait.ts";
 import { type CacheChange, isSameVersion, KeySet } from "./key-set.ts";
-import { isRevisionGone, listRange } from "./list-range.ts";
+import { listRange } from "./list-range.ts";
 
 export interface ViewOptions {
   /** Reads the events that a compaction has removed from Kvorum's history, instead of reporting only their result. */
