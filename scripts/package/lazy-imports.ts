@@ -12,6 +12,7 @@ const LAZY_IMPORTS: readonly (readonly [importer: RegExp, ...specifiers: RegExp[
   [/client.src.rpc.keyspace-client\.ts$/, /watcher/, /txn-builder/],
   [/client.src.failover.invoker\.ts$/, /resuming-stream/, /call-trace/, /connection-renewer/],
   [/client.src.transport.certificate-store\.ts$/, /check-certificates/],
+  [/ctl.src.contexts.(cluster-id-cache|member-record)\.ts$/, /atomic-file/],
   [/ctl.src.commands.cluster.member\.ts$/, /^\.(?!\.\/shared\/arguments)/],
 ];
 const NAMED_IMPORTS = /^import \{([^}]*)\} from "([^"]*)";/gm;

@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { type Client, createClient, Mutex } from "@kvorum/client";
 import { goTools } from "../harness/go-tools.ts";
 import { InitCluster, loopbackUrl } from "../harness/init-cluster.ts";
+import { startLinkRelay } from "../harness/link-relay.ts";
 import { startCommand } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { waitFor, waitForMore } from "../harness/wait-for.ts";
@@ -72,6 +73,26 @@ for (const kind of ["kvorum", "etcd"] as const) {
     await client.kv.get("k");
   });
 }
+
+test("a certificate is renewed over slow links while a member is frozen", async (t) => {
+  const { cluster, ca } = await startMutualTls(t, { size: 3 });
+  const endpoints: string[] = [];
+  for (const { clientPort: port } of cluster.members) {
+    const relay = await startLinkRelay({ host: "127.0.0.1", port }, { roundTripMs: 300 });
+    t.after(() => relay.close());
+    endpoints.push(`127.0.0.1:${relay.port}`);
+  }
+  let pair = ca.issue({ commonName: "root" });
+  const tls = { ca: ca.cert, getCertificates: () => pair, reloadIntervalMs: 100 };
+  const stop = await startApplication(connect(t, cluster, { endpoints, tls }));
+  const closed = countClosed(t);
+  cluster.member(0).pause();
+  pair = ca.issue({ commonName: "root" });
+  await waitFor(() => closed() >= 2, "the connections to the other members to close");
+  cluster.member(0).resume();
+  await waitFor(() => closed() >= 3, "the last connection to close");
+  await stop();
+});
 
 test("a CA rotation finishes under an application and a running kvorumctl", async (t) => {
   const cluster = await InitCluster.start(t);

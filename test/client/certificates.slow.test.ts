@@ -4,6 +4,7 @@ import { after, test } from "node:test";
 import { type ClientOptions, createClient, type TlsCertificates } from "@kvorum/client";
 import { TestCa } from "../../packages/server/src/tls/testing/test-ca.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
+import { runExample } from "../harness/code-examples.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { connect } from "./connect.ts";
 import { countClosed, startMutualTls } from "./mutual-tls.ts";
@@ -74,6 +75,21 @@ test("a client follows its files, and keeps the last valid pair", async (t) => {
   await waitFor(closed, "the watch to leave the old connection");
   await client.kv.put({ key: "k" });
   assert.equal((await next).value?.events.length, 1);
+});
+
+test("reloads and a renewal that cannot finish do not keep the process alive", async (t) => {
+  t.after(() => cluster.member(0).resume());
+  const { code, stderr } = await runExample(`
+    import { subscribe } from "node:diagnostics_channel";
+    import { createClient } from "@kvorum/client";
+    const { ca, pairs } = ${JSON.stringify({ ca: ca.cert, pairs: [pair, ca.issue()] })};
+    const tls = { ca, getCertificates: () => pairs[0], reloadIntervalMs: 20 };
+    await createClient({ endpoints: ["${cluster.endpoints}"], tls }).kv.get("k");
+    process.kill(${cluster.member(0).pid}, "SIGSTOP");
+    pairs.shift();
+    const timer = setInterval(() => {}, 1000);
+    subscribe("net.client.socket", () => clearInterval(timer));`);
+  assert.equal(code, 0, stderr);
 });
 
 test("a call waits for the callback, and reports its failure", async (t) => {
