@@ -69,3 +69,12 @@ test("lookups keep the loaded histories at their limit, and repacking enforces a
   await index.repack(steppingSlicer());
   assert.equal(index.memory.cacheBytes, 0);
 });
+
+test("puts load only the history of a key that is written often", () => {
+  const index = createIndex(["often", "rarely"]);
+  index.getOrCreate("rarely").put(3, 0);
+  assert.equal(index.memory.cacheBytes, 0);
+  for (let main = 4; main < 24; main++) index.getOrCreate("often").put(main, 0);
+  assert.ok(index.memory.cacheBytes > 0);
+  assert.deepEqual([index.get("often")?.version, index.get("rarely")?.version], [21, 2]);
+});

@@ -19,6 +19,8 @@ import type { KeyVersion } from "./packed-revisions.ts";
 const REVISION_NUMBERS = 4;
 /** A key with a longer history stays loaded, because unpacking it is too slow. */
 export const PACKED_REVISIONS_MAX = 64;
+/** Up to this length, a loop is faster than a native call. */
+const SHORT_KEY_BYTES_MAX = 32;
 const FIRST_BYTES_MAX = 6 * VARINT_BYTES_MAX + LEASE_BYTES;
 const LATER_BYTES_MAX = 2 * VARINT_BYTES_MAX;
 
@@ -35,7 +37,8 @@ export function writeEntry(bytes: Buffer, start: number, key: string, keyIndex: 
   const { length: revisions } = keyIndex;
   assert(revisions > 0, "a key without a revision is in the index");
   let offset = writeVarint(bytes, start, key.length);
-  offset += bytes.write(key, offset, "latin1");
+  if (key.length > SHORT_KEY_BYTES_MAX) offset += bytes.write(key, offset, "latin1");
+  else for (let i = 0; i < key.length; i++) bytes[offset++] = key.charCodeAt(i);
   offset = writeHeader(bytes, offset, revisions, keyIndex.lease);
   if (revisions === 1) return writeFirst(bytes, offset, keyIndex);
   let previousMain = keyIndex.mainAt(0);

@@ -184,8 +184,7 @@ export class PackedLeaf implements BlockStats {
   }
 
   /** Loads a key's history. The caller owns it until it calls `store`. */
-  load(slot: number): KeyIndex {
-    const keyIndex = this.historyAt(slot);
+  load(slot: number, keyIndex: KeyIndex = this.historyAt(slot)): KeyIndex {
     keyIndex.packHistory();
     this.live -= keyIndex.isDeleted ? 0 : 1;
     this.#markLoaded(slot, keyIndex);

@@ -32,6 +32,8 @@ const EVICTIONS_PER_STEP = 16;
 const CACHED_KEYS_MAX = 128 * 1024;
 /** A loaded key is in memory twice, so fewer long keys stay loaded. */
 const CACHED_KEY_BYTES_MAX = 16 * 1024 * 1024;
+/** A write leaves a history of up to this length packed. Loading it would cost the garbage collector more than it saves. */
+const REWRITTEN_REVISIONS_MAX = 4;
 
 type Visit = (key: string, keyIndex: KeyIndex) => boolean;
 type UpdateHistory = (key: string, keyIndex: KeyIndex) => void;
@@ -48,7 +50,7 @@ export class TreeIndex {
   readonly #merger = new LeafMerger(this.#leaves, this.#allocator, this.#usage);
   #repacking: Promise<void> | undefined = undefined;
   #size = 0;
-  /** A key created by the last call that has not been inserted into its leaf yet. */
+  /** A key of the last call whose history has not been written to its leaf yet. */
   #pendingKey: PendingKey | undefined = undefined;
   /** Number of visits in progress. Leaves must not change during a visit. */
   #activeVisits = 0;
@@ -97,9 +99,14 @@ export class TreeIndex {
     if (loaded !== undefined) return this.#track(key, loaded);
     const leaf = this.#findLeaf(key);
     const slot = leaf.find(key);
-    if (slot >= 0) return this.#track(key, this.#load(leaf, slot, key));
-    const keyIndex = new KeyIndex();
-    this.#pendingKey = { key, keyIndex, leaf, slot: -1 - slot };
+    const keyIndex = slot < 0 ? new KeyIndex() : leaf.historyAt(slot);
+    if (slot >= 0) {
+      if (keyIndex.length > REWRITTEN_REVISIONS_MAX || leaf.isLoadedAt(slot)) {
+        return this.#track(key, this.#load(leaf, slot, key, keyIndex));
+      }
+      this.#count(-1, key, keyIndex);
+    }
+    this.#pendingKey = { key, keyIndex, leaf, slot, wasLive: !keyIndex.isDeleted };
     return keyIndex;
   }
 
@@ -315,10 +322,10 @@ export class TreeIndex {
     );
   }
 
-  #load(leaf: PackedLeaf, slot: number, key: string): KeyIndex {
+  #load(leaf: PackedLeaf, slot: number, key: string, decoded?: KeyIndex): KeyIndex {
     if (this.#activeVisits === 0) this.#evict(EVICTIONS_PER_LOAD);
     const wasLoaded = leaf.isLoadedAt(slot);
-    const keyIndex = wasLoaded ? leaf.historyAt(slot) : leaf.load(slot);
+    const keyIndex = wasLoaded ? leaf.historyAt(slot) : leaf.load(slot, decoded);
     if (!wasLoaded) this.#usage.countLoaded(1, key.length, keyIndex);
     this.#loaded.add(key, keyIndex);
     return keyIndex;
@@ -360,14 +367,23 @@ export class TreeIndex {
   /** Takes over the changes to the history that the last call returned. */
   #finishLastCall(): void {
     this.#change.end();
-    if (this.#pendingKey !== undefined) this.#insert(this.#pendingKey);
+    const pendingKey = this.#pendingKey;
+    if (pendingKey === undefined) return;
+    this.#pendingKey = undefined;
+    if (pendingKey.slot < 0) this.#insert(pendingKey);
+    else this.#rewrite(pendingKey);
+  }
+
+  #rewrite({ key, keyIndex, leaf, slot, wasLive }: PendingKey): void {
+    this.#count(1, key, keyIndex);
+    leaf.rewrite(slot, key, keyIndex, wasLive);
   }
 
   #insert(pendingKey: PendingKey): void {
-    this.#pendingKey = undefined;
     const { key, keyIndex } = pendingKey;
     if (keyIndex.length === 0) return;
-    let { leaf, slot } = pendingKey;
+    let { leaf } = pendingKey;
+    let slot = -1 - pendingKey.slot;
     this.#size++;
     this.#count(1, key, keyIndex);
     // Ascending keys leave full leaves behind. Descending ones must not each start a leaf.
@@ -404,8 +420,7 @@ export class TreeIndex {
       const wasLive = !keyIndex.isDeleted;
       this.#count(-1, key, keyIndex);
       update(key, keyIndex);
-      this.#count(1, key, keyIndex);
-      leaf.rewrite(slot, key, keyIndex, wasLive);
+      this.#rewrite({ key, keyIndex, leaf, slot, wasLive });
     }
     this.#change.end();
   }
@@ -446,5 +461,7 @@ interface PendingKey {
   readonly key: string;
   readonly keyIndex: KeyIndex;
   readonly leaf: PackedLeaf;
+  /** The result of `PackedLeaf.find`, which is negative for a new key. */
   readonly slot: number;
+  readonly wasLive: boolean;
 }
