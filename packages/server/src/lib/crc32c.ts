@@ -14,8 +14,6 @@ const NATIVE_BYTES_MIN = 1024;
 
 /** The minimum input length at which creating a `DataView` pays off. */
 const DATA_VIEW_BYTES_MIN = 192;
-/** A shorter array is rarely passed twice in a row, so each call would have to look up its buffer. */
-const SHORT_ARRAY_BYTES = 512;
 /** Views of buffers larger than this are not cached, because the cache would keep the buffer alive. */
 const CACHED_VIEW_BYTES_MAX = 1024 * 1024;
 
@@ -68,8 +66,7 @@ export function crc32c(
   start: number = 0,
   end: number = bytes.length,
 ): number {
-  if (end - start < DATA_VIEW_BYTES_MIN || bytes.length < SHORT_ARRAY_BYTES)
-    return updateBytes(bytes, seed, start, end);
+  if (end - start < DATA_VIEW_BYTES_MIN) return updateBytes(bytes, seed, start, end);
   if (native !== undefined && end - start >= NATIVE_BYTES_MIN) {
     return native(bytes.subarray(start, end), seed);
   }
