@@ -18,6 +18,12 @@ const INTERNAL = new Set([
   "@kvorum/proto/version",
 ]);
 
+/** The root package's entry points are bundles of the other packages. */
+const BUNDLED_SOURCES: Readonly<Record<string, string>> = {
+  ".": "packages/server/src/embed/index.ts",
+  "./client": "packages/client/src/index.ts",
+};
+
 /** Maps each import path, such as `@kvorum/server/offline`, to its source file. */
 function findEntryPoints(root: string): Map<string, string> {
   const packages = readdirSync(join(root, "packages")).map((name) => join(root, "packages", name));
@@ -27,10 +33,7 @@ function findEntryPoints(root: string): Map<string, string> {
     for (const [path, target] of Object.entries(manifest.exports ?? {})) {
       const importPath = manifest.name + path.slice(1);
       if (typeof target === "string" || INTERNAL.has(importPath)) continue;
-      // The root package ships copies of the other packages' declarations.
-      const file =
-        target.source ??
-        target.types.replace(/dist\/types\/(\w+)\/(.*)\.d\.ts$/, "packages/$1/src/$2.ts");
+      const file = dir === root ? BUNDLED_SOURCES[path]! : (target.source ?? target.types);
       entryPoints.set(importPath, join(dir, file));
     }
   }
