@@ -95,7 +95,7 @@ export class CertificateStore {
     return (this.#reloading ??= new CallScope(RELOAD_TIMEOUT_MS, this.#options.closed)
       .unref()
       .race(this.#read())
-      .then((next) => this.#accept(next))
+      .then((certificates) => this.#accept(certificates))
       .catch((error: unknown) => this.#report(isError(error) ? error : new Error(String(error))))
       .finally(() => {
         this.#reloading = undefined;

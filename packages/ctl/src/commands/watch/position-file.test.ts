@@ -4,6 +4,7 @@ import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { getRestoreTerm, ResponseHeader } from "@kvorum/proto";
 import { PositionFile } from "./position-file.ts";
 
 const HOUR_MS = 3_600_000;
@@ -26,6 +27,23 @@ function setUp(t: TestContext) {
     file: new PositionFile(join(directory, "p"), { range, clusterId: 1n }),
   };
 }
+
+test("a file tells a restore from later writes and elections", async (t) => {
+  const { file } = setUp(t);
+  const header = (revision: number, raftTerm: number) =>
+    ResponseHeader.create({ clusterId: 1n, revision, raftTerm });
+  const term = getRestoreTerm(Date.now() - HOUR_MS);
+  assert.equal(file.precedesRestore(header(1, term)), false);
+  file.setCluster(header(1, term));
+  file.write(50);
+  file.close();
+  await file.read();
+  assert.equal(file.precedesRestore(header(50, term)), false);
+  assert.equal(file.precedesRestore(header(90, term + 100)), false);
+  assert.equal(file.precedesRestore(header(49, term)), true);
+  assert.equal(file.precedesRestore(header(90, 2)), true);
+  assert.equal(file.precedesRestore(header(90, getRestoreTerm(Date.now()))), true);
+});
 
 test("a burst of positions shares one sync of the file and its directory", async (t) => {
   const { file, sync } = setUp(t);
