@@ -114,8 +114,8 @@ function testHealthyCluster(site: Site): void {
     const rows = await holdAll(client, LONG_TTL);
     await waitFor(async () => (await site.countWatchers()) === rows.length, "a watcher per holder");
     await each(rows, async ({ actor, hold, acquire, title }) => {
-      const isOwner = async () =>
-        (await actor.client.txn().if(hold.fence!.isOwner()).commit()).succeeded;
+      const conditions = hold.fence?.isOwner() ?? [];
+      const isOwner = async () => (await actor.client.txn().if(conditions).commit()).succeeded;
       assert.equal(hold.fence === undefined, ["Group.join", "DoubleBarrier"].includes(title));
       if (hold.fence) assert.equal(await isOwner(), true);
       assert.equal(hold.isHeld(), true);
@@ -341,8 +341,18 @@ function testRestores(site: Site, kind: RestoreKind): void {
     const holders = await each(rows.slice(0, EXCLUSIVE.length), async ({ blocker, promise }) => ({
       hold: await blocker.release().then(() => promise),
     }));
+    const fenced = holders.flatMap(({ hold: { fence }, ...row }) =>
+      fence && !row.block ? { ...row, conditions: fence.isOwner() } : [],
+    );
     other.close();
     await site.restore(kind);
+    await each(fenced, async ({ title, conditions }) => {
+      // The holder may have deleted its key already, so this leaves out the condition on that.
+      const { succeeded } = await client
+        .namespace(`${title}:`)
+        .kv.txn({ compare: conditions.slice(1) });
+      assert.equal(succeeded, false);
+    });
     await each(holders, ({ hold }) =>
       waitFor(() => !hold.isHeld(), "the holder to notice", SETTLE),
     );

@@ -21,6 +21,9 @@ const WATCH_DELAY_MS = 20;
 const RETRY_INITIAL_MS = 500;
 const RETRY_MS_MAX = 5000;
 
+/** No key has this create revision, so a condition on it is false. */
+export const NOT_HELD = -1;
+
 /** Protects a resource from a holder that has lost its lock or leadership without knowing it yet. */
 export interface Fence {
   /**
@@ -28,8 +31,8 @@ export interface Fence {
    * holder, so a resource can reject a token below the highest that it has seen.
    */
   readonly token: number;
-  /** Returns a transaction condition that is true for as long as the holder's key exists. */
-  readonly isOwner: () => Compare;
+  /** Returns the transaction conditions that are true for as long as the key is held. */
+  readonly isOwner: () => Compare[];
 }
 
 export interface HeldKeyOptions {
@@ -41,6 +44,8 @@ export interface HeldKeyOptions {
   readonly needsLease?: boolean;
   /** A restore can bring back older keys, and so put the holder back in the wait queue. */
   readonly isAtHead?: (options: CallOptions) => Promise<boolean>;
+  /** The same as a transaction condition, if one can express it. */
+  readonly headCondition?: Compare | undefined;
   /** Called if the key is lost while the session is alive. */
   readonly onLost?: () => void;
 }
@@ -61,11 +66,11 @@ export class HeldKey {
   #modRevision = 0;
 
   constructor(session: Session, options: HeldKeyOptions) {
-    const { key, createRevision } = options;
+    const { createRevision } = options;
     this.#session = session;
     this.#options = options;
     this.createRevision = createRevision;
-    this.fence = { token: createRevision, isOwner: () => isInQueue(key, createRevision) };
+    this.fence = { token: createRevision, isOwner: () => this.#conditions() };
     this.lifetime = new Lifetime(() => session.lifetime.reason);
     this.#scope = session.scope().fork(this.lifetime.ended);
     this.#scope.onEnd(() =>
@@ -117,6 +122,13 @@ export class HeldKey {
     if ((kvs[0]?.modRevision ?? 0) < modRevision) this.lose();
     else this.#accept(kvs[0]);
     return header;
+  }
+
+  /** A restore can bring back a key that is not held. */
+  #conditions(): Compare[] {
+    const { key, headCondition } = this.#options;
+    const exists = isInQueue(key, this.lifetime.ended.aborted ? NOT_HELD : this.createRevision);
+    return headCondition === undefined ? [exists] : [exists, headCondition];
   }
 
   #accept(kv: KeyValue | undefined): void {

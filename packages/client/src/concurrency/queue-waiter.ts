@@ -6,6 +6,7 @@
  */
 import {
   type Bytes,
+  compare,
   type Compare,
   enterQueue,
   EtcdError,
@@ -26,14 +27,11 @@ import { repeatableOptions, retryThroughOutage } from "../rpc/retry.ts";
 import { CallScope, Canceler } from "../transport/call-scope.ts";
 import type { CallOptions } from "../transport/options.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
-import { HeldKey } from "./held-key.ts";
+import { HeldKey, NOT_HELD } from "./held-key.ts";
 import { KeyCleaner } from "./key-cleaner.ts";
 import { keyToString } from "./keys.ts";
 import { CLEANUP_WAIT_MS, type Session } from "./session.ts";
 import { type Change, ONLY_DELETES, type WaitOptions, waitUntil } from "./wait.ts";
-
-/** The create revision while the key is not held. No key has it, so the `isOwner()` condition is false. */
-const NOT_HELD = -1;
 
 /** Makes `attempt` enter the queue again, because the key or its position may be gone. */
 class RestoredError extends Error {}
@@ -192,6 +190,7 @@ export class QueueWaiter {
         createRevision,
         header,
         isAtHead: async (options) => !isExclusive || this.#isAtHead(createRevision, options),
+        headCondition: isExclusive ? this.#headCondition(createRevision) : undefined,
         onLost: () => void this.#cleaner.clean(createRevision),
       }));
   }
@@ -240,6 +239,13 @@ export class QueueWaiter {
   #forget(): void {
     this.#held?.release();
     this.#held = undefined;
+  }
+
+  /** A condition cannot count keys, and is false for an empty range, such as a reader's competitors. */
+  #headCondition(createRevision: number): Compare | undefined {
+    const competes = keyToString(this.key).startsWith(keyToString(this.#competitors));
+    if (this.#limit > 1 || !competes) return undefined;
+    return compare(prefixRange(this.#competitors), "createRevision", ">", createRevision - 1);
   }
 
   async #isAtHead(createRevision: number, options: CallOptions): Promise<boolean> {

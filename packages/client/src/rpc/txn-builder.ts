@@ -25,8 +25,8 @@ export class TxnBuilder {
   }
 
   /** Adds conditions. The success branch runs when all of them hold, or when there are none. */
-  if(...compares: readonly Compare[]): this {
-    this.request.compare.push(...compares);
+  if(...compares: readonly (Compare | readonly Compare[])[]): this {
+    this.request.compare.push(...compares.flat());
     return this;
   }
 

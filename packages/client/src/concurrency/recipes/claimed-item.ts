@@ -59,7 +59,7 @@ export class ClaimedItem {
     const removal = { compare: [unchangedGuard(this.#item)], success: [deleteOp(this.#item.key)] };
     // The claim is deleted only afterward, so a retry gets the same answer as a first attempt whose response was lost.
     const request = {
-      compare: [held.fence.isOwner()],
+      compare: held.fence.isOwner(),
       success: [txnOp({ ...removal, failure: [] })],
     };
     let removing: Promise<TxnResponse> | undefined;
