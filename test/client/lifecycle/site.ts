@@ -131,7 +131,7 @@ export class Site {
       if (kind === "bumped") flags.push("--bump-revision=2000000000", "--mark-compacted");
       if (this.cluster.kind === "kvorum")
         await kvorumctl("").out(...command, ...flags, ...engineFlags());
-      else check(await runCommand((await goTools("etcdutl")).path.etcdutl, [...command, ...flags]));
+      else check(await runCommand(await findEtcdutl(), [...command, ...flags]));
     }
     await this.cluster.startAll();
   }
@@ -145,6 +145,12 @@ export class Site {
   get #snapshot(): string {
     return join(this.cluster.dir, "snapshot.db");
   }
+}
+
+async function findEtcdutl(): Promise<string> {
+  const tools = await goTools("etcdutl");
+  if (tools.skip !== false) throw new Error(tools.skip);
+  return tools.path.etcdutl;
 }
 
 function check({ code, stderr }: { code: number | undefined; stderr: string }): void {
