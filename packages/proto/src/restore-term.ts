@@ -6,6 +6,8 @@ const TERM_EPOCH_MS = 1_735_689_600_000;
 const MS_PER_TERM = 250;
 /** A member that campaigns without pause takes two years to reach this term. */
 const RESTORED_TERM_MIN = 50_000_000;
+/** Leader transfers, or a member that lags, can account for this many terms in no time. */
+const TERM_SLACK = 20;
 
 export function getRestoreTerm(wallMs: number): number {
   return Math.floor((wallMs - TERM_EPOCH_MS) / MS_PER_TERM);
@@ -18,4 +20,11 @@ export function isRestoredTerm(term: number): boolean {
 /** Reports whether the cluster in `term` was restored, and the one in `otherTerm` either earlier or never. */
 export function isLaterRestore(term: number, otherTerm: number): boolean {
   return isRestoredTerm(term) && term > otherTerm;
+}
+
+/** Reports whether the term has risen further from `earlierTerm` than elections can raise it in `elapsedMs`. */
+export function isTermJump(term: number, earlierTerm: number, elapsedMs: number): boolean {
+  return (
+    isRestoredTerm(term) && term - earlierTerm > TERM_SLACK + Math.max(0, elapsedMs) / MS_PER_TERM
+  );
 }

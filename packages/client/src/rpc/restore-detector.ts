@@ -2,14 +2,12 @@
  * Recognizes from response headers that a cluster was restored, so that earlier revisions belong to another history. The
  * cluster ID is not enough: etcd keeps it, and so do a live restore and a second restore of one snapshot.
  */
-import { getRestoreTerm, isRestoredTerm, type ResponseHeader } from "@kvorum/proto";
+import { isTermJump, type ResponseHeader } from "@kvorum/proto";
 
 /** A restore raises the revision by at least this much, if it raises it by itself. */
 const BUMP_MIN = 1e9;
 /** No cluster commits revisions faster. */
 const REVISIONS_PER_MS_MAX = 200;
-/** Leader transfers, or a member that lags, can account for this many terms in no time. */
-const TERM_SLACK = 20;
 
 export type HistoryPosition = Pick<ResponseHeader, "clusterId" | "revision" | "raftTerm">;
 
@@ -41,9 +39,7 @@ export class RestoreDetector {
     const { revision, raftTerm } = header;
     if (this.isOtherCluster(header) || this.isBumped(header)) return true;
     if (revision < this.#revision || (raftTerm > 0 && raftTerm < this.#quorumTerm)) return true;
-    if (this.#term === 0 || !isRestoredTerm(raftTerm)) return false;
-    const electionsMax = getRestoreTerm(this.#elapsedMs) - getRestoreTerm(0);
-    return raftTerm - this.#term > TERM_SLACK + electionsMax;
+    return this.#term > 0 && isTermJump(raftTerm, this.#term, this.#elapsedMs);
   }
 
   isOtherCluster({ clusterId }: HistoryPosition): boolean {

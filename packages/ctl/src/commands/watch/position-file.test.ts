@@ -43,6 +43,13 @@ test("a file tells a restore from later writes and elections", async (t) => {
   assert.equal(file.precedesRestore(header(49, term)), true);
   assert.equal(file.precedesRestore(header(90, 2)), true);
   assert.equal(file.precedesRestore(header(90, getRestoreTerm(Date.now()))), true);
+
+  // Directly after a restore, a few elections take the term past the clock.
+  file.setCluster(header(50, getRestoreTerm(Date.now())));
+  file.write(50);
+  file.close();
+  await file.read();
+  assert.equal(file.precedesRestore(header(90, getRestoreTerm(Date.now()) + 5)), false);
 });
 
 test("a burst of positions shares one sync of the file and its directory", async (t) => {

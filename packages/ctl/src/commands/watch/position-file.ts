@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import { getRestoreTerm, isLaterRestore, type ResponseHeader } from "@kvorum/proto";
+import { getRestoreTerm, isTermJump, type ResponseHeader } from "@kvorum/proto";
 import { toUtf8 } from "@kvorum/proto/text";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -71,7 +71,10 @@ export class PositionFile {
     const { revision: position, term, termAt } = this.#stored;
     if (revision < Number(position) || (raftTerm > 0 && raftTerm < Number(term))) return true;
     // Elections raise the term too, but more slowly than the clock from which a restore takes it.
-    return isLaterRestore(raftTerm, Number(term)) && raftTerm >= getRestoreTerm(Number(termAt));
+    return (
+      isTermJump(raftTerm, Number(term), Date.now() - Number(termAt)) &&
+      raftTerm >= getRestoreTerm(Number(termAt))
+    );
   }
 
   /** Makes the later positions refer to the cluster that has sent this header of a linearizable read. */
