@@ -15,13 +15,11 @@ const pair = ca.issue({ commonName: "root" });
 test("invalid options get one line that quotes no key", () => {
   const cases: [object, RegExp][] = [
     [{ endpoints: [undefined] }, /^endpoints must be an array/],
-    [{ commandTimeoutMs: "5s" }, /^commandTimeoutMs must be a number$/],
-    [{ balancing: "random" }, /^balancing must be/],
     [{ authToken: "token" }, /^authToken must be a function$/],
     [{ tls: caFile }, /^tls must be an object/],
     [{ tls: { ca: caFile } }, /^tls.ca takes PEM, not a path; use tls.caFile$/],
     [{ tls: { ca: Promise.resolve(ca.cert) } }, /^tls.ca must be PEM/],
-    [{ tls: { ca: ca.cert, caFile } }, /^set only one of/],
+    [{ tls: { keyFile: btoa(pair.key) } }, /^cannot read tls.keyFile: [A-Z]+$/],
     [{ tls: { caFile: `${caFile}.missing` } }, /^cannot read tls.caFile: ENOENT.*missing'$/],
     [{ tls: { keyFile: pair.key } }, /^tls.keyFile takes a path; pass PEM as tls.key$/],
     [{ tls: { cert: pair.cert } }, /set tls.key or tls.keyFile$/],
@@ -38,6 +36,18 @@ test("invalid options get one line that quotes no key", () => {
   for (const [options, message] of cases) {
     assert.throws(() => createClient({ endpoints: ["127.0.0.1:1"], ...options }), { message });
   }
+});
+
+test("the loose options that 0.6.0 accepted still work", async (t) => {
+  const tls = { ca: ca.cert, ...pair };
+  const cases: object[] = [
+    { tls, commandTimeoutMs: NaN, keepaliveTimeMs: "20000", autoSyncIntervalMs: false },
+    { tls, onPrem: true, balancing: "round_robin" },
+    { tls: { ...tls, caFile: "unused.pem", key: [{ pem: pair.key }] } },
+    { tls: { ...tls, ca: Buffer.alloc(0), insecureSkipVerify: true } },
+  ];
+  for (const options of cases)
+    assert.equal(await connect(t, cluster, options).kv.get("none"), undefined);
 });
 
 test("a client follows its files, and keeps the last valid pair", async (t) => {

@@ -41,7 +41,7 @@ export class EtcdError extends Error {
   is(status: EtcdStatus): boolean {
     const own = this.status ?? BY_MESSAGE.get(this.message);
     // The argument may come from another copy of the library.
-    return own?.message === status.message && own.code === status.code;
+    return own !== undefined && own.message === status?.message && own.code === status.code;
   }
 
   /** Formats the error as Go prints it: "rpc error: code = NotFound desc = …". */

@@ -9,6 +9,8 @@ function toBuffer(value: unknown, field: PemField): Buffer {
   // Node.js accepts a list, such as `tls.rootCertificates`.
   if (Array.isArray(value))
     return Buffer.from(value.map((each) => toBuffer(each, field)).join("\n"));
+  if (typeof value === "object" && value !== null && "pem" in value)
+    return toBuffer(value.pem, field);
   throw new TypeError(`tls.${field} must be PEM in a string or a Buffer`);
 }
 

@@ -3,16 +3,19 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import type { Certificates, PemField } from "./certificates.ts";
 
-export function readPemFile(field: PemField, path: unknown, inline: Certificates): Buffer {
-  if (field in inline) throw new TypeError(`set only one of tls.${field} and tls.${field}File`);
+export function readPemFile(field: PemField, path: unknown): Buffer {
   if (typeof path !== "string" || path === "" || path.includes("-----BEGIN ")) {
     throw new TypeError(`tls.${field}File takes a path; pass PEM as tls.${field}`);
   }
+  let reason: string | undefined;
   try {
     return readFileSync(path);
   } catch (cause) {
-    throw new Error(`cannot read tls.${field}File: ${(cause as Error).message}`, { cause });
+    const { code, message } = cause as NodeJS.ErrnoException;
+    // A key in base64 may stand in place of the path.
+    reason = field === "key" && !/\.\w+$/.test(path) ? code : message;
   }
+  throw new Error(`cannot read tls.${field}File: ${reason}`);
 }
 
 /** `files` holds the paths of the fields that come from files. */
@@ -23,7 +26,8 @@ export function checkCertificates(
   const nameOf = (field: PemField): string => files[field] ?? `tls.${field}`;
   const parse = <Parsed>(field: PemField, parser: (pem: Buffer) => Parsed): Parsed | undefined => {
     const pem = certificates[field];
-    if (pem === undefined) return undefined;
+    // An empty CA is a trust store without certificates, which is fine for endpoints that need none.
+    if (pem === undefined || (pem.length === 0 && !files[field])) return undefined;
     const expected = field === "key" ? "unencrypted private key" : "certificate";
     const problem = `${nameOf(field)} contains no valid ${expected} in PEM format`;
     if (!pem.includes("-----BEGIN ")) {
@@ -57,6 +61,8 @@ export function checkCertificates(
 /** Rejects certificates that pass `checkCertificates`, but would be worse than the current ones. */
 export function checkReplacement(next: Certificates, current: Certificates): void {
   for (const [field, pem] of Object.entries(next)) {
+    if (pem.length === 0 && current[field as PemField]?.length !== 0)
+      throw new TypeError(`the PEM for tls.${field} is empty`);
     // OpenSSL ignores a truncated certificate at the end of a bundle, as in a file that is being written.
     if (pem.lastIndexOf("-----BEGIN ") > pem.lastIndexOf("-----END ")) {
       throw new TypeError(`the PEM for tls.${field} is truncated`);

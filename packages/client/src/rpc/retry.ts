@@ -37,7 +37,9 @@ export async function retryTransient<Result>(
     signal?.throwIfAborted();
     let delayMs = RETRY_DELAY_MS;
     try {
-      return await call(repeatableOptions(scope));
+      const { parent, ...options } = repeatableOptions(scope);
+      // An application may replace `signal`, which the parent would override.
+      return await call(scope === limits ? { ...options, parent } : options);
     } catch (thrown) {
       const error = toEtcdError(thrown);
       const isOver = scope.isExpired || (scope === limits && scope.isAborted);

@@ -108,8 +108,8 @@ export class CertificateStore {
   }
 
   #addFile(field: PemField, path: unknown): void {
-    if (path === undefined || path === null) return;
-    this.#current[field] = readPemFile(field, path, this.#current);
+    if (path === undefined || path === null || field in this.#current) return;
+    this.#current[field] = readPemFile(field, path);
     // The process may change its working directory.
     this.#files[field] = resolve(path as string);
   }
@@ -125,8 +125,10 @@ export class CertificateStore {
     }
     if (!this.#tls.getCertificates) return next;
     const result: unknown = await this.#tls.getCertificates();
-    if (typeof result === "object" && result !== null)
-      return { ...next, ...toCertificates(result) };
+    const returned = typeof result === "object" && result !== null ? toCertificates(result) : {};
+    // A misspelled field would otherwise leave the client with the system's CAs.
+    if (Object.keys(returned).length > 0 || (this.#isLoaded && result))
+      return { ...next, ...returned };
     throw new TypeError("tls.getCertificates must return an object with ca, cert or key");
   }
 
