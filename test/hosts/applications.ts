@@ -75,6 +75,13 @@ export class Applications {
     );
   }
 
+  /** Call it before a restore. The returned function waits until a plain watch has reported that restore. */
+  expectRestore(): () => Promise<void> {
+    const read = (): number => this.counts.get("restored watches") ?? 0;
+    const before = read();
+    return () => this.#waitFor("a watch to report the restore", () => read() > before);
+  }
+
   /** Waits for the processes to converge on a healed cluster, and judges their reports since the last check. */
   async check(): Promise<void> {
     await this.#execute({ type: "converge" });

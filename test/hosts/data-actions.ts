@@ -110,6 +110,7 @@ async function liveRestore(round: Round): Promise<Action> {
   const save = random.pick([`--save-previous=${previous}`, "--no-save-previous"]);
   const args = [...restoreCommand(round, mistake), save];
   const hasSwitched = async () => (await cluster.catchUp()) > mistake.revision + REVISION_JUMP;
+  const waitUntilReported = workload.applications.expectRestore();
   let isDone = false;
   return {
     attempt: async () => {
@@ -130,6 +131,7 @@ async function liveRestore(round: Round): Promise<Action> {
       await workload.stop();
       trace.endRestore();
       await mistake.checkReverted();
+      await waitUntilReported();
     },
   };
 }

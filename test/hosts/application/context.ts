@@ -4,7 +4,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { type Client, createClient, EtcdError, passwordToken } from "@kvorum/client";
 import { PREFIX, report, type Settings, SHORT_STALL_MS, TTL_SECONDS } from "./messages.ts";
 
-const HEARTBEAT_MS = 300;
+const HEARTBEAT_MS = 700;
 const HEARTBEAT_GAP_MS_MAX = SHORT_STALL_MS + 1500;
 /** An outage cannot explain a lost lease or a stale cache this long after its end. */
 const RECOVERY_MS = TTL_SECONDS * 1000 + 5000;

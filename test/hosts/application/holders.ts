@@ -13,7 +13,7 @@ import {
 import { type Context, ignoreRequestError } from "./context.ts";
 import { count, PREFIX, report, TTL_SECONDS } from "./messages.ts";
 
-const WRITE_INTERVAL_MS = 500;
+const WRITE_INTERVAL_MS = 1500;
 
 export class Holders {
   readonly #context: Context;
@@ -22,12 +22,12 @@ export class Holders {
   constructor(context: Context) {
     const { client, signal } = (this.#context = context);
     const options = { ttlSeconds: TTL_SECONDS, signal };
-    context.repeat(100, () => this.sample());
+    context.repeat(200, () => this.sample());
     context.repeat(0, async () => {
       try {
         await client.withLock(
           `${PREFIX}lock`,
-          (lost, fence) => this.#hold("lock", lost, fence, 2),
+          (lost, fence) => this.#hold("lock", lost, fence, 1),
           options,
         );
       } catch (error) {
@@ -37,7 +37,7 @@ export class Holders {
     context.repeat(0, () =>
       client.withLeadership(
         `${PREFIX}leadership`,
-        (lost, _, fence) => this.#hold("leadership", lost, fence, 4),
+        (lost, _, fence) => this.#hold("leadership", lost, fence, 2),
         { ...options, requeue: true },
       ),
     );

@@ -1,6 +1,7 @@
 /** Follows the cluster with caches, a group and a plain watch. Each function returns a check that passes once it has converged. */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
+import { setTimeout as pause } from "node:timers/promises";
 import {
   type Client,
   EventType,
@@ -15,6 +16,8 @@ import { type Context, ignoreRequestError } from "./context.ts";
 import { count, type Counter, PREFIX, report, TTL_SECONDS } from "./messages.ts";
 
 const COMPARE_INTERVAL_MS = 3000;
+/** Large views are compared less often, so that the reads do not overload a member on a busy host. */
+const COMPARE_MS_PER_KEY = 20;
 
 export type Check = () => void | Promise<void>;
 
@@ -49,15 +52,17 @@ function compareView(
   counter: Counter,
   read: () => Contents,
 ): Check {
-  const { client } = context;
+  const { client, signal } = context;
   const compare = async ({ revision, lines }: Contents): Promise<string | undefined> => {
     const difference = findDifference(lines, (await list(client, prefix, revision)).lines);
     count(counter);
     return difference && `the view of ${prefix} at revision ${revision} ${difference}`;
   };
   context.repeat(COMPARE_INTERVAL_MS, async () => {
-    const text = await compare(read()).catch(ignoreRequestError);
+    const view = read();
+    const text = await compare(view).catch(ignoreRequestError);
     if (text !== undefined) report({ type: "anomaly", text });
+    await pause(view.lines.length * COMPARE_MS_PER_KEY, undefined, { signal });
   });
   let target: Contents | undefined;
   return async () => {
@@ -116,7 +121,7 @@ export async function followGroup(context: Context): Promise<Check> {
     count("losses");
     context.requireOutage("the membership was lost");
   });
-  context.repeat(2000, () => member.update(randomUUID(), { signal }).catch(ignoreRequestError));
+  context.repeat(4000, () => member.update(randomUUID(), { signal }).catch(ignoreRequestError));
   const changes = group.watch({ signal });
   let latest = (await changes.next()).value as GroupChange;
   context.repeat(0, async () => {
