@@ -65,8 +65,6 @@ export class Holders {
     sample();
     this.#samplers.add(sample);
     for (let i = 0; i < writes && !lost.aborted && !context.signal.aborted; i++) {
-      // The write follows the pause without a check, so a former holder sends it too.
-      await pause(WRITE_INTERVAL_MS);
       await this.#write(resource, fence).catch(ignoreRequestError);
     }
     sample();
@@ -79,9 +77,12 @@ export class Holders {
   /** The stored token goes back with a restore, so no accepted write ever lowers it. */
   async #write(resource: string, { token, isOwner }: Fence): Promise<void> {
     const key = `${PREFIX}tokens/${resource}`;
+    const conditions = isOwner();
+    // No check follows the pause, so only the cluster can reject a former holder's write.
+    await pause(WRITE_INTERVAL_MS);
     const { succeeded, responses } = await this.#context.client
       .txn()
-      .if(isOwner())
+      .if(conditions)
       .success(getOp(key), putOp(key, String(token)))
       .commit();
     if (!succeeded) return;
