@@ -51,6 +51,7 @@ export class Instance {
 
   async stop(): Promise<void> {
     this.checkRunning();
+    await waitFor(() => this.latest("started"), `${this.name} to start`, { timeoutMs: 90_000 });
     this.#child.kill("SIGTERM");
     await waitFor(() => this.#exit !== undefined, `${this.name} to exit`);
     assert.deepEqual([this.name, this.#exit, this.#stderr], [this.name, 0, ""]);
