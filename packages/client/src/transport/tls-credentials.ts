@@ -64,6 +64,13 @@ function omitAddressFromSni(credentials: ChannelCredentials): void {
     const { connectionOptions: options } = connector as { connectionOptions?: ConnectionOptions };
     if (options?.servername !== undefined && isIP(options.servername) !== 0) {
       options.servername = "";
+      // Deno keeps the empty name, and its HTTP/2 session then fails on the origin "https://:2379".
+      const connect = connector.connect.bind(connector);
+      connector.connect = async (socket) => {
+        const result = await connect(socket);
+        (result.socket as { servername?: string | false }).servername ||= false;
+        return result;
+      };
     }
     return connector;
   };
