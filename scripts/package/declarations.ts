@@ -15,9 +15,11 @@ export function writeDeclarations(root: string, entry: string, target: string, n
   copyDeclarations(join(root, "packages"), entry, join(target, "types"));
   writeFileSync(join(target, "types/package.json"), '{ "type": "commonjs" }\n');
   const path = entry.replace("/dist/", "/").replace(/\.d\.ts$/, ".js");
-  // TypeScript 6 and later load Node's types only on request.
-  const reference = entry === CLIENT_TYPES ? 'types="node"' : 'lib="esnext.disposable"';
-  const text = `/// <reference ${reference} />\nexport * from "./types/${path}";\n`;
+  // An application with an older target lacks these libraries, and TypeScript 6 loads Node's types only on request.
+  const references = ['lib="es2022"', 'lib="esnext.disposable"'];
+  if (entry === CLIENT_TYPES) references.push('types="node"');
+  const header = references.map((reference) => `/// <reference ${reference} />\n`).join("");
+  const text = `${header}export * from "./types/${path}";\n`;
   for (const suffix of [".d.ts", ".d.cts"]) writeFileSync(join(target, name + suffix), text);
 }
 

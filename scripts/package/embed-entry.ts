@@ -6,11 +6,10 @@
  */
 import { isError } from "../../packages/proto/src/realm.ts";
 import type * as Embed from "../../packages/server/src/embed/index.ts";
+import "./dispose-symbols.ts";
+import { mainRealm as main } from "./main-realm.ts";
 import "./real-timers.ts";
 
-const main = process
-  .getBuiltinModule("node:vm")
-  .runInThisContext("globalThis") as typeof globalThis;
 const outside =
   main.Object === Object
     ? undefined

@@ -15,8 +15,9 @@ async function buildEntry(
   name: string,
   own: BuildOptions,
 ): Promise<string[]> {
-  // Not minified, because applications bundle and debug the code themselves.
-  const options = { ...commonOptions(root), minifyWhitespace: false, minifySyntax: false, ...own };
+  // The layout stays, for debugging. The syntax is simplified, because the minifier of webpack 5.114 miscompiles the
+  // optional calls in grpc-js as TypeScript emits them.
+  const options = { ...commonOptions(root), minifyWhitespace: false, ...own };
   const outfile = join(target, `${name}.cjs`);
   await bundle({ ...options, format: "cjs", outfile });
   // esbuild lists the exports only of an ES module.

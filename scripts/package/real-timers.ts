@@ -1,10 +1,10 @@
 /**
  * Replaces these globals in the libraries' bundles. They are captured at load, and from outside any sandbox, so that a
- * test's fake timers stop neither Raft nor a lease's renewal. Jest's jsdom environment lacks the text codecs.
+ * test's fake timers stop neither Raft nor a lease's renewal. Jest's jsdom environment lacks the text codecs,
+ * and has signals that Node's modules reject.
  */
-const main = process
-  .getBuiltinModule("node:vm")
-  .runInThisContext("globalThis") as typeof globalThis;
+import { mainRealm as main } from "./main-realm.ts";
+
 const timers = process.getBuiltinModule("node:timers");
 
 export const {
@@ -16,6 +16,7 @@ export const {
   setTimeout,
 } = timers;
 export const { performance } = process.getBuiltinModule("node:perf_hooks");
-export const { Date, queueMicrotask, TextDecoder, TextEncoder } = main;
+export const { AbortController, AbortSignal, Date, queueMicrotask, TextDecoder, TextEncoder } =
+  main;
 const nextTick = main.process.nextTick.bind(main.process);
 export { nextTick as "process.nextTick" };
