@@ -272,7 +272,7 @@ const bench: Tasks = {
 
 const release: Tasks = {
   "": {
-    usage: "[--dry-run] [--runtimes DIRECTORY] [--image REPOSITORY]",
+    usage: "[--dry-run] [--runtimes DIRECTORY] [--image REPOSITORY] [--repository URL]",
     summary: "pack this commit into release/, verify it by running it, and record the release",
     programs: [["scripts/release/main.ts"]],
   },

@@ -1,7 +1,8 @@
 name: Release
 
 # The repository variable IMAGE_REGISTRY names the host that gets the images. The workflow logs in with its own token,
-# unless the variable REGISTRY_USER and the secret REGISTRY_TOKEN are set.
+# unless the variable REGISTRY_USER and the secret REGISTRY_TOKEN are set. The variable NPM_REGISTRY is the URL that gets
+# the npm packages, with the secret NPM_TOKEN or through trusted publishing.
 on:
   push:
     tags: ["v*"]
@@ -38,7 +39,7 @@ jobs:
       - uses: ./.github/actions/setup
       - run: sudo apt-get update && sudo apt-get install --yes cpio rpm2cpio
       - run: scripts/release/fetch-node.sh "$RUNNER_TEMP/node"
-      - run: pnpm release --runtimes "$RUNNER_TEMP/node" --image "$IMAGE"
+      - run: pnpm release --runtimes "$RUNNER_TEMP/node" --image "$IMAGE" --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
         env:
           IMAGE: ${{ steps.names.outputs.image }}
       - name: Read the etcd release that Kvorum follows
@@ -69,7 +70,7 @@ jobs:
           path: images
           if-no-files-found: error
 
-  # The only job that may write runs no code from the repository or its dependencies.
+  # The jobs that may write run no code from the repository or its dependencies.
   publish:
     needs: [ci, tests, build]
     runs-on: ubuntu-24.04
@@ -95,8 +96,78 @@ jobs:
         env:
           REGISTRY_USER: ${{ vars.REGISTRY_USER || github.actor }}
           REGISTRY_TOKEN: ${{ secrets.REGISTRY_TOKEN || github.token }}
-      - run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file NOTES.txt ./kvorum* SHA256SUMS
+      - name: Create the release, unless an earlier run has
+        run: |
+          [ "$(gh release view "$GITHUB_REF_NAME" --json isDraft --jq .isDraft)" = false ] ||
+            gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file NOTES.txt ./kvorum* SHA256SUMS
         working-directory: release
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
+
+  # This job comes last, because npm never accepts a version twice. test/package/publish.long.test.ts runs its script.
+  npm:
+    needs: [publish]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions:
+      id-token: write
+    steps:
+      - uses: actions/setup-node@v7
+        with:
+          node-version: "24"
+          package-manager-cache: false
+      - uses: actions/download-artifact@v8
+        with:
+          name: release
+      - name: Publish the npm packages
+        shell: bash
+        run: |
+          fail() { echo "::error::$1"; exit 1; }
+          if [ -z "$NPM_REGISTRY" ]; then
+            message="Nothing was published to npm: set the repository variable NPM_REGISTRY to the registry's URL, and run this job again."
+            [ -z "$NPM_TOKEN" ] || fail "$message"
+            echo "::warning::$message"
+            exit 0
+          fi
+          [[ $NPM_REGISTRY =~ ^https?://. ]] || fail "NPM_REGISTRY is not a URL: start it with https://."
+          sha256sum --check --quiet SHA256SUMS
+          export npm_config_registry=${NPM_REGISTRY%/}/ npm_config_userconfig=$RUNNER_TEMP/npmrc
+          [ -z "$NPM_TOKEN" ] || echo "${npm_config_registry#*:}:_authToken=\${NPM_TOKEN}" >"$npm_config_userconfig"
+
+          # Sets `value` to a field of a published version, or to nothing if there is no such version.
+          view() {
+            value=$(npm view "$1" "$2" 2>"$RUNNER_TEMP/error") && return
+            grep -q "code E404" "$RUNNER_TEMP/error" && return
+            cat "$RUNNER_TEMP/error"
+            fail "Cannot look up $1: check NPM_REGISTRY and NPM_TOKEN, and run this job again."
+          }
+          version=${GITHUB_REF_NAME#v}
+          declare -A files=([@kvorum/client]=./kvorum-client-$version.tgz [kvorum]=./kvorum-$version.tgz)
+          missing=()
+          for name in @kvorum/client kvorum; do
+            sum=$(sha1sum <"${files[$name]}")
+            view "$name@$version" dist.shasum
+            case $value in
+              "") missing+=("$name") ;;
+              "${sum%% *}") echo "$name@$version is already published." ;;
+              *) fail "$name@$version is already published with other contents: release a new version." ;;
+            esac
+          done
+          for name in "${missing[@]}"; do
+            view "$name@latest" version
+            if [[ $version == *-* ]]; then
+              tag=next
+            elif printf '%s\n' "${value%%-*}" "$version" | sort --version-sort --check=quiet; then
+              tag=latest
+            else
+              tag=release-${version%.*}
+            fi
+            npm publish "${files[$name]}" --tag "$tag" --provenance="$PROVENANCE" --ignore-scripts --loglevel=warn ||
+              fail "Cannot publish $name: check the secret NPM_TOKEN or the package's trusted publisher, and run this job again."
+          done
+        env:
+          NPM_REGISTRY: ${{ vars.NPM_REGISTRY }}
+          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+          # npm accepts provenance only from a public repository.
+          PROVENANCE: ${{ !github.event.repository.private }}

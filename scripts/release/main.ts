@@ -5,7 +5,7 @@
  * interface tests. It neither tags nor publishes.
  *
  * "--runtimes" has a release of Node.js in each of x64/ and arm64/, and "--image" is the chart's default image. With
- * "--dry-run", either may be omitted.
+ * "--dry-run", either may be omitted. "--repository" is the URL that the npm packages link to, which provenance requires.
  */
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -17,13 +17,12 @@ import {
   checkLibrary,
   checkRocksdb,
   INSTALLERS,
-  packTarball,
 } from "../../test/package/installed.ts";
 import { checkArchive, checkPackage } from "../../test/package/standalone.ts";
 import type { Runtime } from "../archive/runtime.ts";
 import { packSystemPackage } from "../archive/system-package.ts";
 import { buildTree, packArchive, SBOM_FILE } from "../archive/tree.ts";
-import { packClient } from "../package/tarballs.ts";
+import { packClient, packServer } from "../package/tarballs.ts";
 import { type Candidate, readCandidate, RELEASES_FILE } from "./candidate.ts";
 import { packChart } from "./chart.ts";
 import { type Options, readOptions } from "./options.ts";
@@ -86,13 +85,15 @@ function record({ version, commit, earlier }: Candidate): void {
   git push origin HEAD v${version}`);
 }
 
-async function release({ isDryRun, runtimes, image, skipped }: Options): Promise<void> {
+async function release({ isDryRun, runtimes, image, repository, skipped }: Options): Promise<void> {
   rmSync(target, { recursive: true, force: true });
   const candidate = readCandidate(root, isDryRun);
   interfaces();
   console.log(`packing ${candidate.version} from ${candidate.commit}`);
   const files = image === undefined ? [] : [await packChart(root, candidate.version, image)];
-  const [server, client] = [await packTarball(), await packClient(makeTempDir("tarball"))];
+  execFileSync("npm", ["run", "build"], { cwd: root, stdio: "inherit" });
+  const server = await packServer(makeTempDir("tarball"), repository);
+  const client = await packClient(makeTempDir("tarball"), repository);
   console.log("installing and running the packages");
   await verify(server, client);
   for (const runtime of runtimes) files.push(...(await packStandalone(runtime)));

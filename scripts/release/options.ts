@@ -8,6 +8,8 @@ export interface Options {
   readonly runtimes: readonly Runtime[];
   /** The chart's default image, without a tag. */
   readonly image: string | undefined;
+  /** The URL of the source repository, for the manifests and READMEs of the npm packages. */
+  readonly repository: string | undefined;
   /** A dry run omits these artifacts. Each entry names the remedy. */
   readonly skipped: readonly string[];
 }
@@ -21,12 +23,17 @@ export function readOptions(args: readonly string[]): Options {
     options: {
       "dry-run": { type: "boolean", default: false },
       runtimes: { type: "string" },
+      repository: { type: "string" },
       image: { type: "string" },
     },
   });
   const { "dry-run": isDryRun, runtimes: directory, image } = values;
   if (image !== undefined && !REPOSITORY.test(image)) {
     throw new Error(`--image is "${image}"; use REGISTRY/NAME, in lower case and without a tag`);
+  }
+  const repository = values.repository?.replace(/(\.git)?\/?$/, "");
+  if (repository !== undefined && !/^https:\/\/[\w.:-]+(\/[\w.-]+){2}$/.test(repository)) {
+    throw new Error("--repository is not a repository's page; use https://HOST/OWNER/NAME");
   }
   const skipped = [];
   if (directory === undefined) {
@@ -44,5 +51,5 @@ export function readOptions(args: readonly string[]): Options {
   if (versions.size > 1) {
     throw new Error(`${directory} has Node.js ${[...versions].join(" and ")}; use one release`);
   }
-  return { isDryRun, runtimes, image, skipped };
+  return { isDryRun, runtimes, image, repository, skipped };
 }

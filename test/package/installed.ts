@@ -197,7 +197,7 @@ export async function checkUi(binDir: string): Promise<void> {
  */
 export async function checkLibrary(binDir: string, client?: string): Promise<void> {
   const dir = join(dirname(binDir), "..");
-  // Do this first: the standalone client package installs grpc-js, which would hide a dependency on its types.
+  // Do this first: the standalone client package would hide a dependency on its types.
   await compile(dir, 'export * as server from "kvorum"; export * from "kvorum/client";');
   await mustRun("npm", ["install", client ?? (await packClient(makeTempDir("tarball")))], {
     cwd: dir,

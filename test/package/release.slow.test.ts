@@ -79,6 +79,12 @@ test("only a dry run may lack the runtimes or the image, and it says what it ski
   assert.throws(() => readOptions(["--dry-run", "--image", "team/kvorum:1"]), /without a tag/);
 });
 
+test("the repository is the URL of its page", () => {
+  const read = (url: string) => readOptions(["--dry-run", "--repository", url]).repository;
+  assert.equal(read("https://git.example/team/kvorum.git"), "https://git.example/team/kvorum");
+  assert.throws(() => read("team/kvorum"), /use https:/);
+});
+
 test("the runtimes must be one release, each for its architecture", () => {
   const dir = makeTempDir("runtimes");
   const read = () => readOptions(["--dry-run", "--runtimes", dir]).runtimes;
