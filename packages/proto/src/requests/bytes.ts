@@ -1,8 +1,21 @@
+import { isBytes } from "../realm.ts";
+
 /** Keys and values are bytes. A string stands for its UTF-8 encoding. */
 export type Bytes = string | Uint8Array;
 
 export function toBytes(bytes: Bytes): Uint8Array {
-  return typeof bytes === "string" ? Buffer.from(bytes) : bytes;
+  if (typeof bytes === "string") return Buffer.from(bytes);
+  if (!isBytes(bytes)) checkUntyped(bytes);
+  return bytes;
+}
+
+/** JavaScript callers may omit a value, or pass an array of bytes. Anything else would be stored as garbage. */
+function checkUntyped(value: unknown): void {
+  if (value === undefined || value === null) return;
+  if (Array.isArray(value) && value.every((byte: number) => byte === (byte & 0xff))) return;
+  throw new TypeError(
+    `a key or value must be a string or a Uint8Array, got ${typeof value}; convert it with String or JSON.stringify`,
+  );
 }
 
 /** Decodes a key or value as UTF-8. Returns "" for undefined. */

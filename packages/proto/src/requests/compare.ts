@@ -42,6 +42,11 @@ export function compare<Field extends keyof CompareFields>(
   operator: CompareOperator,
   operand: CompareFields[Field],
 ): Compare {
+  // The protocol's defaults would turn an unknown name into a comparison of the version for equality.
+  if (!Object.hasOwn(RESULTS, operator))
+    throw new TypeError(`compare takes =, !=, > or <, got ${operator}`);
+  if (!Object.hasOwn(TARGETS, field))
+    throw new TypeError(`compare takes ${Object.keys(TARGETS).join(", ")}, got ${field}`);
   const isText = typeof operand === "string";
   return Compare.create({
     ...toKeyRange(target),

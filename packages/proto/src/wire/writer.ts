@@ -133,6 +133,8 @@ export class BinaryWriter {
 
   /** Writes the bytes with a length prefix. */
   bytes(value: Uint8Array): void {
+    // JavaScript callers can pass a string, whose characters the loop below would write as zeros.
+    if (typeof value === "string") return this.string(value);
     const length = value.length;
     this.reserve(length + VARINT64_BYTES_MAX);
     this.#uint32(length);
@@ -243,5 +245,8 @@ const shared = new BinaryWriter();
 export function encodeWith<T>(message: T, write: (m: T, w: BinaryWriter) => void): Buffer {
   shared.reset();
   write(message, shared);
+  // A value without a length makes the position NaN, after which every later message would be empty.
+  if (!Number.isInteger(shared.pos))
+    throw new TypeError("a bytes field must be a string or a Uint8Array");
   return shared.finish();
 }
