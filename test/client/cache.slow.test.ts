@@ -13,6 +13,7 @@ import {
 import { freePorts } from "../harness/free-ports.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { connect, startCluster } from "./connect.ts";
+import { blockEventLoop } from "./lifecycle/site.ts";
 
 const cluster = await startCluster({ after }, { size: 1 });
 const client = connect({ after }, cluster);
@@ -98,4 +99,12 @@ test("a cache that cannot be opened says why", async (t) => {
       error.is(EtcdErrors.contextDeadlineExceeded) && error.cause instanceof UnreachableError,
   );
   await assert.rejects(client.cache("a", { staleAfterMs: 0 }), /staleAfterMs must be/);
+});
+
+test("a cache is stale directly after a long stall, until it has heard from the cluster", async () => {
+  const cache = await client.cache("stalled/", { staleAfterMs: 400 });
+  blockEventLoop(401);
+  assert.equal(cache.isStale, true);
+  await waitFor(() => !cache.isStale, "the cache to recover");
+  cache.close();
 });

@@ -29,7 +29,7 @@ export interface ClientOptions extends TransportOptions {
 
 /**
  * A client for one cluster. Creating it is cheap: it loads grpc-js and connects on the first call. Every
- * failure is an EtcdError with the server's code and message, or with "context deadline exceeded", "context
+ * failed request is an EtcdError with the server's code and message, or with "context deadline exceeded", "context
  * canceled" or a gRPC message.
  */
 export class Client extends Namespace {

@@ -50,7 +50,7 @@ export {
 } from "./client.ts";
 export type { CacheChange, CacheEvent } from "./concurrency/cache/key-set.ts";
 export type { CacheOptions, PrefixCache } from "./concurrency/cache/prefix-cache.ts";
-export type { Fence } from "./concurrency/held-key.ts";
+export { type Fence, isSessionLost } from "./concurrency/held-key.ts";
 export { Group, type JoinOptions } from "./concurrency/group/group.ts";
 export type { GroupMember } from "./concurrency/group/group-keys.ts";
 export type { GroupChange } from "./concurrency/group/group-state.ts";

@@ -95,7 +95,7 @@ export function testObservers(site: Site, restores: readonly RestoreKind[]): voi
     cache.onStale((isStale, error) => reports.push([isStale, error?.name]));
     cache.onChange(({ isRelist }) => reports.push({ isRelist }));
     await site.loseQuorum();
-    await waitFor(() => cache.isStale, "the cache to become stale");
+    await waitFor(() => cache.isStale && reports.length > 0, "the cache to become stale");
     assert.equal(toText(cache.get(KEY)?.value), "first");
     await site.cluster.startAll();
     await waitFor(() => !cache.isStale, "the cache to recover", SETTLE);

@@ -8,6 +8,7 @@ import {
   type EtcdError,
   EtcdErrors,
   type EtcdStatus,
+  isSessionLost,
   toText,
 } from "@kvorum/client";
 import { waitFor } from "../../harness/wait-for.ts";
@@ -180,6 +181,22 @@ function testLosses(site: Site, { shortTtl }: LifecycleOptions): void {
         await actor.client.kv.deleteRange(allKeys());
         await assert.rejects(hold.release(), is(EtcdErrors.sessionExpired));
       },
+    );
+  });
+
+  test("the error of work that has lost its key is recognized, and no other", async () => {
+    const client = site.connect();
+    const lost = client.withLock("a", async (signal) => {
+      await client.kv.deleteRange(allKeys());
+      await sleep(LONG_TTL * 1000, undefined, { signal });
+    });
+    await assert.rejects(
+      lost,
+      (error: Error) => error.name === "AbortError" && isSessionLost(error),
+    );
+    await assert.rejects(
+      client.withLock("a", () => Promise.reject(new Error("no"))),
+      (error) => !isSessionLost(error),
     );
   });
 

@@ -1,10 +1,12 @@
 import {
   Backoff,
+  classifyError,
   type Compare,
   EtcdError,
   EtcdErrors,
   type Event,
   Event_EventType,
+  isError,
   isInQueue,
   type KeyValue,
   type ResponseHeader,
@@ -33,6 +35,17 @@ export interface Fence {
   readonly token: number;
   /** Returns the transaction conditions that are true for as long as the key is held. */
   readonly isOwner: () => Compare[];
+}
+
+/** The errors that work has thrown after it lost its key. They reach the application unchanged. */
+const thrownAfterLoss = new WeakSet<Error>();
+
+/**
+ * Reports whether a recipe has failed because it lost its session or its key. That includes any error that the work has
+ * thrown after the loss, such as the `AbortError` of a call that got its signal.
+ */
+export function isSessionLost(error: unknown): boolean {
+  return classifyError(error) === "sessionLost" || (isError(error) && thrownAfterLoss.has(error));
 }
 
 export interface HeldKeyOptions {
@@ -95,6 +108,13 @@ export class HeldKey {
     throw cause.is(EtcdErrors.sessionExpired)
       ? cause
       : EtcdError.from(EtcdErrors.sessionExpired, { cause });
+  }
+
+  /** Returns an error of the holder's work, and lets `isSessionLost` recognize it if the key was lost. */
+  attribute(error: unknown): unknown {
+    if (isError(error) && classifyError(this.lifetime.reason) === "sessionLost")
+      thrownAfterLoss.add(error);
+    return error;
   }
 
   /** Stops holding the key, but does not delete it. */

@@ -40,11 +40,13 @@ export async function obtainLease(
 ): Promise<GrantedLease> {
   const {
     ttlSeconds = DEFAULT_TTL_SECONDS,
-    graceSeconds = 0,
+    graceSeconds: grace,
     leaseId,
     timeoutMs,
     ...rest
   } = options;
+  // A string from the environment would be concatenated, and a negative grace period would outlive the lease.
+  const graceSeconds = Math.max(0, Number(grace) || 0);
   const deadline = new CallScope(timeoutMs);
   let id = leaseId;
   for (let count = 1; ; count++) {
@@ -52,7 +54,7 @@ export async function obtainLease(
     const callOptions = { ...rest, timeoutMs: timeoutMs && deadline.callOptions().timeoutMs };
     const exchange =
       id === undefined
-        ? client.lease.grant({ TTL: ttlSeconds + graceSeconds }, callOptions)
+        ? client.lease.grant({ TTL: Math.ceil(Number(ttlSeconds) + graceSeconds) }, callOptions)
         : client.lease.keepAliveOnce(id, callOptions);
     const response = await exchange.catch((error: unknown) => {
       if (leaseId !== undefined || !toEtcdError(error).is(EtcdErrors.leaseNotFound)) throw error;

@@ -1,5 +1,7 @@
+import { UnreachableError } from "../diagnostics/errors.ts";
 import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
 import { CallScope, Canceler } from "../transport/call-scope.ts";
+import { toEtcdError } from "../transport/to-etcd-error.ts";
 import type { HeldKey } from "./held-key.ts";
 import { Listeners } from "./listeners.ts";
 import type { Session } from "./session.ts";
@@ -11,6 +13,8 @@ import {
   type ScopedSessionOptions,
 } from "./with-session.ts";
 
+const DIAGNOSIS_TIMEOUT_MS = 50;
+
 export type OwnershipOptions = Omit<ScopedSessionOptions, keyof WaitOptions>;
 
 /** Holds a leadership or a group membership until closed, and reacquires it with a new session after each loss. */
@@ -18,6 +22,7 @@ export class Ownership {
   /** Resolves after `close`, or with a permanent error such as a missing permission. Never rejects. */
   readonly done: Promise<Error | undefined>;
   readonly changes: Listeners<[isHeld: boolean]> = new Listeners();
+  readonly #client: KeyspaceClient;
   /** Also aborts after a permanent error. */
   readonly #closed = new Canceler();
   /** The revocation of a lost session may be pending beside the current one. */
@@ -26,6 +31,7 @@ export class Ownership {
   #failure: Error | undefined;
 
   constructor(client: KeyspaceClient, options: OwnershipOptions, acquire: Acquire<HeldKey>) {
+    this.#client = client;
     this.done = this.#run(client, options, (session, limits) => {
       this.#sessions = [...this.#sessions.filter(({ isRevoked }) => !isRevoked), session];
       return acquire(session, limits);
@@ -42,6 +48,7 @@ export class Ownership {
     const scope = new CallScope(timeoutMs, signal, this.#closed);
     for (;;) {
       if (this.#failure !== undefined) throw this.#failure;
+      if (scope.isExpired && !this.#sessions.at(-1)?.isAlive) await this.#throwIfUnreachable();
       scope.throwIfDone();
       const { held } = this;
       if (held !== undefined) return held;
@@ -69,6 +76,15 @@ export class Ownership {
       ),
     );
     await canceled;
+  }
+
+  /** The acquisition has no deadline, so only a call that has one learns why no endpoint is reachable. */
+  async #throwIfUnreachable(): Promise<void> {
+    try {
+      await this.#client.lease.timeToLive({}, { timeoutMs: DIAGNOSIS_TIMEOUT_MS });
+    } catch (error) {
+      if (toEtcdError(error).cause instanceof UnreachableError) throw error;
+    }
   }
 
   async #run(

@@ -30,7 +30,7 @@ import { toEtcdError } from "../transport/to-etcd-error.ts";
 import { HeldKey, NOT_HELD } from "./held-key.ts";
 import { KeyCleaner } from "./key-cleaner.ts";
 import { keyToString } from "./keys.ts";
-import { CLEANUP_WAIT_MS, type Session } from "./session.ts";
+import { checkSession, CLEANUP_WAIT_MS, type Session } from "./session.ts";
 import { type Change, ONLY_DELETES, type WaitOptions, waitUntil } from "./wait.ts";
 
 /** Makes `attempt` enter the queue again, because the key or its position may be gone. */
@@ -57,7 +57,7 @@ export class QueueWaiter {
   #settled: Promise<unknown> | undefined;
 
   constructor(session: Session, name: Bytes, { competitors, limit = 1 }: QueueOptions = {}) {
-    this.#session = session;
+    this.#session = checkSession(session);
     this.prefix = queuePrefix(name);
     this.#competitors = competitors ?? this.prefix;
     this.#limit = limit;

@@ -225,3 +225,9 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
     return this.loss;
   }
 }
+
+/** Some recipes take a client and others a session, which JavaScript callers can mix up. */
+export function checkSession(session: Session): Session {
+  if (typeof session?.leaseId === "bigint") return session;
+  throw new TypeError("this recipe takes a session; create one with `await client.session()`");
+}

@@ -75,7 +75,8 @@ export async function runWhileHeld<Result>(
   held.release();
   await session.release(cleanup);
   const result = (): Result => {
-    if (outcome.status === "rejected") throw outcome.reason;
+    if (outcome.status === "rejected")
+      throw wasHeld ? outcome.reason : held.attribute(outcome.reason);
     if (!wasHeld) held.throwIfLost();
     return outcome.value;
   };

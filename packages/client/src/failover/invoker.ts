@@ -112,6 +112,9 @@ export class Invoker {
   scope(options: CallOptions, defaultTimeoutMs?: number): CallScope {
     const timeoutMs = options.timeoutMs ?? defaultTimeoutMs;
     const { parent, signal } = options;
+    if (signal !== undefined && typeof signal?.addEventListener !== "function") {
+      throw new TypeError("signal must be an AbortSignal, such as controller.signal");
+    }
     const closed = this.#closed.signal;
     return parent?.child(timeoutMs, signal, closed) ?? new CallScope(timeoutMs, signal, closed);
   }

@@ -25,6 +25,7 @@ export interface CacheOptions extends WaitOptions {
  * compactions and restores. While it cannot, it keeps its last contents and reports that it is stale.
  */
 export class PrefixCache implements Iterable<KeyValue> {
+  readonly #staleAfterMs: number;
   readonly #view: PrefixView;
   readonly #closed = new Canceler();
   readonly #scope: CallScope;
@@ -32,10 +33,13 @@ export class PrefixCache implements Iterable<KeyValue> {
   readonly #staleness = new Listeners<[isStale: boolean, error: EtcdError | undefined]>();
   /** In active time, because the events of a stalled process are waiting in its socket. */
   #confirmedAt = 0;
+  /** In real time, for a read that comes before those events. */
+  #freshUntil = 0;
   #isStale = false;
   #error: EtcdError | undefined;
 
-  private constructor(client: KeyspaceClient, prefix: Bytes) {
+  private constructor(client: KeyspaceClient, prefix: Bytes, staleAfterMs: number) {
+    this.#staleAfterMs = Number(staleAfterMs);
     this.#scope = client.scope().fork(this.#closed);
     this.#view = new PrefixView(client, prefix, {
       onError: (error) => (this.#error = toEtcdError(error)),
@@ -52,7 +56,7 @@ export class PrefixCache implements Iterable<KeyValue> {
     if (!(staleAfterMs > 0 && staleAfterMs <= TIMER_MS_MAX)) {
       throw new RangeError(`staleAfterMs must be from 1 to ${TIMER_MS_MAX}, got ${staleAfterMs}`);
     }
-    const cache = new PrefixCache(client, prefix);
+    const cache = new PrefixCache(client, prefix, staleAfterMs);
     const scope = client.scope(limits);
     // Unlike the list, this call has the caller's deadline, so its error says why the cluster is unreachable.
     await retryTransient(scope, (options) => cache.#view.isCurrent(options), "overloaded");
@@ -85,7 +89,7 @@ export class PrefixCache implements Iterable<KeyValue> {
 
   /** True while the contents may be out of date by more than `staleAfterMs`, and once the cache or its client is closed. */
   get isStale(): boolean {
-    return this.#isStale || this.#scope.isAborted;
+    return this.#isStale || performance.now() > this.#freshUntil || this.#scope.isAborted;
   }
 
   /** `key` includes the prefix. */
@@ -165,6 +169,7 @@ export class PrefixCache implements Iterable<KeyValue> {
 
   #confirm(): void {
     this.#confirmedAt = activeNow();
+    this.#freshUntil = performance.now() + this.#staleAfterMs;
     this.#error = undefined;
   }
 

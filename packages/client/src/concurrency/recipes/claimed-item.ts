@@ -76,6 +76,8 @@ export class ClaimedItem {
         return;
       held.lose();
       held.throwIfLost();
+    } catch (error) {
+      throw held.attribute(error);
     } finally {
       held.release();
       this.#releaseAfter(removing);

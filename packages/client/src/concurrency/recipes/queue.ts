@@ -21,7 +21,7 @@ import { toEtcdError } from "../../transport/to-etcd-error.ts";
 import { joinKey } from "../keys.ts";
 import { LocalMutex } from "../local-mutex.ts";
 import { retryThroughOutage } from "../../rpc/retry.ts";
-import { CLEANUP_WAIT_MS, type Session } from "../session.ts";
+import { checkSession, CLEANUP_WAIT_MS, type Session } from "../session.ts";
 import { type Change, ONLY_DELETES, type WaitOptions, waitUntil } from "../wait.ts";
 import { ClaimedItem, unchangedGuard, type Work } from "./claimed-item.ts";
 import { IdempotencyKey } from "./idempotency-key.ts";
@@ -65,7 +65,7 @@ export class Queue {
   readonly #mutex = new LocalMutex();
 
   constructor(session: Session, name: Bytes) {
-    this.#session = session;
+    this.#session = checkSession(session);
     this.#keys = new QueueKeys(name);
     this.#head = new QueueHead(session.client, this.#keys);
   }
