@@ -35,10 +35,17 @@ for (const flags of [
 test("Jest with ES modules", () =>
   checkJest(project, "--experimental-vm-modules", ...JEST, "jest-esm"));
 
-test("ts-jest runs the documented test", async () => {
+async function checkDocumentedTest(target: Project): Promise<void> {
   const { code } = readExamples("docs/reference/embedding.md").find(({ isRun }) => !isRun)!;
-  project.write({ "typed/a.test.ts": code, "typed/b.test.ts": code });
-  await checkJest(project, ...JEST, "--preset=ts-jest", "typed/");
+  target.write({ "typed/a.test.ts": code, "typed/b.test.ts": code });
+  await checkJest(target, ...JEST, "--preset=ts-jest", "typed/");
+}
+
+test("ts-jest runs the documented test", () => checkDocumentedTest(project));
+
+test("Jest 29, which lacks Symbol.asyncDispose, runs the documented test", async () => {
+  const tools = ["jest@29.7.0", "ts-jest@29.4.16", "typescript@5.2.2"];
+  await checkDocumentedTest(await Project.create(["kvorum"], tools));
 });
 
 for (const pool of ["forks", "threads", "vmForks", "vmThreads"]) {
