@@ -412,6 +412,8 @@ async function startWatchServer(
       script?.(stream, request.createRequest as rpc.WatchCreateRequest);
     });
   });
+  // A slow response causes a probe, which would otherwise fall back to a watch and use up a script.
+  server.unary(rpc.Cluster.memberList, () => rpc.MemberListResponse.create());
   const { endpoint } = await start(t, server);
   return connect(t, { endpoints: [endpoint] });
 }

@@ -16,6 +16,8 @@ async function serve(t: TestContext, after: rpc.KeyValue[], streamRevision = 9) 
   let kvs = [kv("a", "1", 3), kv("b", "2", 5)];
   let streams = 0;
   const server = new ScriptedServer()
+    // Without this, a probe would open a watch stream of its own.
+    .unary(rpc.Cluster.memberList, () => rpc.MemberListResponse.create({ header: header(9) }))
     .unary(rpc.KV.range, ({ minModRevision }) =>
       rpc.RangeResponse.create({
         header: header(9),
