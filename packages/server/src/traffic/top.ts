@@ -19,6 +19,12 @@ const SAMPLED_WATCHERS = 2000;
 const SATURATED_PERCENT = 70;
 /** Below this share of the time, the clients are not what keeps the member busy. */
 const CLIENT_SHARE_MIN = 0.1;
+/**
+ * Much of the cost of many small requests is not attributed, but that of a few is. If those take less than this share, the
+ * member is busy for another reason, such as a lack of CPU.
+ */
+const LOW_RATE_SHARE_MIN = 0.25;
+const LOW_RATE_PER_SECOND = 100;
 
 /** Restricts the report to the clients and keys that the caller may see. */
 export interface Viewer {
@@ -55,9 +61,14 @@ export function reportTop(
   // Password checks run on another thread, so they can saturate the member while its event loop is idle.
   const isSaturated =
     Math.max(busyPercent, (100 * total.ms) / Math.max(1, windowMs)) >= SATURATED_PERCENT;
-  const dominant = clients.find(
-    ([, { ms }]) => isSaturated && ms > total.ms / 2 && ms > windowMs * CLIENT_SHARE_MIN,
-  );
+  const dominant = clients.find(([, { ms, requests }]) => {
+    const hasLowRate = requests < (LOW_RATE_PER_SECOND * windowMs) / 1000;
+    return (
+      isSaturated &&
+      ms > total.ms / 2 &&
+      ms > windowMs * (hasLowRate ? LOW_RATE_SHARE_MIN : CLIENT_SHARE_MIN)
+    );
+  });
   return TopResponse.create({
     windowMs: Math.max(1, Math.round(windowMs)),
     busyPercent,

@@ -147,6 +147,23 @@ test("top ranks by server time, forgets a client that stopped, and hides what a 
   assert.deepEqual(top().clients, []);
 });
 
+test("a busy member does not blame a client that has few requests and a small share", (t) => {
+  for (const [requests, expected] of [
+    [7, undefined],
+    [700, "app"],
+  ] as const) {
+    const { control, open, send, advance, top } = setUp();
+    for (let count = 1; count < requests; count++) send("app", "write", key("/a"));
+    const meter = open("app");
+    void meter.admit("read", [key("/a")], 10);
+    meter.worked(120);
+    advance(1000);
+    const summary = control.usage.summarize(1000);
+    t.mock.method(control.usage, "summarize", () => ({ ...summary, busyMs: 1000 }));
+    assert.equal(top().dominant?.user, expected);
+  }
+});
+
 test("the counters stay bounded and still find a hot key among many", () => {
   const { control, send, top } = setUp();
   for (let count = 0; count < 50_000; count++) {
