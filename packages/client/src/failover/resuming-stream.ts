@@ -33,8 +33,6 @@ const SHARED_OPENS_MAX = 8;
 
 export interface OpenStream<Request> {
   readonly write: (request: Request) => void;
-  /** Reports whether requests are waiting in this process. */
-  readonly hasBacklog: () => boolean;
   /** Treats the member as unresponsive, and reopens the stream. */
   readonly abandon: () => void;
 }
@@ -166,7 +164,7 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
       const write = (request: Request): void => {
         if (!stream.writableEnded) stream.write(request);
       };
-      onOpen({ write, hasBacklog: () => stream.writableLength > 0, abandon });
+      onOpen({ write, abandon });
       for await (const response of responses) {
         if (health !== undefined && !connection.isClosed) {
           endpoints.observe(health, response.header);

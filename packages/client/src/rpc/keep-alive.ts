@@ -8,7 +8,7 @@
  * the last acknowledged request was sent.
  *
  * grpc-js writes one message of a stream per iteration of the event loop. While iterations are slow, each lease is
- * therefore renewed with a call of its own.
+ * therefore also renewed with a call of its own.
  */
 import {
   EtcdError,
@@ -19,7 +19,7 @@ import {
 } from "@kvorum/proto";
 import { ACTIVE_TICK_MS, activeNow } from "../transport/active-time.ts";
 import type { CallScope } from "../transport/call-scope.ts";
-import type { CallOptions } from "../transport/options.ts";
+import { runInPollPhase } from "../transport/poll-phase.ts";
 import type { Invoker } from "../failover/invoker.ts";
 import type { OpenStream, ResumingStream } from "../failover/resuming-stream.ts";
 import { cancelable, type DisposableGenerator } from "./cancelable.ts";
@@ -59,7 +59,8 @@ interface LeaseState {
   /** How long the last response took, in active time. */
   latencyMs: number;
   isAcked: boolean;
-  hasOwnCall: boolean;
+  /** The send time of the latest call outside the stream. */
+  calledAt: number;
   /** True until the first response on a new stream has been delivered. */
   isResumed: boolean;
   /** The send time of the latest request that has a response. */
@@ -139,7 +140,7 @@ export class KeepAliveLoop {
         activeSentAt: 0,
         latencyMs: 0,
         isAcked: true,
-        hasOwnCall: false,
+        calledAt: -Infinity,
         isResumed: false,
         renewedAt: 0,
         expiresAt: now + firstResponseTimeoutMs,
@@ -278,6 +279,9 @@ export class KeepAliveLoop {
     const now = performance.now();
     this.#stallMs = Math.max(0, now - this.#tickedAt - ACTIVE_TICK_MS);
     this.#tickedAt = now;
+    if ([...this.#leases.values()].some((lease) => this.#needsOwnCall(lease, now))) {
+      runInPollPhase(() => this.#leases.forEach((lease, ID) => void this.#callIfNeeded(ID, lease)));
+    }
     this.#sendDue(now);
     this.#cancelIfUnresponsive(activeNow());
     for (const [ID, { expiresAt }] of this.#leases) {
@@ -325,38 +329,51 @@ export class KeepAliveLoop {
   #sendIfDue(ID: bigint, lease: LeaseState, now: number): void {
     const stream = this.#stream;
     const isDue = now + this.#stallMs >= lease.nextSendAt && now < lease.expiresAt;
-    if (!isDue || stream === undefined) return;
-    const isQueued = !lease.isAcked && stream.hasBacklog() && now - lease.sentAt > lease.ttlMs / 10;
-    if (isQueued || this.#stallMs > Math.max(ACTIVE_TICK_MS, lease.ttlMs / 10)) {
-      if (!lease.hasOwnCall) void this.#sendOwnCall(ID, lease, now);
-    } else if (lease.isAcked) {
-      lease.sentAt = now;
-      lease.activeSentAt = activeNow();
-      lease.isAcked = false;
-      stream.write(LeaseKeepAliveRequest.create({ ID }));
-    }
+    if (!isDue || !lease.isAcked || stream === undefined) return;
+    // Calls renew the leases meanwhile, and the stream would only build up a backlog.
+    if (this.#stallMs > slowMs(lease) && this.#leases.size > 1) return;
+    lease.sentAt = now;
+    lease.activeSentAt = activeNow();
+    lease.isAcked = false;
+    stream.write(LeaseKeepAliveRequest.create({ ID }));
   }
 
-  /** After a failure, the lease is still due at the next tick. */
-  async #sendOwnCall(ID: bigint, lease: LeaseState, sentAt: number): Promise<void> {
-    lease.hasOwnCall = true;
+  /** A call does not wait for the previous one, whose response may take several slow iterations to be read. */
+  #needsOwnCall(
+    { ttlMs, isAcked, sentAt, activeSentAt, calledAt, nextSendAt }: LeaseState,
+    now: number,
+  ): boolean {
+    const limitMs = slowMs({ ttlMs });
+    const isDue = now + this.#stallMs >= nextSendAt && now - calledAt > limitMs;
+    if (!isDue || this.#stream === undefined || now - Math.max(sentAt, calledAt) >= ttlMs)
+      return false;
+    const isBehindOthers = !isAcked && this.#respondedAt > activeSentAt && now - sentAt > limitMs;
+    return this.#stallMs > limitMs || isBehindOthers;
+  }
+
+  /**
+   * The server ends the call, because resetting each stream delays the other responses of a TLS connection by whole
+   * iterations. After a failure, the lease is still due.
+   */
+  async #callIfNeeded(ID: bigint, lease: LeaseState): Promise<void> {
+    const sentAt = performance.now();
+    if (!this.#needsOwnCall(lease, sentAt)) return;
+    lease.calledAt = sentAt;
+    const method = Lease.leaseKeepAlive;
     const options = { timeoutMs: Math.ceil(lease.ttlMs), signal: this.#stop?.signal };
-    const response = await renewOnce(this.#invoker, ID, options).catch(() => undefined);
-    lease.hasOwnCall = false;
+    const response = await this.#invoker
+      .read(method.path, options, (connection, metadata, scope) =>
+        connection.unary(method, { ID }, metadata, { scope }),
+      )
+      .catch(() => undefined);
     if (response !== undefined && this.#leases.get(ID) === lease)
       this.#accept(lease, response, sentAt);
   }
 }
 
-export function renewOnce(
-  invoker: Invoker,
-  ID: bigint,
-  options: CallOptions,
-): Promise<LeaseKeepAliveResponse> {
-  const method = Lease.leaseKeepAlive;
-  return invoker.read(method.path, options, (connection, metadata, scope) =>
-    connection.exchange(method, LeaseKeepAliveRequest.create({ ID }), metadata, scope),
-  );
+/** A stall or a wait of this length endangers the lease. */
+function slowMs({ ttlMs }: Pick<LeaseState, "ttlMs">): number {
+  return Math.max(ACTIVE_TICK_MS, ttlMs / 10);
 }
 
 export function leaseExpiredError(): EtcdError {

@@ -6,6 +6,7 @@ import {
   Lease,
   type LeaseGrantRequest,
   type LeaseGrantResponse,
+  LeaseKeepAliveRequest,
   type LeaseKeepAliveResponse,
   type LeaseLeasesResponse,
   type LeaseRevokeResponse,
@@ -16,7 +17,7 @@ import { CallError } from "../diagnostics/errors.ts";
 import type { Invoker } from "../failover/invoker.ts";
 import type { CallOptions, WriteOptions } from "../transport/options.ts";
 import type { DisposableGenerator } from "./cancelable.ts";
-import { KeepAliveLoop, type KeepAliveOptions, renewOnce } from "./keep-alive.ts";
+import { KeepAliveLoop, type KeepAliveOptions } from "./keep-alive.ts";
 import { KeyPrefix } from "./key-prefix.ts";
 
 /** Leases. When a lease expires or is revoked, its keys are deleted. */
@@ -91,7 +92,10 @@ export class LeaseClient {
 
   /** Throws `leaseNotFound` when there is no such lease. */
   async keepAliveOnce(ID: bigint, options: CallOptions = {}): Promise<LeaseKeepAliveResponse> {
-    const response = await renewOnce(this.#invoker, ID, options);
+    const method = Lease.leaseKeepAlive;
+    const response = await this.#invoker.read(method.path, options, (connection, metadata, scope) =>
+      connection.exchange(method, LeaseKeepAliveRequest.create({ ID }), metadata, scope),
+    );
     if (response.TTL <= 0) throw EtcdError.from(EtcdErrors.leaseNotFound);
     return response;
   }
