@@ -4,6 +4,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { type Client, prefixRange } from "@kvorum/client";
+import { getRestoreTerm, isTermJump } from "@kvorum/proto";
 import { connect, startCluster } from "../client/connect.ts";
 import type { Cluster } from "../harness/cluster.ts";
 import { type Ctl, kvorumctl } from "../harness/ctl.ts";
@@ -160,6 +161,9 @@ for (const mode of ["offline", "live"] as const) {
     const second = fixture.start(resume);
     await prints(second, /^PUT\nw\/a\nmissed\n$/);
     await second.interrupt();
+    // Two restores within five seconds have terms that elections could explain.
+    const { raftTerm } = (await kv.range({ key: "w/a" })).header!;
+    await waitFor(() => isTermJump(getRestoreTerm(Date.now()), raftTerm, 0), "a distinct term");
     // A second restore keeps the cluster ID, and the revision then passes the saved position.
     await fixture.restore(mode);
     await fixture.save();
@@ -186,6 +190,7 @@ for (const mode of ["offline", "live"] as const) {
       enter: await fixture.enqueue("b/", `barrier enter ${TTL} b 2`),
     };
     const member = await fixture.enqueue("g/", `group join ${TTL} g/a`);
+    await prints(member, /g\/a/);
     await prints(members, /joined a/);
     await prints(observer, /first/);
     await waitFor(() => fixture.client.kv.get("m/1"), "the copy");

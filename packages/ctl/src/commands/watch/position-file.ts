@@ -29,8 +29,8 @@ export class PositionFile {
   readonly #path: string;
   readonly #identity: Record<"cluster" | "key" | "rangeEnd" | "glob", string | undefined>;
   #stored: Readonly<Record<string, unknown>> = {};
-  /** The Raft term of a linearizable read, and the time of that read. */
-  #seen: { readonly term: number; readonly termAt: number } | undefined;
+  /** The Raft term of a linearizable read, and the last time at which its history was current. */
+  #seen: { readonly term: number; termAt: number } | undefined;
   #unsaved: number | undefined;
   #delay: NodeJS.Timeout | undefined;
   #cancelExitSave: (() => void) | undefined;
@@ -71,10 +71,7 @@ export class PositionFile {
     const { revision: position, term, termAt } = this.#stored;
     if (revision < Number(position) || (raftTerm > 0 && raftTerm < Number(term))) return true;
     // Elections raise the term too, but more slowly than the clock from which a restore takes it.
-    return (
-      isTermJump(raftTerm, Number(term), Date.now() - Number(termAt)) &&
-      raftTerm >= getRestoreTerm(Number(termAt))
-    );
+    return isTermJump(raftTerm, Number(term), 0) && raftTerm >= getRestoreTerm(Number(termAt));
   }
 
   /** Makes the later positions refer to the cluster that has sent this header of a linearizable read. */
@@ -87,6 +84,7 @@ export class PositionFile {
   /** Saves the position at once, unless a save has just ended. It is then saved after a delay, or when the process exits. */
   write(revision: number): void {
     this.#unsaved = revision;
+    if (this.#seen !== undefined) this.#seen.termAt = Date.now();
     this.#cancelExitSave ??= runOnExit(() => this.#trySave());
     if (this.#delay === undefined) this.#save();
   }
