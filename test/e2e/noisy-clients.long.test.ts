@@ -27,12 +27,19 @@ const REMEDIES = {
 };
 
 interface Top {
-  readonly clients: readonly { readonly user: string }[];
+  readonly clients: readonly { readonly user: string; readonly throttledPerSecond: number }[];
 }
 
 async function listUsers(ctl: Ctl): Promise<string[]> {
   const { clients } = JSON.parse(await ctl.out("top", "-o", "json")) as Top;
   return clients.map(({ user }) => user);
+}
+
+async function isThrottled(ctl: Ctl): Promise<boolean> {
+  const { clients } = JSON.parse(await ctl.out("top", "-o", "json")) as Top;
+  return clients.some(
+    ({ user, throttledPerSecond }) => user === NOISY_USER && throttledPerSecond > 0,
+  );
 }
 
 function countRejections({ errors }: Tally): number {
@@ -73,12 +80,17 @@ describe("a noisy client", { skip }, () => {
         await waitFor(isFirst, "top to list the noisy user first", WAIT);
         context.diagnostic(`listed first after ${(await noise.report()).seconds.toFixed(1)} s`);
         await ctl.out(...REMEDIES.limit.apply);
-        await waitForMore(
-          noise,
-          countRejections,
-          shape.clients * REJECTIONS,
-          "the limit's rejections",
-        );
+        // A limit queues new watchers instead of rejecting them.
+        if (name === "watch") {
+          await waitFor(() => isThrottled(ctl), "the limit's delays", WAIT);
+        } else {
+          await waitForMore(
+            noise,
+            countRejections,
+            shape.clients * REJECTIONS,
+            "the limit's rejections",
+          );
+        }
         await ctl.out(...REMEDIES.kill.apply);
         await ctl.out(...REMEDIES.limit.undo);
         await waitForMore(
