@@ -94,7 +94,7 @@ export class QueueLock {
     return this.#waiter.dispose();
   }
 
-  /** Returns a transaction condition that is true as long as the lock is held. Use it for fencing. */
+  /** Returns a transaction condition that is true while the lock's key exists. `fence.isOwner()` also covers a restore. */
   isOwner(): Compare {
     return this.#waiter.isOwner();
   }

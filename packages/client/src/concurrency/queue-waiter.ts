@@ -73,7 +73,7 @@ export class QueueWaiter {
     return this.#held?.isHeld === true ? this.#held : undefined;
   }
 
-  /** Returns a transaction condition that is true while the acquired key exists and is held. */
+  /** Returns a transaction condition that is true while the acquired key exists. */
   isOwner(): Compare {
     return isInQueue(
       this.key,
