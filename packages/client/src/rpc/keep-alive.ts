@@ -271,8 +271,9 @@ export class KeepAliveLoop {
     }
     lease.isResumed = false;
     // The response may have waited during a stall, and the next tick may follow another.
-    if (performance.now() - sentAt > ACTIVE_TICK_MS)
-      this.#sendIfDue(response.ID, lease, performance.now());
+    if (performance.now() - sentAt <= ACTIVE_TICK_MS) return;
+    void this.#callIfNeeded(response.ID, lease);
+    this.#sendIfDue(response.ID, lease, performance.now());
   }
 
   #tick(): void {
