@@ -2,6 +2,7 @@ import { agedStoreBenchmark } from "./rows/aged-store.ts";
 import { backupBenchmarks } from "./rows/backup.ts";
 import { bulkCommandsBenchmark } from "./rows/bulk-commands.ts";
 import { cliBenchmark } from "./rows/cli.ts";
+import { compactionBenchmarks } from "./rows/compaction.ts";
 import { distanceBenchmark } from "./rows/distance.ts";
 import { disturbancesBenchmark } from "./rows/disturbances.ts";
 import { failedMemberBenchmark } from "./rows/failed-member.ts";
@@ -48,6 +49,7 @@ export const benchmarks: readonly Benchmark[] = [
   historyDayBenchmark,
   millionKeysBenchmark,
   snapshotsBenchmark,
+  ...compactionBenchmarks,
   agedStoreBenchmark,
   manyKeysBenchmark,
   bulkCommandsBenchmark,

@@ -9,6 +9,8 @@ export interface Sample {
   readonly cpuMicros?: number;
   /** The share of `cpuMicros` that the busiest member's main thread has spent. */
   readonly mainThreadMicros?: number;
+  /** The main thread's share of a `value` that is a CPU time. */
+  readonly mainThreadPercent?: number | undefined;
   /** CPU time of the load generator per operation, in microseconds. */
   readonly loadCpuMicros?: number | undefined;
   /** Peak resident memory of the largest member. */
@@ -48,6 +50,8 @@ export interface Goal {
    * unit. With "leveldb", the limits apply to `Metric.rocksdb`. Default: "etcd".
    */
   readonly comparedWith?: "etcd" | "base" | "unit" | "leveldb";
+  /** True if the limits apply to `Metric.rocksdb` instead of Kvorum on LevelDB. */
+  readonly isForRocksdb?: boolean;
 }
 
 /** One line of the results table. */
@@ -76,7 +80,7 @@ export interface RunConfig {
   /** Replace the default round-trip times and bandwidth of the benchmarks that emulate a link. */
   readonly delaysMs?: readonly number[] | undefined;
   readonly megabits?: number | undefined;
-  /** Replace the default size of the store in the `snapshots` and `aged-store` benchmarks. */
+  /** Replace the default size of the store in the `snapshots`, `aged-store` and compaction benchmarks. */
   readonly keys?: number | undefined;
   readonly valueBytes?: number | undefined;
 }

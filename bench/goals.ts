@@ -15,8 +15,12 @@ const METRIC_PREFIXES = {
 } as const;
 
 /** Returns Kvorum's result divided by the goal's baseline, or NaN if either is missing. */
-function ratioToBaseline(metric: Metric, { of, comparedWith = "etcd" }: Goal): number {
-  const kvorum = getTypicalValue(metric, "kvorum", of) ?? Number.NaN;
+function ratioToBaseline(
+  metric: Metric,
+  { of, comparedWith = "etcd", isForRocksdb }: Goal,
+): number {
+  const kvorum =
+    getTypicalValue(isForRocksdb ? onRocksdb(metric) : metric, "kvorum", of) ?? Number.NaN;
   if (comparedWith === "unit") return kvorum;
   if (comparedWith === "leveldb") {
     return (getTypicalValue(onRocksdb(metric), "kvorum", of) ?? Number.NaN) / kvorum;
@@ -48,5 +52,6 @@ export function formatGoal(metric: Metric, goal: Goal): string {
   const isMet = ratio >= (goal.atLeast ?? 0) && ratio <= (goal.atMost ?? Infinity);
   const mark = isMet ? "✓" : "✗";
   const suffix = goal.comparedWith === "base" ? ` (${ratio.toFixed(2)})` : "";
-  return `${Number.isNaN(ratio) ? "?" : mark} ${formatLimit(metric, goal)}${suffix}`;
+  const engine = goal.isForRocksdb ? "RocksDB " : "";
+  return `${Number.isNaN(ratio) ? "?" : mark} ${engine}${formatLimit(metric, goal)}${suffix}`;
 }

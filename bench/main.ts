@@ -7,8 +7,8 @@
  *   --seconds the duration of a run, instead of each benchmark's default
  *   --delay   a round-trip time in milliseconds for the `distance` benchmark, instead of 2 and 60 (repeatable)
  *   --mbit    the bandwidth of its links in Mbit/s, instead of no limit
- *   --keys    the number of keys in the `snapshots` benchmark, instead of 300,000, or of versions in `aged-store`
- *   --bytes   the size of each of its values, up to 15,000, instead of 3,000
+ *   --keys    the number of keys in `snapshots`, `compaction` and `compaction-scaling`, or of versions in `aged-store`
+ *   --bytes   the size of each value in the first three, up to 15,000
  *   --against run that commit or release of Kvorum in etcd's place; the results are only printed
  *   --archive measure the release archive on its own Node.js, as every run that publishes does
  *   --fresh   discard the saved results of this mode (quick or full)

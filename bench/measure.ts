@@ -1,6 +1,9 @@
 /** Measures one run against a cluster, including the background work that the run causes. */
+import { existsSync, readdirSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Cluster } from "../test/harness/cluster.ts";
+import type { Member } from "../test/harness/member.ts";
 import { waitFor } from "../test/harness/wait-for.ts";
 import type { Sample } from "./benchmark.ts";
 import { flushedDiskBytes } from "./disk-writes.ts";
@@ -43,15 +46,31 @@ export function loadWorkload({ cluster, tlsFlags, selectEndpoints }: Target, loa
 }
 
 /** Waits until the cluster has finished its background work, such as compaction and space reclamation. */
-export async function settle(cluster: Cluster): Promise<void> {
+export async function settle(cluster: Cluster, idleWindows = 1): Promise<void> {
   const pids = cluster.members.filter(({ running }) => running).map(({ pid }) => pid);
   const isIdle = async (): Promise<boolean> => {
-    const before = cpuSeconds(pids);
-    await pause(IDLE_WINDOW_MS);
-    return cpuSeconds(pids) - before < (IDLE_CPU * pids.length * IDLE_WINDOW_MS) / 1000;
+    for (let window = 0; window < idleWindows; window++) {
+      const before = cpuSeconds(pids);
+      await pause(IDLE_WINDOW_MS);
+      if (cpuSeconds(pids) - before >= (IDLE_CPU * pids.length * IDLE_WINDOW_MS) / 1000)
+        return false;
+    }
+    return true;
   };
   const options = { timeoutMs: SETTLE_TIMEOUT_MS, intervalMs: 0 };
   await waitFor(isIdle, `${cluster.kind} to become idle`, options);
+}
+
+export function listHistoryFiles({ dataDir }: Member): string[] {
+  const history = join(dataDir, "member/history");
+  return existsSync(history) ? readdirSync(history) : [];
+}
+
+/** A timer starts the copy of the history's linked segments, so a member can look idle before it. */
+export async function waitForHistoryCopy(member: Member): Promise<void> {
+  const isCopied = (): boolean => !listHistoryFiles(member).some((name) => name.endsWith(".tmp"));
+  const options = { timeoutMs: SETTLE_TIMEOUT_MS, intervalMs: 100 };
+  await waitFor(isCopied, "the history to copy its linked segments", options);
 }
 
 /** Empties the servers' own caches. The operating system's page cache stays warm for both. */
@@ -69,6 +88,7 @@ export async function finish({
 }: Workload): Promise<void> {
   if (isReadOnly) return;
   await pause(lingerMs);
+  for (const member of cluster.members) await waitForHistoryCopy(member);
   await settle(cluster);
 }
 

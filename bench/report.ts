@@ -13,6 +13,7 @@ const DETAIL_HEADINGS: Readonly<Record<Detail, string>> = {
   p50Ms: "latency p50, ms",
   p99Ms: "latency p99, ms",
   cpuMicros: "server CPU, µs/op",
+  mainThreadPercent: "Kvorum's main thread, %",
   loadCpuMicros: "client CPU, µs/op",
   peakMiB: "peak RSS, MiB",
   anonymousMiB: "anonymous memory, MiB",

@@ -13,6 +13,7 @@ export const DETAILS = [
   "p50Ms",
   "p99Ms",
   "cpuMicros",
+  "mainThreadPercent",
   "loadCpuMicros",
   "peakMiB",
   "anonymousMiB",
@@ -71,7 +72,9 @@ export function summarize(metric: Metric): Summary {
     // A metric in milliseconds is a latency itself, so a p99 column would be redundant.
     if (field === "p99Ms" && metric.unit === "ms" && metric.isMedian !== true) continue;
     const values = measured.flatMap((kind) => getTypicalValue(metric, kind, field) ?? []);
-    if (values.length > 0 && values.length === measured.length) {
+    // Go runs requests on any thread, so etcd has no figure for its main thread.
+    const isComplete = values.length === measured.length || field === "mainThreadPercent";
+    if (values.length > 0 && isComplete) {
       const rocksdb = getTypicalValue(onRocksdb(metric), "kvorum", field);
       details[field] = rocksdb === undefined ? values : [...values, rocksdb];
     }

@@ -1,6 +1,7 @@
 /** Starts the clusters that loads run against, with the same flags for both servers. */
 import { Cluster } from "../test/harness/cluster.ts";
 import type { Member } from "../test/harness/member.ts";
+import { createSecureCluster } from "../test/harness/secure-cluster.ts";
 import type { ServerKind } from "../test/harness/server-kind.ts";
 import { PeerNetwork } from "../test/migration/peer-network.ts";
 import { deploy, type Deployment } from "../test/soak/deployment.ts";
@@ -61,6 +62,18 @@ export async function startSecure(
     `--key=${appFiles.keyFile}`,
   ];
   return { cluster, tlsFlags, deployment };
+}
+
+/** Starts one member with mTLS and without auth. */
+export async function startSecureMember(
+  kind: ServerKind,
+  flags: Readonly<Record<string, string>> = {},
+): Promise<Target & { readonly tlsFlags: readonly string[] }> {
+  const options = { size: 1, kind, flags: { ...FLAGS, ...flags } };
+  const { cluster, caFile, issue } = await createSecureCluster(options);
+  await cluster.startAll();
+  const { certFile, keyFile } = issue("root");
+  return { cluster, tlsFlags: [`--cacert=${caFile}`, `--cert=${certFile}`, `--key=${keyFile}`] };
 }
 
 /** Returns a member that currently has the role. */

@@ -1,12 +1,9 @@
 /** Measures a member whose store has piled up versions: its restart, a compaction, and the usual maintenance job. */
-import { existsSync, readdirSync } from "node:fs";
-import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { Cluster } from "../../test/harness/cluster.ts";
 import type { Member } from "../../test/harness/member.ts";
 import type { Benchmark, Goal, Metric, RunConfig } from "../benchmark.ts";
 import { runLoad } from "../load.ts";
-import { settle } from "../measure.ts";
+import { settle, waitForHistoryCopy } from "../measure.ts";
 import { cpuSeconds, peakMiB } from "../process-usage.ts";
 import { backgroundEtcdctl } from "../setup.ts";
 import { SteadyPuts } from "../steady-puts.ts";
@@ -93,16 +90,14 @@ function compaction(revisions: number): Scenario {
 function maintenance(): Scenario {
   const size = Math.round((LARGE_VALUES * LARGE_VALUE_BYTES) / 1024 ** 2);
   return {
-    async measure(cluster, { pid, dataDir }) {
+    async measure(cluster, member) {
+      const { pid } = member;
       await write(cluster, LARGE_VALUES, 4, "put", `--val-size=${LARGE_VALUE_BYTES}`);
       const [startMs, before] = [performance.now(), cpuSeconds([pid])];
       await backgroundEtcdctl(cluster.endpoints, "compact", String(LARGE_VALUES + 1));
       await backgroundEtcdctl(cluster.endpoints, "defrag");
       const [seconds, cpu] = [(performance.now() - startMs) / 1000, cpuSeconds([pid]) - before];
-      const history = join(dataDir, "member/history");
-      while (existsSync(history) && readdirSync(history).some((name) => name.endsWith(".tmp"))) {
-        await sleep(100);
-      }
+      await waitForHistoryCopy(member);
       return [seconds, cpu, cpuSeconds([pid]) - before];
     },
     metrics: [

@@ -79,7 +79,7 @@ async function measureApiservers(
         unit: "op/s",
         goals: [
           { of: "value", atLeast: 1 },
-          { of: "cpuMicros", atMost: 1 },
+          { of: "cpuMicros", atMost: 0.8 },
         ],
         samples: { etcd: etcd.map(withoutClientCpu), kvorum: kvorum.map(withoutClientCpu) },
       },

@@ -5,12 +5,11 @@ import { join } from "node:path";
 import { bundlePrograms } from "../../test/harness/bundled-programs.ts";
 import { goTools } from "../../test/harness/go-tools.ts";
 import { minimalEnv, runCommand } from "../../test/harness/run-command.ts";
-import { createSecureCluster } from "../../test/harness/secure-cluster.ts";
 import { launcher, type ServerKind } from "../../test/harness/server-kind.ts";
 import type { Benchmark, Goal, Metric, RunConfig } from "../benchmark.ts";
 import { settle } from "../measure.ts";
 import { fill } from "../setup.ts";
-import { type Target, withTargets } from "../target.ts";
+import { startSecureMember, type Target, withTargets } from "../target.ts";
 
 const TIMEOUT_MS = 1_800_000;
 const QUOTA = { "quota-backend-bytes": String(64 * 1024 ** 3) };
@@ -30,14 +29,7 @@ async function start(
 ): Promise<Server> {
   const tools = await goTools("etcdctl", "etcdutl");
   if (tools.skip !== false) throw new Error(tools.skip);
-  const { cluster, caFile, issue } = await createSecureCluster({
-    size: 1,
-    kind,
-    flags: { ...QUOTA, ...flags },
-  });
-  await cluster.startAll();
-  const { certFile, keyFile } = issue("root");
-  const tlsFlags = [`--cacert=${caFile}`, `--cert=${certFile}`, `--key=${keyFile}`];
+  const { cluster, tlsFlags } = await startSecureMember(kind, { ...QUOTA, ...flags });
   // In a checkout, kvorumctl would run the compiler's output, which starts more slowly than a release.
   const ctl =
     kind === "etcd" ? [tools.path.etcdctl] : launcher("kvorumctl", await bundlePrograms());

@@ -48,7 +48,7 @@ function createSteadyStateBenchmark(content: ValueContent, label: string): Bench
     const goals = [
       { of: "value", atLeast: 1 },
       { of: "p99Ms", atMost: 1 },
-      { of: "cpuMicros", atMost: 1 },
+      { of: "cpuMicros", atMost: 0.8 },
       ROCKSDB_GOAL,
     ] as const;
     return [{ title, unit: "op/s", goals, samples: { etcd, kvorum }, rocksdb }];

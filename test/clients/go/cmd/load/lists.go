@@ -29,7 +29,7 @@ func listedKey(i int) []byte {
 }
 
 // fill puts each of the listed keys once.
-func fill(endpoint string, clients, keys int, values valueSpec) error {
+func fill(endpoint string, clients, keys, txnOps int, values valueSpec) error {
 	conn, err := dial(endpoint)
 	if err != nil {
 		return err
@@ -37,14 +37,13 @@ func fill(endpoint string, clients, keys int, values valueSpec) error {
 	defer conn.Close()
 	kv := pb.NewKVClient(conn)
 	var next atomic.Int64
-	took := make([]time.Duration, keys)
+	took := make([]time.Duration, (keys+txnOps-1)/txnOps)
 	start := time.Now()
 	err = inParallel(clients, func(int) error {
 		generator := values.newGenerator()
-		for i := int(next.Add(1)) - 1; i < keys; i = int(next.Add(1)) - 1 {
-			request := &pb.PutRequest{Key: listedKey(i), Value: generator.next(i)}
+		for i := int(next.Add(1)) - 1; i < len(took); i = int(next.Add(1)) - 1 {
 			begin := time.Now()
-			if _, err := kv.Put(context.Background(), request); err != nil {
+			if err := putListed(kv, generator, i*txnOps, min(keys, (i+1)*txnOps)); err != nil {
 				return err
 			}
 			took[i] = time.Since(begin)
@@ -56,6 +55,21 @@ func fill(endpoint string, clients, keys int, values valueSpec) error {
 	}
 	report(time.Since(start), keys, took)
 	return nil
+}
+
+// putListed puts the listed keys from first up to end in one request.
+func putListed(kv pb.KVClient, generator *valueGenerator, first, end int) (err error) {
+	var puts []*pb.RequestOp
+	for i := first; i < end; i++ {
+		put := &pb.PutRequest{Key: listedKey(i), Value: bytes.Clone(generator.next(i))}
+		puts = append(puts, &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: put}})
+	}
+	if len(puts) == 1 {
+		_, err = kv.Put(context.Background(), puts[0].GetRequestPut())
+	} else {
+		_, err = kv.Txn(context.Background(), &pb.TxnRequest{Success: puts})
+	}
+	return err
 }
 
 // rangeResponse has the parts of a RangeResponse that the load needs.

@@ -9,6 +9,10 @@
 //	load list        reads all of them, by one stream or by pages
 //	load mix         updates, lists and watches them, as Kubernetes does
 //	load overwrite   overwrites them under watch, and compacts regularly; with --rate, at a fixed rate
+//	load update      updates them conditionally, under a watcher with prev_kv
+//	load catch-up    watches the last --total of those updates with prev_kv
+//	load compact     compacts physically up to the current revision
+//	load slowest-put puts at a fixed rate until its standard input ends, after a warm-up of --total puts
 //	load sorted      reads the first ten of them in some order
 //	load stall       puts at a fixed rate until its standard input ends, and reports the longest stall
 //	load writers     puts with etcd's client until its standard input ends, and reports errors and the longest stall
@@ -19,7 +23,8 @@
 //	load mutex       queues waiters on one lock with concurrency.Mutex, and passes it through all of them
 //	load lock        does the same with the Lock service
 //
-// The TLS flags apply to connect, watch, fan-out, hold, fill, list, mix, overwrite, sorted and stall.
+// The TLS flags apply to connect, watch, fan-out, hold, fill, list, mix, overwrite, update, catch-up, compact,
+// slowest-put, sorted and stall.
 package main
 
 import (
@@ -42,7 +47,7 @@ import (
 
 func main() {
 	if len(os.Args) < 2 {
-		fatal(fmt.Errorf("usage: load grant|first-read|steady|fan-out|hold|fill|list|mix|overwrite|sorted|stall|writers|scatter|connect|watch|leases|mutex|lock"))
+		fatal(fmt.Errorf("usage: load grant|first-read|steady|fan-out|hold|fill|list|mix|overwrite|update|catch-up|compact|slowest-put|sorted|stall|writers|scatter|connect|watch|leases|mutex|lock"))
 	}
 	flags := flag.NewFlagSet("load", flag.ExitOnError)
 	endpoints := flags.String("endpoints", "", "of the cluster, separated by commas")
@@ -54,6 +59,7 @@ func main() {
 	sortBy := flags.String("sort-by", "MOD", "order of sorted: KEY, VERSION, CREATE, MOD or VALUE")
 	watchers := flags.Int("watchers", 0, "watchers")
 	keys := flags.Int("keys", 10000, "keys of a list")
+	txnOps := flags.Int("txn-ops", 1, "puts in each request of fill")
 	valueBytes := flags.Int("value-bytes", 1024, "length of the values; 0 for mixed lengths")
 	content := flags.String("values", "pattern", "content of the values: pattern, random or json")
 	page := flags.Int("page", 0, "keys of a page; 0 for a stream")
@@ -83,7 +89,7 @@ func main() {
 	case "hold":
 		fatal(hold(targets[0], *conns, *watchers))
 	case "fill":
-		fatal(fill(targets[0], *clients, *keys, values))
+		fatal(fill(targets[0], *clients, *keys, *txnOps, values))
 	case "list":
 		fatal(lists(targets, *clients, *page, *keys, *total))
 	case "mix":
@@ -96,6 +102,14 @@ func main() {
 			values: values, compactEvery: *compactEvery, retain: *retain, root: root, rate: *rate, reads: *reads,
 		}
 		fatal(load.run(*total))
+	case "update":
+		fatal(updateRandomKeys(targets[0], *clients, *keys, *total, values))
+	case "catch-up":
+		fatal(catchUp(targets[0], *total))
+	case "compact":
+		fatal(withKV(targets[0], compactAll))
+	case "slowest-put":
+		fatal(slowestPut(targets[0], *rate, *total))
 	case "sorted":
 		fatal(sorted(targets[0], *sortBy, *total))
 	case "stall":

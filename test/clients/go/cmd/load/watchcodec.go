@@ -16,6 +16,7 @@ type watchResponse struct {
 	created   bool
 	canceled  bool
 	revisions []int64
+	prevKvs   int
 }
 
 // watchCodec reads responses in their wire form and creates no objects for their events. Those would cost
@@ -42,17 +43,19 @@ func (watchCodec) Unmarshal(data mem.BufferSlice, message any) error {
 		case 4:
 			response.canceled = number != 0
 		case 11:
-			revision, err := modRevision(bytes)
-			response.revisions = append(response.revisions, revision)
-			return err
+			return response.readEvent(bytes)
 		}
 		return nil
 	})
 }
 
-// modRevision returns the modification revision of an Event's key.
-func modRevision(event []byte) (revision int64, err error) {
-	err = eachField(event, func(field protowire.Number, _ uint64, bytes []byte) error {
+// readEvent adds the modification revision of an Event's key, and counts its previous value.
+func (r *watchResponse) readEvent(event []byte) error {
+	var revision int64
+	err := eachField(event, func(field protowire.Number, _ uint64, bytes []byte) error {
+		if field == 3 {
+			r.prevKvs++
+		}
 		if field != 2 {
 			return nil
 		}
@@ -63,7 +66,8 @@ func modRevision(event []byte) (revision int64, err error) {
 			return nil
 		})
 	})
-	return revision, err
+	r.revisions = append(r.revisions, revision)
+	return err
 }
 
 // eachField calls visit with each field of a message, a number or bytes.

@@ -32,6 +32,7 @@ type watchStream struct {
 	last map[int64]int64
 	// Counts for all watchers of the stream.
 	events    int
+	prevKvs   int
 	responses int
 }
 
@@ -95,6 +96,7 @@ func (s *watchStream) receive(events int) error {
 		}
 		s.last[response.id] = last
 		s.events += len(response.revisions)
+		s.prevKvs += response.prevKvs
 		s.responses++
 	}
 	return nil

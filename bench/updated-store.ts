@@ -1,0 +1,141 @@
+/** One mTLS member with Kubernetes-like keys. Each step resolves to the member's CPU time until it is idle again. */
+import { execFileSync } from "node:child_process";
+import { cpSync, rmSync } from "node:fs";
+import { setTimeout as pause } from "node:timers/promises";
+import { goTools } from "../test/harness/go-tools.ts";
+import type { Member } from "../test/harness/member.ts";
+import type { Sample } from "./benchmark.ts";
+import { LoadProcess } from "./load-process.ts";
+import { listHistoryFiles, settle, waitForHistoryCopy } from "./measure.ts";
+import { cpuSeconds, mainThreadSeconds } from "./process-usage.ts";
+import { asRealtime } from "./scheduling.ts";
+import { runLoadOn, type Target } from "./target.ts";
+
+const FILL_CLIENTS = 8;
+const UPDATE_CLIENTS = 64;
+/** Timers start a checkpoint and space reclamation within this time after a write. */
+const DEFERRED_SECONDS = 3;
+const PROBE_FLAGS = ["--rate=200", "--total=2000"];
+
+export class UpdatedStore {
+  readonly #target: Target;
+  readonly #member: Member;
+  readonly #sizeFlags: readonly string[];
+  readonly #copyDir: string;
+  /** With `--against`, Kvorum also runs in etcd's place. */
+  readonly #isKvorum: boolean;
+
+  constructor(target: Target, keys: number, valueBytes: number) {
+    this.#target = target;
+    this.#member = target.cluster.member(0);
+    this.#sizeFlags = [`--keys=${keys}`, `--value-bytes=${valueBytes}`, "--values=json"];
+    this.#copyDir = `${this.#member.dataDir}.copy`;
+    this.#isKvorum = this.#member.command[0] === process.execPath;
+  }
+
+  async fill(): Promise<void> {
+    await this.#load(FILL_CLIENTS, "fill", "--txn-ops=100");
+    await settle(this.#target.cluster);
+  }
+
+  update(total: number): Promise<Sample> {
+    return this.#measure(DEFERRED_SECONDS, () =>
+      this.#load(UPDATE_CLIENTS, "update", `--total=${total}`),
+    );
+  }
+
+  catchUp(revisions: number): Promise<Sample> {
+    return this.#measure(1, () => this.#load(1, "catch-up", `--total=${revisions}`));
+  }
+
+  list(total: number): Promise<Sample> {
+    return this.#measure(1, () => this.#load(1, "list", `--total=${total}`));
+  }
+
+  compact(): Promise<Sample> {
+    return this.#measure(DEFERRED_SECONDS, () => this.#compact());
+  }
+
+  /** Copies the idle member's files without stopping it, so that it keeps its caches and optimized code. */
+  saveCopy(): void {
+    this.#member.pause();
+    copyDurably(this.#member.dataDir, this.#copyDir);
+    this.#member.resume();
+  }
+
+  async compactCopyWithoutHistory(): Promise<Sample> {
+    await this.#restartOnCopy(this.#isKvorum ? { "history-retention": "0" } : {});
+    const sample = await this.compact();
+    if (listHistoryFiles(this.#member).length > 0) throw new Error("the member kept a history");
+    return sample;
+  }
+
+  /** Resolves to the latency of the slowest put, in milliseconds. */
+  async compactCopyUnderPuts(): Promise<Sample> {
+    await this.#restartOnCopy({});
+    const tools = await goTools("load");
+    if (tools.skip !== false) throw new Error(tools.skip);
+    const { cluster, tlsFlags = [] } = this.#target;
+    const flags = [`--endpoints=${cluster.endpoints}`, ...tlsFlags, ...PROBE_FLAGS];
+    const puts = new LoadProcess(asRealtime([tools.path.load, "slowest-put", ...flags]));
+    try {
+      await puts.readLine();
+      await this.#compact();
+      await pause(DEFERRED_SECONDS * 1000);
+    } finally {
+      await puts.stop();
+    }
+    return { value: Number(await puts.readLine()) * 1000 };
+  }
+
+  async restart(): Promise<void> {
+    await this.#member.stop();
+    await this.#start({});
+  }
+
+  removeCopy(): void {
+    rmSync(this.#copyDir, { recursive: true, force: true });
+  }
+
+  async #restartOnCopy(flags: Readonly<Record<string, string>>): Promise<void> {
+    await this.#member.kill();
+    this.#member.wipe();
+    copyDurably(this.#copyDir, this.#member.dataDir);
+    await this.#start(flags);
+  }
+
+  /** The flags apply to this start only. */
+  async #start(flags: Readonly<Record<string, string>>): Promise<void> {
+    Object.assign(this.#member.flags, flags);
+    await this.#member.start();
+    for (const flag of Object.keys(flags)) delete this.#member.flags[flag];
+    await settle(this.#target.cluster);
+  }
+
+  async #compact(): Promise<void> {
+    await this.#load(1, "compact");
+    await waitForHistoryCopy(this.#member);
+  }
+
+  async #load(clients: number, ...command: string[]): Promise<void> {
+    const args = () => [...command, ...this.#sizeFlags];
+    await runLoadOn(this.#target, { tool: "load", conns: 1, clients, args }, 0);
+  }
+
+  async #measure(idleSeconds: number, step: () => Promise<void>): Promise<Sample> {
+    const { pid } = this.#member;
+    const [before, mainBefore] = [cpuSeconds([pid]), mainThreadSeconds(pid)];
+    await step();
+    await settle(this.#target.cluster, idleSeconds);
+    const value = cpuSeconds([pid]) - before;
+    // The kernel rounds the time of a process to 10 ms, but not that of a thread.
+    const share = Math.min(1, (mainThreadSeconds(pid) - mainBefore) / value);
+    return { value, mainThreadPercent: this.#isKvorum ? 100 * share : undefined };
+  }
+}
+
+/** Syncs the copy, because the server's next sync would otherwise have to write it. */
+function copyDurably(from: string, to: string): void {
+  cpSync(from, to, { recursive: true });
+  execFileSync("sync", ["--file-system", to]);
+}
