@@ -146,6 +146,11 @@ export interface Engine {
    * `memory`. An undefined result does not prove that the key is absent; the caller must fall back to `getMany`.
    */
   getWarm?(key: Uint8Array, memory: SlabArena): Uint8Array | undefined;
+  /**
+   * Like `getWarm`, for the record blocks in blob files that are stored under `keys`, which lack the bucket. The
+   * result ends early if most keys have no such block.
+   */
+  getWarmBlobs?(keys: readonly Uint8Array[], memory: SlabArena): (Uint8Array | undefined)[];
   /** Returns the location of a key's value if it is in a blob file. */
   locate?(key: Uint8Array): FileExtent | undefined;
   /** Writes one atomic batch, which is durable when the promise resolves. Calls are applied in order. */

@@ -151,6 +151,10 @@ export class ReopeningEngine implements Engine {
     return this.#generation.engine.getWarm?.(key, memory);
   }
 
+  getWarmBlobs(keys: readonly Uint8Array[], memory: SlabArena): (Uint8Array | undefined)[] {
+    return this.#generation.engine.getWarmBlobs?.(keys, memory) ?? [];
+  }
+
   locate(key: Uint8Array): FileExtent | undefined {
     return this.#generation.engine.locate?.(key);
   }

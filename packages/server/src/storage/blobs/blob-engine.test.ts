@@ -359,3 +359,24 @@ test("an append that destroys a 4 KiB sector leaves earlier blocks intact", asyn
   memory.crash("lost", new Prng(1));
   await assertHolds(await open(), model);
 });
+
+test("getWarmBlobs finds unevenly spaced blocks, and gives up on absent ones", async () => {
+  const engine = await (await setUp()).open();
+  const model: Model = new Map();
+  for (const first of [1, 400, 1_000_000]) await engine.write(append(model, first, 300));
+  await engine.write(remove(model, (number) => number % 100 > 80 || number % 7 === 0));
+  const memory = new SlabArena(new SlabPool(8192, 1));
+  const read = (numbers: number[]) =>
+    engine.getWarmBlobs!(
+      numbers.map((number) => blockKey(number).subarray(1)),
+      memory,
+    );
+  const ascending = [0, ...model.keys()].flatMap((number) => [number, number + 1]);
+  for (const numbers of [ascending, ascending.toReversed()]) {
+    assert.deepEqual(
+      read(numbers),
+      numbers.map((number) => model.get(number)),
+    );
+  }
+  assert.ok(read(ascending.map((number) => 7 * number)).length < 10);
+});

@@ -187,6 +187,11 @@ class BlobEngine implements Engine {
     return this.#reader.readWarm(handle, memory);
   }
 
+  getWarmBlobs(keys: readonly Uint8Array[], memory: SlabArena): Values {
+    if (this.#isClosed) return [];
+    return this.#reader.readManyWarm(this.#state.current.index.findBlocks(keys), memory);
+  }
+
   locate(key: Uint8Array): FileExtent | undefined {
     const handle = this.#state.current.index.find(key);
     return handle && this.#state.files.locate(handle);

@@ -18,6 +18,8 @@ const KEY_BYTES = 18;
 const ENTRY_BYTES = KEY_BYTES + 12;
 /** A full page is about the size of a record block. */
 const PAGE_BYTES_MAX = 128 * ENTRY_BYTES;
+const INTERPOLATED_PROBES_MAX = 4;
+const EXCESS_MISSES_MAX = 8;
 
 /** Entries to visit per event-loop iteration, about a millisecond of work. */
 export const ENTRIES_PER_SLICE = 8192;
@@ -65,10 +67,51 @@ export class BlobIndex {
   }
 
   find(key: Uint8Array): BlobHandle | undefined {
-    const page = isBlobKey(key) ? this.#pages[this.#findPage(key)] : undefined;
-    if (page === undefined) return undefined;
-    const start = seek(page, key);
-    return isEntryOf(page, start, key) ? decodeHandle(page, start) : undefined;
+    return isBlobKey(key) ? this.#findRevision(key, 1) : undefined;
+  }
+
+  /** Like `find`, for keys without the bucket. It stops early if most of them are absent. */
+  findBlocks(keys: readonly Uint8Array[]): (BlobHandle | undefined)[] {
+    const handles: (BlobHandle | undefined)[] = [];
+    let missesLeft = EXCESS_MISSES_MAX;
+    for (const key of keys) {
+      const handle = key.length === KEY_BYTES - 1 ? this.#findRevision(key, 0) : undefined;
+      missesLeft += handle === undefined ? -1 : 1;
+      if (missesLeft === 0) break;
+      handles.push(handle);
+    }
+    return handles;
+  }
+
+  /** Starts at an interpolated position in the page, because each probe of a binary search would miss the CPU's cache. */
+  #findRevision(key: Uint8Array, keyStart: number): BlobHandle | undefined {
+    const firstKeys = this.#firstKeys;
+    const main = mainAt(key, keyStart);
+    let count = 0;
+    for (let high = this.#pages.length; count < high; ) {
+      const middle = (count + high) >>> 1;
+      if (compareRevision(firstKeys, middle * KEY_BYTES, main, key, keyStart) <= 0)
+        count = middle + 1;
+      else high = middle;
+    }
+    if (count === 0) return undefined;
+    const page = this.#pages[count - 1]!;
+    const first = mainAt(firstKeys, (count - 1) * KEY_BYTES + 1);
+    const last = count < this.#pages.length ? mainAt(firstKeys, count * KEY_BYTES + 1) : first;
+    let low = 0;
+    let high = page.length / ENTRY_BYTES;
+    const density = last > first ? high / (last - first) : 0;
+    let guess = Math.round((main - first) * density);
+    for (let probes = 0; low < high; probes++) {
+      const isGuessed = probes < INTERPOLATED_PROBES_MAX && density > 0;
+      const entry = isGuessed ? Math.max(low, Math.min(guess, high - 1)) : (low + high) >>> 1;
+      const order = compareRevision(page, entry * ENTRY_BYTES, main, key, keyStart);
+      if (order === 0) return decodeHandle(page, entry * ENTRY_BYTES);
+      if (order < 0) low = entry + 1;
+      else high = entry;
+      guess = entry - Math.round(order * density);
+    }
+    return undefined;
   }
 
   /** Yields the entries in a key range, in order. */
@@ -138,6 +181,25 @@ export class BlobIndex {
     const start = seek(this.#firstKeys, key, KEY_BYTES);
     return Math.max(0, start / KEY_BYTES - (isEntryOf(this.#firstKeys, start, key) ? 0 : 1));
   }
+}
+
+/** Rounding a number that is no revision preserves its order. */
+function mainAt(bytes: Uint8Array, start: number): number {
+  return getUint32(bytes, start) * 2 ** 32 + getUint32(bytes, start + 4);
+}
+
+/** Compares the entry at `start` with a revision. Returns the difference of their main revisions unless that is 0. */
+function compareRevision(
+  bytes: Buffer,
+  start: number,
+  main: number,
+  key: Uint8Array,
+  keyStart: number,
+): number {
+  let order = mainAt(bytes, start + 1) - main;
+  for (let i = 1; order === 0 && i < KEY_BYTES; i++)
+    order = bytes[start + i]! - key[keyStart + i - 1]!;
+  return order;
 }
 
 function applyChanges(page: Buffer, changes: readonly BlobChange[]): Buffer {

@@ -9,6 +9,8 @@ import type { BlobHandle } from "./blob-index.ts";
 const CHUNK_BYTES_MAX = 256 * 1024;
 /** Two blocks are read together if the gap between them is at most this large. */
 const GAP_BYTES_MAX = 8 * 1024;
+/** A longer read into an arena would leave much of a slab unused. */
+const RUN_BYTES_MAX = 32 * 1024;
 
 /** Blocks of one file that are read together, and their positions in the request. */
 interface Chunk {
@@ -37,6 +39,33 @@ export class BlobReader {
   /** Returns undefined if the block should be read with `read` instead. */
   readWarm({ file, offset, length }: BlobHandle, memory: SlabArena): Uint8Array | undefined {
     return this.#warmReads.read(this.#files.get(file).handle!, offset, length, memory);
+  }
+
+  /** Like `readWarm`, with one read for blocks that are adjacent or the same. */
+  readManyWarm(
+    handles: readonly (BlobHandle | undefined)[],
+    memory: SlabArena,
+  ): (Uint8Array | undefined)[] {
+    const blocks: (Uint8Array | undefined)[] = [];
+    while (blocks.length < handles.length) {
+      const first = handles[blocks.length];
+      const end = first === undefined ? 0 : findRunEnd(handles, blocks.length);
+      if (first === undefined || end === blocks.length + 1) {
+        blocks.push(first && this.readWarm(first, memory));
+        continue;
+      }
+      const { file, offset } = first;
+      const last = handles[end - 1]!;
+      const run = this.readWarm(
+        { file, offset, length: last.offset + last.length - offset },
+        memory,
+      );
+      while (blocks.length < end) {
+        const block = handles[blocks.length]!;
+        blocks.push(run?.subarray(block.offset - offset, block.offset - offset + block.length));
+      }
+    }
+    return blocks;
   }
 
   /** Returns views into larger chunks. Undefined handles are skipped. Settles only after every read has. */
@@ -69,6 +98,19 @@ export class BlobReader {
     await Promise.all(reads);
     return blocks;
   }
+}
+
+function findRunEnd(handles: readonly (BlobHandle | undefined)[], start: number): number {
+  const first = handles[start]!;
+  let end = start + 1;
+  for (let last = first; end < handles.length; end++) {
+    const next = handles[end];
+    if (next?.file !== first.file) break;
+    const fits = next.offset + next.length - first.offset <= RUN_BYTES_MAX;
+    if (next.offset !== last.offset && !(fits && next.offset === last.offset + last.length)) break;
+    last = next;
+  }
+  return end;
 }
 
 /** Callers request blocks in key order, which is usually their order in a file, so only neighbors are merged. */

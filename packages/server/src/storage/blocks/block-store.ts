@@ -133,9 +133,9 @@ export class BlockStore {
 
   /** Only the first record of a block can be large, so it stands for the whole block. */
   estimateRecordBytes(key: Uint8Array): number {
-    const block = this.#directory.findBlock(key);
-    if (block !== bytesToKey(key)) return 0;
-    return this.#engine.locate?.(blockEngineKey(block))?.length ?? UNKNOWN_BLOCK_BYTES;
+    const extent = this.#engine.locate?.(engineKey(keyValue, key));
+    if (extent !== undefined) return extent.length;
+    return this.#directory.findBlock(key) === bytesToKey(key) ? UNKNOWN_BLOCK_BYTES : 0;
   }
 
   /** Locates the block of a record if it is known, without reading it, to hold no other record. */
@@ -180,7 +180,14 @@ export class BlockStore {
     const values: Values = [];
     let lastKey: string | undefined;
     let cursor: BlockCursor | undefined;
+    // A large record is the first of its block, so it is found without the directory.
+    const blocks = this.#engine.getWarmBlobs?.(keys, memory) ?? [];
     for (const key of keys) {
+      const own = values.length < blocks.length ? blocks[values.length] : undefined;
+      if (own !== undefined) {
+        cursor = new BlockCursor(own);
+        lastKey = undefined;
+      }
       const next = cursor?.findNext(key);
       const blockKey = next === undefined ? this.#directory.findBlock(key) : lastKey;
       if (blockKey !== lastKey) {
