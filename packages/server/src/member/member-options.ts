@@ -34,6 +34,8 @@ export interface MemberSettings {
   readonly cacheBytesMax?: number;
   /** The memory for events that are read from the store for watchers. Default 256 MiB. */
   readonly eventBytesMax?: number;
+  /** Fixes the source from which watchers catch up. By default, each read takes the cheaper one. */
+  readonly changeSource?: "index" | "keyMeta";
   /** 0 disables the quota. */
   readonly quotaBytes: number;
   readonly txnOpsMax: number;

@@ -149,6 +149,7 @@ export function createWatches(
     headerFields,
     fragmentBytes: settings.requestBytesMax + FRAGMENT_OVERHEAD_BYTES,
     budgetBytes: settings.eventBytesMax,
+    changeSource: settings.changeSource,
     progressIntervalMs: settings.watchProgressIntervalMs,
     onFatal,
   });

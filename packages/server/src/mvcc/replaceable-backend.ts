@@ -16,6 +16,7 @@ import type {
   BucketRange,
   BucketSpan,
   FrozenView,
+  PackedRead,
   RecordScanner,
 } from "../storage/backend.ts";
 import type { Bucket } from "../storage/buckets.ts";
@@ -130,6 +131,10 @@ export class ReplaceableBackend implements Backend {
     memory?: SlabArena,
   ): Promise<(Uint8Array | undefined)[]> {
     return this.#read(() => this.#inner.getMany(bucket, keys, memory));
+  }
+
+  readPacked(bucket: Bucket, from: Uint8Array, bytesMax: number): Promise<PackedRead> {
+    return this.#read(() => this.#inner.readPacked(bucket, from, bytesMax));
   }
 
   iterate(bucket: Bucket, range?: BucketRange): BucketIterator {

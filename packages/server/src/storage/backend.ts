@@ -49,6 +49,12 @@ export interface BucketRange extends KeyBounds {
   readonly corruptAsEmpty?: boolean;
 }
 
+export interface PackedRead {
+  readonly pages: readonly Uint8Array[];
+  /** False if the last page is known to be among them. */
+  readonly hasMore: boolean;
+}
+
 /** A durable snapshot of the whole store, unaffected by later writes. The caller must close it. */
 export interface FrozenView {
   readonly applied: AppliedState;
@@ -102,6 +108,11 @@ export interface Backend {
     keys: readonly Uint8Array[],
     memory?: SlabArena,
   ): Promise<(Uint8Array | undefined)[]>;
+  /**
+   * Reads about `bytesMax` of the values that `pack` has made, from the one that can hold the entry `from`. It includes
+   * pending entries, so it needs no checkpoint, but ignores pending calls of `put` and `delete`.
+   */
+  readPacked(bucket: Bucket, from: Uint8Array, bytesMax: number): Promise<PackedRead>;
   /** Estimates the size of a `keyValue` record without reading it. A small one may count as 0. */
   estimateRecordBytes(key: Uint8Array): number;
   /** The number of blocks of `keyValue` records, whose keys are in memory. */

@@ -67,6 +67,18 @@ export class KeyMetaReader {
     return this.#page.toString("latin1", this.#varints.pos - this.keyLength, this.#varints.pos);
   }
 
+  /** Compares the key without decoding it. */
+  isKeyBelow(bound: string): boolean {
+    const page = this.#page;
+    const start = this.#varints.pos - this.keyLength;
+    const common = Math.min(this.keyLength, bound.length);
+    for (let i = 0; i < common; i++) {
+      const difference = page[start + i]! - bound.charCodeAt(i);
+      if (difference !== 0) return difference < 0;
+    }
+    return this.keyLength < bound.length;
+  }
+
   get start(): number {
     return this.#start;
   }

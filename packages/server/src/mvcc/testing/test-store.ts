@@ -81,6 +81,10 @@ export class TestStore {
     return test;
   }
 
+  get engine(): Engine {
+    return this.#engine;
+  }
+
   /** Writes a checkpoint, so that all changes so far survive a restart. */
   async checkpoint(): Promise<void> {
     await this.backend.checkpoint(this.#nextApplied);

@@ -5,6 +5,7 @@ import type { Clock } from "../../env/env.ts";
 import { nodeClock, nodeRandom } from "../../env/node-env.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
 import { isLazy, type LazyMessage, type LongMessage, toBytes } from "../../lib/long-message.ts";
+import type { ChangeSource } from "../watch/find-changes.ts";
 import { WatchableStore } from "../watch/watchable-store.ts";
 import type { WatchStream } from "../watch/watch-stream.ts";
 import { TestStore, type TestStoreOptions } from "./test-store.ts";
@@ -21,6 +22,7 @@ export interface TestWatchOptions extends TestStoreOptions {
   readonly progressIntervalMs?: number;
   readonly responseMs?: number;
   readonly budgetBytes?: number | undefined;
+  readonly changeSource?: ChangeSource;
   readonly messageBytesMax?: number;
 }
 
@@ -37,6 +39,7 @@ export class TestWatch {
       headerFields: () => memberHeader,
       fragmentBytes: options.fragmentBytes ?? 2 * 1024 * 1024,
       budgetBytes: options.budgetBytes,
+      changeSource: options.changeSource,
       messageBytesMax: options.messageBytesMax,
       onFatal: (error) => {
         t.errors.push(error);

@@ -3,14 +3,16 @@ import { test } from "node:test";
 import { nodeClock } from "../../env/node-env.ts";
 import { TestStore } from "../testing/test-store.ts";
 import { TimeSlicer } from "../time-slicer.ts";
+import type { ChangeSource } from "./find-changes.ts";
 import { readHistory } from "./history.ts";
 
 const range = { start: "a", end: "z", isPoint: false };
 const limits = { previousAbove: Infinity, scanBytes: 7_000_000, batchBytes: 2 ** 20 };
 
-test("a long history is read in several scans that end at revision boundaries", async () => {
+const txnKeys = 30_000;
+
+async function listScans(source: ChangeSource): Promise<number[][]> {
   const t = await TestStore.open();
-  const txnKeys = 30_000;
   for (let i = 0; i < 4; i++) {
     const txn = t.store.beginWrite();
     for (let key = 0; key < txnKeys; key++) {
@@ -26,6 +28,7 @@ test("a long history is read in several scans that end at revision boundaries", 
     for await (const batch of readHistory(t.store.state, range, from, {
       slicer: new TimeSlicer(nodeClock),
       ...limits,
+      source,
     })) {
       assert.ok(batch.changes.every(({ main }) => main > through && main <= batch.throughRevision));
       changes += batch.changes.length;
@@ -36,7 +39,15 @@ test("a long history is read in several scans that end at revision boundaries", 
     scans.push([through, changes]);
     from = through + 1;
   }
-  assert.deepEqual(scans, [
+  return scans;
+}
+
+test("a long history is read in several scans that end at revision boundaries", async () => {
+  assert.deepEqual(await listScans("keyMeta"), [
+    [3, 2 * txnKeys],
+    [5, 2 * txnKeys],
+  ]);
+  assert.deepEqual(await listScans("index"), [
     [2, txnKeys],
     [5, 3 * txnKeys],
   ]);

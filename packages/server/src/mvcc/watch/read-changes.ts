@@ -1,8 +1,13 @@
-/** Reads the records of changes that were found in the index, a bounded amount at a time. */
+/** Reads the records of changes that have been found, a bounded amount at a time. */
 import { EMPTY } from "../../lib/bytes.ts";
+import { SlabArena } from "../../lib/slab-arena.ts";
+import { SlabPool } from "../../lib/slab-pool.ts";
+import { BLOCK_BYTES } from "../../storage/blocks/record-block.ts";
 import { Change } from "../change.ts";
 import { encodeRevision } from "../revision.ts";
 import type { StoreState } from "../store-state.ts";
+
+const SLAB_BYTES_MAX = 64 * 1024;
 
 interface Version {
   readonly main: number;
@@ -13,6 +18,8 @@ export interface IndexedChange extends Version {
   readonly key: string;
   /** 0 for a deletion. */
   readonly version: number;
+  /** The index lacks the size of the record. */
+  readonly recordBytes?: number;
 }
 
 export interface ReadOptions {
@@ -37,15 +44,12 @@ export async function readChanges(
     const previous = change.main > previousAbove ? findPrevious(state, change) : undefined;
     replaced.push(previous);
     if (change.version > 0) puts.push(change);
-    bytes += change.version > 0 ? estimate(change) : change.key.length;
+    bytes += change.version > 0 ? (change.recordBytes ?? estimate(change)) : change.key.length;
     if (previous !== undefined) bytes += estimate(previous);
     if (bytes >= bytesMax) break;
   }
   const versions = [...puts, ...replaced.filter((previous) => previous !== undefined)];
-  const records = await state.readRecords(
-    versions.map(({ main }) => main),
-    versions.map(({ sub }) => sub),
-  );
+  const records = await readVersions(state, versions);
   let [nextPut, nextPrevious] = [0, puts.length];
   return replaced.map((previous, i) => {
     const { key, main, sub, version } = indexed[i]!;
@@ -60,6 +64,27 @@ export async function readChanges(
     }
     return change;
   });
+}
+
+/** Reads in revision order, so that each block is read once. */
+async function readVersions(
+  state: StoreState,
+  versions: readonly Version[],
+): Promise<(Uint8Array | undefined)[]> {
+  const order = versions.map((_version, i) => i);
+  order.sort(
+    (a, b) => versions[a]!.main - versions[b]!.main || versions[a]!.sub - versions[b]!.sub,
+  );
+  // The slabs are never reused, because the receiver of a response may retain its changes.
+  const slabs = new SlabPool(Math.min(versions.length * BLOCK_BYTES, SLAB_BYTES_MAX), 0);
+  const sorted = await state.readRecords(
+    order.map((i) => versions[i]!.main),
+    order.map((i) => versions[i]!.sub),
+    new SlabArena(slabs),
+  );
+  const records = [...sorted];
+  order.forEach((position, i) => (records[position] = sorted[i]));
+  return records;
 }
 
 function findPrevious(

@@ -33,6 +33,7 @@ type Step =
   | { op: "cancel"; client: number; id: number }
   | { op: "drain"; client: number; capacity: number }
   | { op: "progress"; client: number }
+  | { op: "checkpoint" }
   | { op: "turns"; count: number };
 
 const clientArb = fc.integer({ min: 0, max: 2 });
@@ -81,6 +82,7 @@ const stepArb: fc.Arbitrary<Step> = fc.oneof(
       capacity: fc.integer({ min: 1, max: 5 }),
     }),
   },
+  { weight: 2, arbitrary: fc.constant({ op: "checkpoint" as const }) },
   { weight: 1, arbitrary: fc.record({ op: fc.constant("progress" as const), client: clientArb }) },
   {
     weight: 4,
@@ -146,6 +148,9 @@ class WatchHarness {
         return;
       case "progress":
         this.#clients[step.client]!.stream.requestProgress();
+        return;
+      case "checkpoint":
+        void (this.#isRestored ? this.#leader : this.#w.t).checkpoint();
         return;
       case "turns":
         await this.runEventLoop(step.count);
@@ -361,15 +366,18 @@ test("watchers receive all events in order or are canceled", async () => {
   const stepsArb = fc.array(stepArb, { maxLength: 40, size: "max" });
   await fc.assert(
     fc.asyncProperty(
-      fc.constantFrom(0, 2000, 100_000),
-      // Response costs that cause throttling never, occasionally and after every response.
-      fc.constantFrom(0, 6, 30),
-      // Budgets with which every revision is large, some are, and none is.
-      fc.constantFrom(1, 600, 3000, undefined),
+      fc.record({
+        windowBytesMax: fc.constantFrom(0, 2000, 100_000),
+        // Response costs that cause throttling never, occasionally and after every response.
+        responseMs: fc.constantFrom(0, 6, 30),
+        // Budgets with which every revision is large, some are, and none is.
+        budgetBytes: fc.constantFrom(1, 600, 3000, undefined),
+        changeSource: fc.constantFrom("index", "keyMeta"),
+      }),
       fc.tuple(stepsArb, stepsArb, stepsArb),
-      async (windowBytesMax, responseMs, budgetBytes, [before, partition, after]) => {
+      async (options, [before, partition, after]) => {
         const harness = new WatchHarness(
-          await TestWatch.open({ windowBytesMax, responseMs, budgetBytes, clock: fastClock() }),
+          await TestWatch.open({ ...options, clock: fastClock() }),
           await TestStore.open(),
         );
         for (const step of before) {

@@ -148,19 +148,31 @@ export class ResponseEncoder {
       this.#sharedBytes = 0;
       this.#last = response;
       this.#lastHeader = this.#header;
-      this.#lastEvents = encodeEvents(response.changes, response.withPrevious);
+      return this.#share(response, this.#encodeFirst(response));
     }
-    let bytes = this.#lastEncoded.get(response.watchId);
-    if (bytes === undefined) {
-      const { length } = this.#lastEvents;
-      if (length > COPIED_BYTES_MAX && this.#sharedBytes + length > SHARED_BYTES_MAX) {
-        return new ConcatenatedMessage([this.encodeHead(response), this.#lastEvents]);
-      }
-      bytes = this.#encode(response, this.#lastEvents);
-      this.#sharedBytes += bytes.length;
-      if (this.#sharedBytes <= SHARED_BYTES_MAX) this.#lastEncoded.add(response.watchId, bytes);
+    const shared = this.#lastEncoded.get(response.watchId);
+    if (shared !== undefined) return shared;
+    const { length } = this.#lastEvents;
+    if (length > COPIED_BYTES_MAX && this.#sharedBytes + length > SHARED_BYTES_MAX) {
+      return new ConcatenatedMessage([this.encodeHead(response), this.#lastEvents]);
     }
+    return this.#share(response, this.#encode(response, this.#lastEvents));
+  }
+
+  #share({ watchId }: EventsResponse, bytes: Uint8Array): Uint8Array {
+    this.#sharedBytes += bytes.length;
+    if (this.#sharedBytes <= SHARED_BYTES_MAX) this.#lastEncoded.add(watchId, bytes);
     return bytes;
+  }
+
+  /** Encodes the events in place, because most responses have only one receiver. */
+  #encodeFirst(response: EventsResponse): Uint8Array {
+    const { changes, withPrevious } = response;
+    const bytes = this.#allocate(sumEventBytes(changes, withPrevious));
+    const start = this.#writeHead(bytes, response);
+    const end = writeEvents(bytes, start, changes, withPrevious);
+    this.#lastEvents = bytes.subarray(start, end);
+    return bytes.subarray(0, end);
   }
 
   /** Encodes the fields that precede the events. */
@@ -180,8 +192,18 @@ export class ResponseEncoder {
   }
 
   #encode(response: EventsResponse, events: Uint8Array): Uint8Array {
+    const bytes = this.#allocate(events.length);
+    const offset = this.#writeHead(bytes, response);
+    bytes.set(events, offset);
+    return bytes.subarray(0, offset + events.length);
+  }
+
+  #allocate(eventsBytes: number): Buffer {
     const headBytesMax = this.#headerBytes.length + FIELD_OVERHEAD_BYTES + FIELDS_BYTES_MAX;
-    const bytes = Buffer.allocUnsafe(headBytesMax + events.length);
+    return Buffer.allocUnsafe(headBytesMax + eventsBytes);
+  }
+
+  #writeHead(bytes: Uint8Array, response: EventsResponse): number {
     let offset = writeLengthDelimited(bytes, 0, HEADER_TAG, this.#headerBytes);
     if (response.watchId !== 0) {
       bytes[offset++] = WATCH_ID_TAG;
@@ -191,8 +213,7 @@ export class ResponseEncoder {
       bytes[offset++] = FRAGMENT_TAG;
       bytes[offset++] = 1;
     }
-    bytes.set(events, offset);
-    return bytes.subarray(0, offset + events.length);
+    return offset;
   }
 }
 
@@ -207,15 +228,27 @@ export function eventBytes(change: Change, withPrevious: boolean): number {
 }
 
 export function encodeEvents(changes: readonly Change[], withPrevious: boolean): Uint8Array {
-  const bytesMax = changes.reduce((sum, change) => sum + eventBytes(change, withPrevious), 0);
-  const bytes = Buffer.allocUnsafe(bytesMax);
-  let offset = 0;
+  const bytes = Buffer.allocUnsafe(sumEventBytes(changes, withPrevious));
+  return bytes.subarray(0, writeEvents(bytes, 0, changes, withPrevious));
+}
+
+function sumEventBytes(changes: readonly Change[], withPrevious: boolean): number {
+  return changes.reduce((sum, change) => sum + eventBytes(change, withPrevious), 0);
+}
+
+function writeEvents(
+  bytes: Uint8Array,
+  start: number,
+  changes: readonly Change[],
+  withPrevious: boolean,
+): number {
+  let offset = start;
   for (const change of changes) {
     bytes[offset] = EVENTS_TAG;
     offset = writeVarint(bytes, offset + 1, change.eventBytes(withPrevious));
     offset = change.writeEvent(bytes, offset, withPrevious);
   }
-  return bytes.subarray(0, offset);
+  return offset;
 }
 
 function writeInt64(bytes: Uint8Array, start: number, value: number): number {

@@ -9,6 +9,7 @@ import { getShare } from "../../lib/client-share.ts";
 import { toError } from "../../lib/error-code.ts";
 import { FairLimiter } from "../../lib/fair-limiter.ts";
 import { FairQueue } from "../../lib/fair-queue.ts";
+import { Mutex } from "../../lib/mutex.ts";
 import type { Change } from "../change.ts";
 import { StoreReplacedError } from "../replaceable-backend.ts";
 import type { Scheduler } from "../scheduler.ts";
@@ -19,6 +20,7 @@ import type { ChangeWindow } from "./change-window.ts";
 import { type HistoryBatch, type HistoryOptions, readHistory } from "./history.ts";
 import { ChunkCache } from "./chunk-cache.ts";
 import { type Cohort, Cohorts } from "./cohorts.ts";
+import type { ChangeSource } from "./find-changes.ts";
 import { LargeRevision } from "./large-revision.ts";
 import { PreviousVersions } from "./previous-versions.ts";
 import {
@@ -29,12 +31,13 @@ import {
 } from "./watch-limits.ts";
 import { eventBytes, RESPONSE_OVERHEAD_BYTES } from "./watch-response.ts";
 import type { WatchThrottle } from "./watch-throttle.ts";
-import type { Watcher } from "./watcher.ts";
+import type { Watcher, WatcherStream } from "./watcher.ts";
 
 const WATCHERS_PER_ROUND = 256;
 /** The responses to one connection in a round share a write, which costs more than all the rest of a small response. */
 const WATCHERS_PER_TURN = 32;
 const CHUNK_LOADS_MAX = 4;
+const SPAN_MARGIN = 2;
 /** A response that spans several revisions ends when it reaches either limit. */
 const RESPONSE_REVISIONS_MAX = 1000;
 const RESPONSE_BYTES_MAX = 1024 * 1024;
@@ -51,6 +54,7 @@ export interface WatchSyncOptions {
   readonly fragmentBytes: number;
   readonly messageBytesMax: number;
   readonly limits: WatchLimits;
+  readonly changeSource: ChangeSource | undefined;
   readonly log: Log | undefined;
   readonly throttle: WatchThrottle;
   readonly onFatal: (error: Error) => void;
@@ -66,6 +70,8 @@ export class WatchSync {
   /** Watchers that will share a read of the history that has not started yet, by user and range. */
   readonly #waitingReaders = new Map<string, Watcher[]>();
   readonly #historyReads = new FairLimiter(HISTORY_READS_MAX, Infinity);
+  /** The ranges of a stream are read one at a time, because one batch can fill it, and the others would be discarded. */
+  readonly #rangeReads = new WeakMap<WatcherStream, Mutex>();
   readonly #chunkLoads = new FairLimiter(CHUNK_LOADS_MAX, Infinity);
   #pendingReads = 0;
   #isRunning = false;
@@ -145,7 +151,15 @@ export class WatchSync {
       for (const reader of readers) if (isReading(reader, readers)) this.add(reader);
     };
     this.#pendingReads++;
-    this.#historyReads.run(share, read).catch((error: unknown) => this.#fail(error));
+    const run = (): Promise<void> => this.#historyReads.run(share, read);
+    const reading = watcher.isPoint ? run() : this.#getRangeReads(watcher.stream).run(run);
+    reading.catch((error: unknown) => this.#fail(error));
+  }
+
+  #getRangeReads(stream: WatcherStream): Mutex {
+    const reads = this.#rangeReads.get(stream) ?? new Mutex();
+    this.#rangeReads.set(stream, reads);
+    return reads;
   }
 
   /** Returns true if there is history to send. Otherwise blocks the watcher, cancels it or marks it as synced. */
@@ -264,7 +278,13 @@ export class WatchSync {
       previousAbove: withPrevious ? this.#getCompactRevision(remaining) : Infinity,
       scanBytes: getScanShare(limits, this.#pendingReads),
       batchBytes: Math.min(limits.batchBytes, getFanOutShare(limits, remaining.length)),
+      // A search beyond the revisions that fill the streams would be repeated when they resume.
+      span: Math.max(...remaining.map(({ lastSpan }) => lastSpan || Infinity)) * SPAN_MARGIN,
+      source: this.#options.changeSource,
+      isWanted: (revision: number): boolean =>
+        state === store.state && this.#requeueFull(remaining, readers, revision),
     };
+    const started = remaining;
     for await (const batch of readHistory(state, first, from, options)) {
       const { throughRevision } = batch;
       // After a restore, the header would come from the new store.
@@ -277,8 +297,31 @@ export class WatchSync {
       remaining = remaining.filter(
         (watcher) => isReading(watcher, readers) && watcher.nextRevision > throughRevision,
       );
-      if (remaining.length === 0) return;
+      if (remaining.length === 0) break;
     }
+    for (const watcher of started) {
+      const isInterrupted = watcher.state !== "synced" && !isReading(watcher, readers);
+      if (!isInterrupted) watcher.lastSpan = 0;
+      else if (watcher.nextRevision > from) watcher.lastSpan = watcher.nextRevision - from;
+    }
+  }
+
+  /**
+   * Requeues the watchers whose next change is at `revision` and whose streams are full, before its records are read in
+   * vain. They then follow the other watchers of their streams. Returns true if any watcher is left.
+   */
+  #requeueFull(
+    watchers: readonly Watcher[],
+    readers: readonly Watcher[],
+    revision: number,
+  ): boolean {
+    for (const watcher of watchers) {
+      const isDue = watcher.filters === undefined && watcher.nextRevision <= revision;
+      if (!isDue || !watcher.stream.isPaused || !isReading(watcher, readers)) continue;
+      watcher.advanceTo(revision);
+      this.add(watcher);
+    }
+    return watchers.some((watcher) => isReading(watcher, readers));
   }
 
   async #deliverBatch(

@@ -18,6 +18,7 @@ import { TimeSlicer } from "../time-slicer.ts";
 import type { ChangeSet } from "../txn/change-set.ts";
 import { getWatchLimits, type WatchLimits } from "./watch-limits.ts";
 import { ChangeWindow } from "./change-window.ts";
+import type { ChangeSource } from "./find-changes.ts";
 import { type HeaderFields, ResponseEncoder } from "./watch-response.ts";
 import { type StreamOwner, type WatchSink, WatchStream } from "./watch-stream.ts";
 import { WatchSync } from "./watch-sync.ts";
@@ -53,6 +54,8 @@ export interface WatchableOptions {
   readonly progressIntervalMs?: number;
   /** Bytes of recent changes kept in memory for slightly lagging watchers. */
   readonly windowBytesMax?: number;
+  /** Overrides the choice of the cheaper source, which a small store would always make alike. */
+  readonly changeSource?: ChangeSource | undefined;
   /** Cost of a response in milliseconds; see `WatchThrottle`. */
   readonly responseMs?: number;
 }
@@ -97,6 +100,7 @@ export class WatchableStore implements StreamOwner {
     this.#limits = getWatchLimits(options.budgetBytes);
     this.#sync = new WatchSync({
       limits: this.#limits,
+      changeSource: options.changeSource,
       log: options.log,
       messageBytesMax: options.messageBytesMax ?? MESSAGE_BYTES_MAX,
       store: this.#store,

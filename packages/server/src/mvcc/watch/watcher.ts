@@ -76,6 +76,8 @@ export class Watcher implements WatchedRange, QueueItem {
   isQueued = false;
   /** The watchers with which this one is reading the store's history, or waiting to. */
   readers: readonly Watcher[] | undefined = undefined;
+  /** The revisions that its last read of the history covered before its stream was full, or 0. */
+  lastSpan = 0;
   /** The watcher's position in the `FifoQueue` that holds it. */
   queueIndex = 0;
   #pin: { readonly state: StoreState; readonly revision: number } | undefined = undefined;

@@ -7,9 +7,10 @@
 import { assert } from "../../lib/assert.ts";
 import { putUint32 } from "../../lib/bytes.ts";
 import { crc32c } from "../../lib/crc32c.ts";
+import { partitionPoint } from "../../lib/partition-point.ts";
 import type { SlabPool } from "../../lib/slab-pool.ts";
 import { CHECKSUM_BYTES } from "../checked-value.ts";
-import type { EngineBatch } from "../engine.ts";
+import type { EngineBatch, EngineEntry } from "../engine.ts";
 
 /** Entries are packed into records up to this size. */
 const PAGE_BYTES: number = 8 * 1024;
@@ -60,22 +61,23 @@ export class PackedPages implements EngineBatch {
 
   /** Returns a copy of the value of `key`, or undefined if it is absent. */
   find(key: Uint8Array): Uint8Array | undefined {
-    let low = 0;
-    let high = this.size;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      const order = this.#compare(middle, key);
-      if (order === 0) return this.#copyValue(middle);
-      if (order < 0) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
-    }
-    return undefined;
+    const last = this.countUpTo(key) - 1;
+    return last >= 0 && this.#compare(last, key) === 0 ? this.#copyValue(last) : undefined;
   }
 
-  /** Returns the record's engine key. No entries may be added afterward. */
+  /** Returns the number of records whose keys are at most `key`. */
+  countUpTo(key: Uint8Array): number {
+    return partitionPoint(this.size, (record) => this.#compare(record, key) <= 0);
+  }
+
+  /** Yields copies of the records, from the one that can hold the entry `key`. */
+  *copyFrom(key: Uint8Array): Generator<EngineEntry> {
+    for (let record = Math.max(0, this.countUpTo(key) - 1); record < this.size; record++) {
+      yield [Buffer.from(this.keyAt(record).subarray(BUCKET_BYTES)), this.#copyValue(record)];
+    }
+  }
+
+  /** Returns the record's engine key. */
   keyAt(record: number): Uint8Array {
     const start = this.#offset(record);
     return this.#slab(record).subarray(start, start + BUCKET_BYTES + this.#keyLengths[record]!);

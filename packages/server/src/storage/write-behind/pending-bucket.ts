@@ -24,6 +24,10 @@ export class PendingBucket {
     this.#pages = new PackedPages(bucket, pool);
   }
 
+  get pages(): PackedPages {
+    return this.#pages;
+  }
+
   set(key: Uint8Array, value: Uint8Array | undefined): void {
     this.#changes.set(bytesToKey(key), { value });
   }

@@ -5,6 +5,7 @@ import type { SlabPool } from "../../lib/slab-pool.ts";
 import { AppendedBlocks } from "../blocks/appended-blocks.ts";
 import { directoryEntry } from "../blocks/block-directory.ts";
 import { DeletedRanges } from "../blocks/deleted-ranges.ts";
+import type { PackedPages } from "../blocks/packed-pages.ts";
 import { BLOCK_BYTES, RECORD_OVERHEAD_BYTES, withoutRecords } from "../blocks/record-block.ts";
 import { type Bucket, buckets, bucketsEnd } from "../buckets.ts";
 import { type EngineBatch, ListBatch } from "../engine.ts";
@@ -75,6 +76,10 @@ export class PendingChanges {
 
   find(bucket: Bucket, key: Uint8Array): PendingChange | undefined {
     return bucket === buckets.keyValue ? this.#blocks.find(key) : this.#buckets[bucket]!.find(key);
+  }
+
+  pagesOf(bucket: Bucket): PackedPages {
+    return this.#buckets[bucket]!.pages;
   }
 
   findRecordBytes(key: Uint8Array): number | undefined {

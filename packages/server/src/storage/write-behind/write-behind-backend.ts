@@ -21,6 +21,7 @@ import type {
   BucketRange,
   BucketSpan,
   FrozenView,
+  PackedRead,
 } from "../backend.ts";
 import { blockSlabs } from "../blocks/appended-blocks.ts";
 import type { BlockStore } from "../blocks/block-store.ts";
@@ -44,6 +45,7 @@ import {
   type AppliedRecord,
 } from "./applied-record.ts";
 import { PendingChanges } from "./pending-changes.ts";
+import { readPacked } from "./read-packed.ts";
 
 /** Thrown by calls to a backend that has failed or is closed. */
 class BackendError extends Error {
@@ -144,6 +146,13 @@ export class WriteBehindBackend implements Backend {
       values[indexes[index]!] = value;
     }
     return values;
+  }
+
+  readPacked(bucket: Bucket, from: Uint8Array, bytesMax: number): Promise<PackedRead> {
+    const pending = [this.#frozen, this.#current].flatMap(
+      (changes) => changes?.pagesOf(bucket) ?? [],
+    );
+    return readPacked(this.#engine, pending, { bucket, from, bytesMax });
   }
 
   estimateRecordBytes(key: Uint8Array): number {

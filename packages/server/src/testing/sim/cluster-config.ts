@@ -16,7 +16,7 @@ export const SIM_FLAGS: FlagValues = { ...readFlagValues(new FlagSet(FLAGS)), "j
 
 /** Picks random settings with small limits, so that even a short run compacts logs and sends snapshots. */
 export function randomSettings(prng: Prng): MemberSettings {
-  return {
+  const settings: MemberSettings = {
     flags: SIM_FLAGS,
     name: "",
     clientURLs: [],
@@ -42,6 +42,8 @@ export function randomSettings(prng: Prng): MemberSettings {
     // With the small budget, a revision of two or three changes is read as it is sent.
     eventBytesMax: prng.chance(0.5) ? 1024 : 2 ** 24,
   };
+  // A draw of its own would change the runs of the recorded seeds.
+  return { ...settings, changeSource: settings.snapshotCount % 2 === 0 ? "index" : "keyMeta" };
 }
 
 /** The id of a member of the initial cluster. */
