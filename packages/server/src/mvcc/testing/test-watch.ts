@@ -7,6 +7,7 @@ import { bytesToKey } from "../../lib/bytes.ts";
 import { isLazy, type LazyMessage, type LongMessage, toBytes } from "../../lib/long-message.ts";
 import type { ChangeSource } from "../watch/find-changes.ts";
 import { WatchableStore } from "../watch/watchable-store.ts";
+import { EventsResponse } from "../watch/watch-response.ts";
 import type { WatchStream } from "../watch/watch-stream.ts";
 import { TestStore, type TestStoreOptions } from "./test-store.ts";
 
@@ -131,7 +132,11 @@ export class TestClient {
       });
       return;
     }
-    const copy = WatchResponse.create({ ...response, events: response.events });
+    const events =
+      response instanceof EventsResponse
+        ? response.changes.map((change) => change.toEvent(response.withPrevious))
+        : response.events;
+    const copy = WatchResponse.create({ ...response, events });
     if (encoded !== undefined) {
       assert.deepEqual(
         Buffer.from(toBytes(encoded)).toString("hex"),

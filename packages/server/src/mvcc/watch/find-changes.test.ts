@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
+import { WatchCreateRequest, type WatchResponse } from "@kvorum/proto";
 import fc from "fast-check";
 import { runEventLoop } from "../../env/testing/manual-clock.ts";
 import { runToEnd, type Slicer } from "../../lib/steps.ts";
@@ -9,7 +10,7 @@ import { prefixInterval } from "../key-interval.ts";
 import { StoreReplacedError } from "../replaceable-backend.ts";
 import { encodeRevision } from "../revision.ts";
 import { TestStore } from "../testing/test-store.ts";
-import { TestWatch } from "../testing/test-watch.ts";
+import { formatEvent, TestWatch } from "../testing/test-watch.ts";
 import { listRun } from "./change-runs.ts";
 import { type HistoryOptions, readHistory } from "./history.ts";
 
@@ -203,3 +204,26 @@ for (const changeSource of ["index", "keyMeta"] as const) {
     assert.equal(read.mock.calls.flatMap((call) => call.arguments[0]).length, 4500);
   });
 }
+
+test("responses keep their events while later batches reuse the memory of the records", async (context) => {
+  const w = await TestWatch.open({ windowBytesMax: 0, budgetBytes: 200_000 });
+  const values = Array.from({ length: 60 }, (_none, i) => `${i};`.repeat(700));
+  for (const value of values) w.t.put("k", value);
+  await w.t.checkpoint();
+  w.t.engine.getWarm = (key, memory) => {
+    const block = w.t.engine.get(key)!;
+    return memory.allocate(block.length).fill(block);
+  };
+  const acquire = context.mock.method(w.t.store.state.slabs, "acquire");
+  const responses: WatchResponse[] = [];
+  const stream = w.watchable.openStream({ send: (response) => responses.push(response) > 0 });
+  const request = { key: Buffer.from("k"), startRevision: 2, prevKv: true };
+  stream.create(WatchCreateRequest.create(request), () => undefined);
+  while (w.watchable.counts.slowWatchers > 0) await w.settle();
+  assert.deepEqual(
+    responses.flatMap(({ events }) => events.map(formatEvent)),
+    values.map((value, i) => `PUT k=${value}@${i + 2}${i > 0 ? `<-${values[i - 1]}` : ""}`),
+  );
+  const slabs = acquire.mock.calls.map(({ result }) => result);
+  assert.ok(slabs.length > 10 && new Set(slabs).size <= 3);
+});

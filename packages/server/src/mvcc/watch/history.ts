@@ -5,6 +5,7 @@
  * revision, and a revision that is too large for one is only located.
  */
 import { partitionPoint } from "../../lib/partition-point.ts";
+import { SlabArena } from "../../lib/slab-arena.ts";
 import { runSliced, type Slicer } from "../../lib/steps.ts";
 import type { Change } from "../change.ts";
 import type { StoreState } from "../store-state.ts";
@@ -20,7 +21,7 @@ const BATCH_CHANGES_MAX = 500;
 const LISTED_BYTES_MAX = 512 * 1024;
 
 export interface HistoryBatch {
-  /** Oldest first. */
+  /** Oldest first. Their records are valid until the next batch is requested. */
   readonly changes: readonly Change[];
   /** All changes up to this revision are in this batch or an earlier one. */
   readonly throughRevision: number;
@@ -42,6 +43,12 @@ export interface HistoryOptions {
   readonly source?: ChangeSource | undefined;
 }
 
+/** Holds records of the changes before the position `end`. The last ones may belong to the next batch. */
+interface BatchArena {
+  readonly memory: SlabArena;
+  readonly end: number;
+}
+
 /**
  * `fromRevision` must not be compacted, and it stays pinned until the generator finishes. The last batch extends to the
  * revision that was current when the scan started, or to an earlier one if the history is long.
@@ -54,6 +61,7 @@ export async function* readHistory(
 ): AsyncGenerator<HistoryBatch> {
   const { slicer } = options;
   const pinned = fromRevision > options.previousAbove ? fromRevision - 1 : fromRevision;
+  const arenas: BatchArena[] = [];
   state.pins.pin(pinned);
   try {
     const { currentRevision } = state;
@@ -63,7 +71,7 @@ export async function* readHistory(
       const throughRevision = Math.min(next + span - 1, currentRevision);
       const search = { range, fromRevision: next, throughRevision, bytesMax: options.scanBytes };
       for await (const found of findChanges(state, search, slicer, options.source)) {
-        if (!(yield* readBatches(state, found.changes, options))) return;
+        if (!(yield* readBatches(state, found.changes, arenas, options))) return;
         yield { changes: [], throughRevision: found.throughRevision };
         next = found.throughRevision + 1;
         if (found.large !== undefined) {
@@ -79,6 +87,7 @@ export async function* readHistory(
     }
   } finally {
     state.pins.unpin(pinned);
+    for (const { memory } of arenas) memory.release();
   }
 }
 
@@ -86,6 +95,7 @@ export async function* readHistory(
 async function* readBatches(
   state: StoreState,
   indexed: readonly IndexedChange[],
+  arenas: BatchArena[],
   { slicer, previousAbove, batchBytes, isWanted }: HistoryOptions,
 ): AsyncGenerator<HistoryBatch, boolean> {
   const sizeOf = (changes: readonly Change[]): number =>
@@ -95,8 +105,10 @@ async function* readBatches(
   for (let start = 0; start < indexed.length; ) {
     if (isWanted?.(indexed[start]!.main) === false) return false;
     const end = Math.min(start + BATCH_CHANGES_MAX, indexed.length);
+    const arena = { memory: new SlabArena(state.slabs), end: 0 };
+    arenas.push(arena);
     for (let bytesMax = batchBytes - sizeOf(read); start + read.length < end && bytesMax > 0; ) {
-      const options = { previousAbove, bytesMax };
+      const options = { previousAbove, bytesMax, memory: arena.memory };
       const step = await readChanges(state, indexed.slice(start + read.length, end), options);
       const stepBytes = sizeOf(step);
       read.push(...step);
@@ -104,6 +116,7 @@ async function* readBatches(
       slicer.count(step.length, stepBytes);
       await slicer.pause();
     }
+    arena.end = start + read.length;
     let bytes = 0;
     const overflow = read.find((change) => (bytes += change.retainedBytes) > batchBytes);
     const cut = (overflow ?? indexed[start + read.length])?.main ?? Infinity;
@@ -125,6 +138,7 @@ async function* readBatches(
       yield { changes: [], throughRevision: first, runs };
     }
     start = next;
+    while (arenas.length > 0 && arenas[0]!.end <= start) arenas.shift()!.memory.release();
   }
   return true;
 }

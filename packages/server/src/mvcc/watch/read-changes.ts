@@ -1,13 +1,9 @@
 /** Reads the records of changes that have been found, a bounded amount at a time. */
 import { EMPTY } from "../../lib/bytes.ts";
-import { SlabArena } from "../../lib/slab-arena.ts";
-import { SlabPool } from "../../lib/slab-pool.ts";
-import { BLOCK_BYTES } from "../../storage/blocks/record-block.ts";
+import type { SlabArena } from "../../lib/slab-arena.ts";
 import { Change } from "../change.ts";
 import { encodeRevision } from "../revision.ts";
 import type { StoreState } from "../store-state.ts";
-
-const SLAB_BYTES_MAX = 64 * 1024;
 
 interface Version {
   readonly main: number;
@@ -27,13 +23,15 @@ export interface ReadOptions {
   readonly previousAbove: number;
   /** The read ends with the change at which its estimated size reaches this. */
   readonly bytesMax: number;
+  /** Makes the read cheaper. The records are then valid only until it is released. */
+  readonly memory?: SlabArena;
 }
 
 /** Reads a prefix of `indexed`, which is empty only if `indexed` is. */
 export async function readChanges(
   state: StoreState,
   indexed: readonly IndexedChange[],
-  { previousAbove, bytesMax }: ReadOptions,
+  { previousAbove, bytesMax, memory }: ReadOptions,
 ): Promise<Change[]> {
   const estimate = ({ main, sub }: Version): number =>
     state.backend.estimateRecordBytes(encodeRevision(main, sub));
@@ -49,7 +47,7 @@ export async function readChanges(
     if (bytes >= bytesMax) break;
   }
   const versions = [...puts, ...replaced.filter((previous) => previous !== undefined)];
-  const records = await readVersions(state, versions);
+  const records = await readVersions(state, versions, memory);
   let [nextPut, nextPrevious] = [0, puts.length];
   return replaced.map((previous, i) => {
     const { key, main, sub, version } = indexed[i]!;
@@ -70,17 +68,16 @@ export async function readChanges(
 async function readVersions(
   state: StoreState,
   versions: readonly Version[],
+  memory: SlabArena | undefined,
 ): Promise<(Uint8Array | undefined)[]> {
   const order = versions.map((_version, i) => i);
   order.sort(
     (a, b) => versions[a]!.main - versions[b]!.main || versions[a]!.sub - versions[b]!.sub,
   );
-  // The slabs are never reused, because the receiver of a response may retain its changes.
-  const slabs = new SlabPool(Math.min(versions.length * BLOCK_BYTES, SLAB_BYTES_MAX), 0);
   const sorted = await state.readRecords(
     order.map((i) => versions[i]!.main),
     order.map((i) => versions[i]!.sub),
-    new SlabArena(slabs),
+    memory,
   );
   const records = [...sorted];
   order.forEach((position, i) => (records[position] = sorted[i]));

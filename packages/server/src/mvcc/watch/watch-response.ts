@@ -3,7 +3,8 @@
  * consecutive watchers that receive the same events share both. Watchers on different streams often have the
  * same ID too, and then share the whole response.
  */
-import { type Event, ResponseHeader, type WatchResponse, writeVarint } from "@kvorum/proto";
+import { type Event, ResponseHeader, WatchResponse, writeVarint } from "@kvorum/proto";
+import { EMPTY } from "../../lib/bytes.ts";
 import { ConcatenatedMessage, type LongMessage } from "../../lib/long-message.ts";
 import { type Change, writeLengthDelimited } from "../change.ts";
 
@@ -39,8 +40,11 @@ export class EventsResponse implements WatchResponse {
   compactRevision = 0;
   cancelReason = "";
   fragment: boolean;
+  /** The memory of their records may be reused once the response has been passed to its sink. */
   readonly changes: readonly Change[];
   readonly withPrevious: boolean;
+  /** Set by the encoder. */
+  encodedEvents: Uint8Array = EMPTY;
 
   constructor(
     header: ResponseHeader,
@@ -56,7 +60,7 @@ export class EventsResponse implements WatchResponse {
   }
 
   get events(): Event[] {
-    return this.changes.map((change) => change.toEvent(this.withPrevious));
+    return WatchResponse.decode(this.encodedEvents).events;
   }
 
   /** Returns the size of the events whose keys start with `prefix`. */
@@ -150,6 +154,7 @@ export class ResponseEncoder {
       this.#lastHeader = this.#header;
       return this.#share(response, this.#encodeFirst(response));
     }
+    response.encodedEvents = this.#lastEvents;
     const shared = this.#lastEncoded.get(response.watchId);
     if (shared !== undefined) return shared;
     const { length } = this.#lastEvents;
@@ -172,6 +177,7 @@ export class ResponseEncoder {
     const start = this.#writeHead(bytes, response);
     const end = writeEvents(bytes, start, changes, withPrevious);
     this.#lastEvents = bytes.subarray(start, end);
+    response.encodedEvents = this.#lastEvents;
     return bytes.subarray(0, end);
   }
 
