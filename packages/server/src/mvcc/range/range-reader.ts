@@ -17,6 +17,7 @@ import {
 import type { KeyIndex } from "../index/key-index.ts";
 import { scan, scanStep } from "../index/scan.ts";
 import type { VersionId } from "../records/corrupt-records.ts";
+import { encodeRevision } from "../revision.ts";
 import type { StoreState } from "../store-state.ts";
 import type { RangePlan } from "./range.ts";
 import { type Row, toValueRow } from "./ranking.ts";
@@ -26,9 +27,10 @@ import { sortByRevision } from "./sort-by-revision.ts";
 /** Records per engine read, fewer if they are large. A batch takes about half a millisecond. */
 const MAX_BATCH_RECORDS = 256;
 const MAX_BATCH_BYTES = 2 * 1024 * 1024;
-/** The first batch is small, because the record size is still unknown. */
+/** The first batch is small if the record size is unknown. */
 const INITIAL_BATCH_RECORDS = 2;
 const BATCH_GROWTH = 16;
+const SAMPLED_RECORDS = 8;
 /** Larger results are not cached, because a single scan would flush the cache. */
 const CACHED_RECORDS_MAX = 16;
 
@@ -172,16 +174,16 @@ async function readMissing(read: Read, selection: Selection): Promise<void> {
       : missing;
   // A large selection may take over this memory. Otherwise it is released after each batch.
   const memory = selection.buffer === undefined ? undefined : new SlabArena(state.slabs);
-  let count = INITIAL_BATCH_RECORDS;
+  const firstBytes = estimateBatch(state, selection, positions.subarray(0, MAX_BATCH_RECORDS));
+  if (firstBytes !== undefined) reserve(read.memory, selection, firstBytes);
+  let count = firstBytes === undefined ? INITIAL_BATCH_RECORDS : MAX_BATCH_RECORDS;
   let readBytes = 0;
   for (let start = 0, end = 0; start < positions.length; start = end) {
     if (start > 0) await slicer.pause();
     end = Math.min(start + count, positions.length);
-    const batch = [...positions.subarray(start, end)];
-    const mains = batch.map((i) => selection.mains[i]!);
-    const subs = batch.map((i) => selection.subs[i]!);
+    const { batch, mains, subs } = listBatch(selection, positions.subarray(start, end));
     // Counted in advance, so that one slice does not start more reads than the next can take in.
-    const expectedBytes = start === 0 ? 0 : (readBytes / start) * batch.length;
+    const expectedBytes = start === 0 ? (firstBytes ?? 0) : (readBytes / start) * batch.length;
     slicer.count(batch.length, expectedBytes);
     const fetched = await state.readRecords(mains, subs, memory);
     const corruptIndex = fetched.indexOf(undefined);
@@ -200,6 +202,41 @@ async function readMissing(read: Read, selection: Selection): Promise<void> {
     const { valueRanking } = selection;
     if (valueRanking?.hasExcess === true) await runSliced(valueRanking.sort(slicer), slicer);
   }
+}
+
+function listBatch(
+  selection: Selection,
+  positions: Uint32Array,
+): Record<"batch" | "mains" | "subs", number[]> {
+  const batch: number[] = [];
+  const mains: number[] = [];
+  const subs: number[] = [];
+  for (const position of positions) {
+    batch.push(position);
+    mains.push(selection.mains[position]!);
+    subs.push(selection.subs[position]!);
+  }
+  return { batch, mains, subs };
+}
+
+/**
+ * Estimates the size of a batch from a sample, so that a page or a stream's chunk need not start with small batches.
+ * Returns undefined if the records are few, or may be too large for a full batch.
+ */
+function estimateBatch(
+  { backend }: StoreState,
+  { mains, subs }: Selection,
+  positions: Uint32Array,
+): number | undefined {
+  if (positions.length <= INITIAL_BATCH_RECORDS * BATCH_GROWTH) return undefined;
+  let total = 0;
+  for (let i = 0; i < SAMPLED_RECORDS; i++) {
+    const position = positions[Math.floor((i * (positions.length - 1)) / (SAMPLED_RECORDS - 1))]!;
+    const bytes = backend.estimateRecordBytes(encodeRevision(mains[position]!, subs[position]!));
+    if (bytes > MAX_BATCH_BYTES / MAX_BATCH_RECORDS) return undefined;
+    total += bytes;
+  }
+  return (total / SAMPLED_RECORDS) * positions.length;
 }
 
 /** Returns the size of the next batch, assuming records of the same average length. */

@@ -68,3 +68,14 @@ test("a compaction between chunks fails the stream", async () => {
   await t.store.compact(t.store.currentRevision);
   await assert.rejects(stream.next(), { message: EtcdErrors.compacted.message });
 });
+
+test("a page is read in one batch, unless its records may be large", async (context) => {
+  const t = await TestStore.open({ cacheBytesMax: 0 });
+  for (let i = 100; i < 200; i++) t.put(`k${i}`, "x".repeat(i < 180 ? 2000 : 20_000));
+  const read = context.mock.method(t.store.state, "readRecords");
+  for (const limit of [80, 100]) await t.store.range(rangeRequest("k", "l", { limit }));
+  assert.deepEqual(
+    read.mock.calls.map((call) => call.arguments[0].length),
+    [80, 2, 32, 66],
+  );
+});

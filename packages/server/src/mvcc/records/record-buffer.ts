@@ -47,6 +47,7 @@ export class RecordBuffer {
   fieldBytes = 0;
   /** Used bytes of the open slab. */
   #used = 0;
+  #hasTakenSlabs = false;
   /** True once a view of a slab has been borrowed. The slabs must then be retained until the view is sent. */
   isBorrowed = false;
 
@@ -101,7 +102,9 @@ export class RecordBuffer {
     const slabs = bytes < memory.slabBytes * FILL_RATIO_MIN ? [] : memory.detachSlabs();
     const slabIndexes = new Map(slabs.map((slab, at) => [slab.buffer, this.#slabs.length + at]));
     this.#slabs.push(...slabs);
-    for (const [at, position] of indexes.entries()) {
+    this.#hasTakenSlabs ||= slabs.length > 0;
+    for (let at = 0; at < indexes.length; at++) {
+      const position = indexes[at]!;
       const record = records[at]!;
       const slabIndex = slabIndexes.get(record.buffer as ArrayBuffer);
       if (slabIndex === undefined || record.byteOffset >= SLAB_BYTES) {
@@ -154,6 +157,8 @@ export class RecordBuffer {
 
   /** Call after the last record. Replaces a mostly empty open slab with a smaller copy. */
   trim(): void {
+    // A streamed list would otherwise leave garbage for each chunk that has a few cached records.
+    if (this.#hasTakenSlabs && this.fieldBytes >= SLAB_BYTES) return;
     const slab = this.#slabs[this.#openSlab];
     if (slab !== undefined && this.#used < slab.length / 2) {
       const used = Buffer.allocUnsafe(this.#used);

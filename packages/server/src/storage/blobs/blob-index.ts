@@ -19,6 +19,8 @@ const ENTRY_BYTES = KEY_BYTES + 12;
 /** A full page is about the size of a record block. */
 const PAGE_BYTES_MAX = 128 * ENTRY_BYTES;
 const INTERPOLATED_PROBES_MAX = 4;
+/** The default of `--max-txn-ops`. */
+const TYPICAL_TXN_OPS_MAX = 128;
 const EXCESS_MISSES_MAX = 8;
 
 /** Entries to visit per event-loop iteration, about a millisecond of work. */
@@ -49,6 +51,8 @@ export class BlobIndex {
   readonly #pages: readonly Buffer[];
   /** The first key of each page. Searching these avoids a cache miss for every page. */
   readonly #firstKeys: Buffer;
+  /** Their ranks. Each is 0 until a search has decoded it. */
+  #firstRanks: Float64Array | undefined = undefined;
 
   /** The pages must be sorted and not empty. */
   constructor(pages: readonly Buffer[], firstKeys: Buffer = Buffer.concat(pages.map(firstKey))) {
@@ -86,26 +90,29 @@ export class BlobIndex {
   /** Starts at an interpolated position in the page, because each probe of a binary search would miss the CPU's cache. */
   #findRevision(key: Uint8Array, keyStart: number): BlobHandle | undefined {
     const firstKeys = this.#firstKeys;
-    const main = mainAt(key, keyStart);
+    const ranks = (this.#firstRanks ??= new Float64Array(this.#pages.length));
+    const rank = rankAt(key, keyStart);
     let count = 0;
-    for (let high = this.#pages.length; count < high; ) {
+    for (let high = ranks.length; count < high; ) {
       const middle = (count + high) >>> 1;
-      if (compareRevision(firstKeys, middle * KEY_BYTES, main, key, keyStart) <= 0)
+      const start = middle * KEY_BYTES;
+      const order = (ranks[middle] ||= rankAt(firstKeys, start + 1)) - rank;
+      if ((order || compareRevision(firstKeys, start, rank, key, keyStart)) <= 0)
         count = middle + 1;
       else high = middle;
     }
     if (count === 0) return undefined;
     const page = this.#pages[count - 1]!;
-    const first = mainAt(firstKeys, (count - 1) * KEY_BYTES + 1);
-    const last = count < this.#pages.length ? mainAt(firstKeys, count * KEY_BYTES + 1) : first;
+    const first = ranks[count - 1]!;
+    const last = count < ranks.length ? ranks[count]! : first;
     let low = 0;
     let high = page.length / ENTRY_BYTES;
     const density = last > first ? high / (last - first) : 0;
-    let guess = Math.round((main - first) * density);
+    let guess = Math.round((rank - first) * density);
     for (let probes = 0; low < high; probes++) {
       const isGuessed = probes < INTERPOLATED_PROBES_MAX && density > 0;
       const entry = isGuessed ? Math.max(low, Math.min(guess, high - 1)) : (low + high) >>> 1;
-      const order = compareRevision(page, entry * ENTRY_BYTES, main, key, keyStart);
+      const order = compareRevision(page, entry * ENTRY_BYTES, rank, key, keyStart);
       if (order === 0) return decodeHandle(page, entry * ENTRY_BYTES);
       if (order < 0) low = entry + 1;
       else high = entry;
@@ -183,20 +190,21 @@ export class BlobIndex {
   }
 }
 
-/** Rounding a number that is no revision preserves its order. */
-function mainAt(bytes: Uint8Array, start: number): number {
-  return getUint32(bytes, start) * 2 ** 32 + getUint32(bytes, start + 4);
+/** Maps revisions to numbers that never decrease, and are about evenly spaced within a transaction too. */
+function rankAt(bytes: Uint8Array, start: number): number {
+  const main = getUint32(bytes, start) * 2 ** 32 + getUint32(bytes, start + 4);
+  return main + Math.min(getUint32(bytes, start + 13) / TYPICAL_TXN_OPS_MAX, 1);
 }
 
-/** Compares the entry at `start` with a revision. Returns the difference of their main revisions unless that is 0. */
+/** Compares the entry at `start` with a revision. Returns the difference of their ranks unless that is 0. */
 function compareRevision(
   bytes: Buffer,
   start: number,
-  main: number,
+  rank: number,
   key: Uint8Array,
   keyStart: number,
 ): number {
-  let order = mainAt(bytes, start + 1) - main;
+  let order = rankAt(bytes, start + 1) - rank;
   for (let i = 1; order === 0 && i < KEY_BYTES; i++)
     order = bytes[start + i]! - key[keyStart + i - 1]!;
   return order;
