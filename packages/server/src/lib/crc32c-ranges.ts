@@ -14,6 +14,12 @@ const ONE = 0x8000_0000;
 /** x^(2^k) for every k up to the largest supported bit length. Bit order is reversed, as usual in CRC-32C. */
 const squares: readonly number[] = buildSquares();
 
+/** A length is split into digits of this size, so that a short record takes one multiplication. */
+const DIGIT_BITS = 13;
+const DIGITS = 1 << DIGIT_BITS;
+/** Caches `computePower`, whose result is never 0. */
+const powers = new Int32Array(4 * DIGITS);
+
 function buildSquares(): number[] {
   const result = [ONE >>> 1];
   while (result.length < 48) {
@@ -23,14 +29,24 @@ function buildSquares(): number[] {
   return result;
 }
 
+/** Branches on the bits would be mispredicted half of the time, so this uses masks. The result is signed. */
 function multiply(a: number, b: number): number {
   let product = 0;
-  let shifted = b;
-  for (let bit = ONE; bit !== 0; bit >>>= 1) {
-    if ((a & bit) !== 0) product ^= shifted;
-    shifted = (shifted & 1) === 1 ? (shifted >>> 1) ^ CRC32C_POLYNOMIAL : shifted >>> 1;
+  let shifted = b | 0;
+  for (let bits = a | 0; bits !== 0; bits <<= 1) {
+    product ^= shifted & (bits >> 31);
+    shifted = (shifted >>> 1) ^ (CRC32C_POLYNOMIAL & -(shifted & 1));
   }
-  return product >>> 0;
+  return product;
+}
+
+/** Returns x^8n for the length n that has only the given digit, at the given place. */
+function computePower(place: number, digit: number): number {
+  let power = ONE;
+  for (let bit = 0; bit < DIGIT_BITS; bit++) {
+    if ((digit >> bit) & 1) power = multiply(power, squares[3 + place * DIGIT_BITS + bit]!);
+  }
+  return power;
 }
 
 /**
@@ -38,15 +54,12 @@ function multiply(a: number, b: number): number {
  * (`bytes`).
  */
 export function combineCrc32c(first: number, second: number, bytes: number): number {
-  let power = ONE;
-  for (
-    let remaining = bytes, exponent = 3;
-    remaining > 0;
-    remaining = Math.floor(remaining / 2), exponent++
-  ) {
-    if (remaining % 2 === 1) power = multiply(power, squares[exponent]!);
+  let product = first | 0;
+  for (let rest = bytes, place = 0; rest > 0; rest = Math.floor(rest / DIGITS), place++) {
+    const digit = rest & (DIGITS - 1);
+    product = multiply(product, (powers[place * DIGITS + digit] ||= computePower(place, digit)));
   }
-  return (multiply(first, power) ^ second) >>> 0;
+  return (product ^ second) >>> 0;
 }
 
 export class Crc32cRanges {

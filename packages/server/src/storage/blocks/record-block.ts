@@ -29,7 +29,7 @@ export const RECORD_OVERHEAD_BYTES: number = HEADER_BYTES + CHECKSUM_BYTES;
  */
 export const BLOCK_BYTES = 4032;
 /** Deriving a checksum takes as long as computing one over this many bytes. */
-const DERIVED_CRC_BYTES_MIN = 16 * 1024;
+const DERIVED_CRC_BYTES_MIN = 128;
 
 const SEED = crc32c(Uint8Array.of(buckets.keyValue));
 
@@ -177,7 +177,7 @@ export class BlockReader {
 }
 
 /**
- * Extends `crc` with the key and value of a record that `BlockReader` has returned. For a large record, the result follows
+ * Extends `crc` with the key and value of a record that `BlockReader` has returned. For all but a short one, the result follows
  * from the checksum that the reader has verified, without a second pass over the value.
  */
 export function extendCrcWithRecord(crc: number, { bytes, start, end }: EntrySlice): number {
