@@ -58,8 +58,8 @@ export interface Log {
   enabled(level: LogLevel): boolean;
 }
 
-/** Compresses to raw deflate on another thread. */
-export type Deflate = (bytes: Uint8Array, options: { readonly level: number }) => Promise<Buffer>;
+/** Compresses to raw deflate at the fastest level, on another thread. Resolves to consecutive chunks. */
+export type Deflate = (bytes: Uint8Array) => Promise<Uint8Array[]>;
 
 export interface Env {
   readonly clock: Clock;

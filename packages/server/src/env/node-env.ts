@@ -1,11 +1,10 @@
 /** The real environment: system clock and timers, the kernel's random bytes, the disk, standard error. */
 import { randomBytes, randomFillSync, randomInt } from "node:crypto";
 import { writeSync } from "node:fs";
-import { promisify } from "node:util";
-import { deflateRaw } from "node:zlib";
 import { errorCode } from "../lib/error-code.ts";
 import type { Clock, Env, LogFormat, LogLevel, Random, Timer } from "./env.ts";
 import { JsonLog, type WriteLog } from "./json-log.ts";
+import { createPooledDeflate } from "./pooled-deflate.ts";
 import { createFileSystem } from "./root-file-system.ts";
 
 const WRITE_ATTEMPTS_MAX = 1000;
@@ -103,7 +102,7 @@ export function createNodeEnv(options: NodeEnvOptions): Env {
   return {
     clock: nodeClock,
     random: nodeRandom,
-    deflate: promisify(deflateRaw),
+    deflate: createPooledDeflate(),
     fs: createFileSystem(),
     log: new JsonLog({ clock: nodeClock, level: logLevel, format: logFormat, write }),
   };

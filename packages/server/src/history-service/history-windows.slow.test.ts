@@ -19,8 +19,10 @@ async function churn(
   const states = new Map<number, unknown>();
   for (let i = 0; i < count; i++) {
     const key = `key${random.nextInt(3)}`;
+    // Overlapping values would compress.
+    const start = (i * bytes) % (noise.length - bytes);
     if (random.nextInt(5) === 0) await fixture.delete(key, "kez");
-    else await fixture.put(key, noise.slice(i, i + (i % 7 === 0 ? 10 : bytes)));
+    else await fixture.put(key, noise.slice(start, start + (i % 7 === 0 ? 10 : bytes)));
     states.set(fixture.revision, (await stateAt(fixture.replica, fixture.revision)).found);
   }
   return states;
@@ -78,7 +80,7 @@ test("all windows of a compaction last for the retention period, however old the
 
 async function compactLargeValues(wrapFs = (fs: FileSystem) => fs) {
   const fixture = await Fixture.open({ usesBlobFiles: true, wrapFs });
-  const states = await churn(fixture, 36, 500 * KIB);
+  const states = await churn(fixture, 120, 500 * KIB);
   await fixture.compact();
   await fixture.replica.state.checkpoint();
   await fixture.replica.state.backend.defragment();

@@ -43,6 +43,8 @@ export interface VersionList {
 export interface RecordPartsOptions {
   readonly pause: MaybeYield;
   readonly partBytes?: number;
+  /** All parts reuse this memory, because fresh allocations trigger more garbage collection. */
+  readonly slabs?: SlabPool;
 }
 
 type RecordSource = Pick<StoreState, "readRecords">;
@@ -51,10 +53,8 @@ type RecordSource = Pick<StoreState, "readRecords">;
 export async function* recordParts(
   source: RecordSource,
   versions: VersionList,
-  { pause, partBytes = PART_BYTES }: RecordPartsOptions,
+  { pause, partBytes = PART_BYTES, slabs = createRecordSlabPool() }: RecordPartsOptions,
 ): AsyncGenerator<RecordPart, void, void> {
-  // All parts reuse the same memory, because fresh allocations trigger more garbage collection.
-  const slabs = createRecordSlabPool(Infinity);
   let length = FIRST_PART_VERSIONS;
   for (let start = 0; start < versions.length; ) {
     const part = new RecordPart(start, Math.min(start + length, versions.length), slabs);

@@ -26,7 +26,7 @@ export const FOOTER_BYTES = 32;
 /** The fastest level. Higher levels save little and take several times as long. */
 export const COMPRESSION_LEVEL = 1;
 /** Large enough for a whole record block, which avoids concatenating chunks. */
-const INFLATE_CHUNK_BYTES = 33 * 1024;
+const INFLATE_CHUNK_BYTES = 65 * 1024;
 /** Encoding this much of the directory takes about a millisecond. */
 const DIRECTORY_PART_CHARS = 32 * 1024;
 
@@ -71,19 +71,18 @@ export interface SegmentDirectory {
 const STORED_BYTES_MAX = 0xffff;
 const STORED_HEADER_BYTES = 5;
 
-/** Encodes stored deflate blocks (RFC 1951, section 3.2.4). Setting up zlib costs several times as much as the copy. */
-export function storeRaw(part: Uint8Array): Buffer {
-  const blocks = Math.ceil(part.length / STORED_BYTES_MAX);
-  const bytes = Buffer.allocUnsafe(part.length + blocks * STORED_HEADER_BYTES);
-  for (let block = 0, offset = 0; block < blocks; block++) {
-    const data = part.subarray(block * STORED_BYTES_MAX, (block + 1) * STORED_BYTES_MAX);
-    bytes[offset] = block === blocks - 1 ? 1 : 0;
-    bytes.writeUInt16LE(data.length, offset + 1);
-    bytes.writeUInt16LE(data.length ^ 0xffff, offset + 3);
-    bytes.set(data, offset + STORED_HEADER_BYTES);
-    offset += STORED_HEADER_BYTES + data.length;
+/** Encodes stored deflate blocks (RFC 1951, section 3.2.4), as headers that alternate with views of `part`. */
+export function storeRaw(part: Uint8Array): Uint8Array[] {
+  const chunks: Uint8Array[] = [];
+  for (let start = 0; start < part.length; start += STORED_BYTES_MAX) {
+    const data = part.subarray(start, start + STORED_BYTES_MAX);
+    const header = Buffer.allocUnsafe(STORED_HEADER_BYTES);
+    header[0] = start + data.length === part.length ? 1 : 0;
+    header.writeUInt16LE(data.length, 1);
+    header.writeUInt16LE(data.length ^ 0xffff, 3);
+    chunks.push(header, data);
   }
-  return bytes;
+  return chunks;
 }
 
 /** Throws `CorruptionError`. */

@@ -1,9 +1,11 @@
 import { KeyValue } from "@kvorum/proto";
 import type { Deflate } from "../../env/env.ts";
-import { writevFully } from "../../env/file-io.ts";
+import { writeFully } from "../../env/file-io.ts";
 import type { File, FileSystem } from "../../env/file-system.ts";
-import { copyBytes, keyToBytes } from "../../lib/bytes.ts";
+import { keyToBytes } from "../../lib/bytes.ts";
 import { crc32c } from "../../lib/crc32c.ts";
+import { SlabArena } from "../../lib/slab-arena.ts";
+import { SlabPool } from "../../lib/slab-pool.ts";
 import type { KeyVersion } from "../../mvcc/index/packed-revisions.ts";
 import { encodePutMeta, encodeTombstoneMeta, type PutMeta } from "../../mvcc/records/key-meta.ts";
 import { RecordHeader } from "../../mvcc/records/record-header.ts";
@@ -25,7 +27,7 @@ import {
 
 const PAGE_BYTES = 16 * 1024;
 /** A reader decompresses a whole block for one record. */
-const BLOCK_BYTES = 32 * 1024;
+const BLOCK_BYTES = 64 * 1024;
 /** Parts are buffered and written in batches of this size. */
 const WRITE_BYTES = 256 * 1024;
 /** The file is synced each time this many bytes have been written, because one large fsync would stall WAL writes. */
@@ -67,10 +69,10 @@ export class SegmentWriter {
   /** Total bytes of the records added so far. */
   #recordBytes = 0;
   readonly #queued: QueuedPart[] = [];
+  readonly #queuedMemory = new SlabArena(new SlabPool(WRITE_BYTES, Infinity));
   #queuedBytes = 0;
   /** Compressed parts that have not been written yet. */
-  #buffered: Buffer[] = [];
-  #bufferedBytes = 0;
+  readonly #buffered = new PartBuffer();
   #written = 0;
   #synced = 0;
 
@@ -138,7 +140,7 @@ export class SegmentWriter {
   /** Writes the buffered parts if there are enough. Rejects with `SegmentTooLargeError` above the size limit. */
   async maybeFlush(): Promise<void> {
     if (this.needsFlush) await this.#compressQueued();
-    if (this.#bufferedBytes >= WRITE_BYTES) await this.#flush();
+    if (this.#buffered.bytes >= WRITE_BYTES) await this.#flush();
   }
 
   /** Completes and syncs the file and resolves to its size. The caller must sync the directory entry. */
@@ -152,7 +154,7 @@ export class SegmentWriter {
       origins: this.#revisionMeta,
       gaps: coalesceGaps(this.#gaps),
     };
-    this.#append(encodeFooter(await this.#writeDirectory(directory)));
+    this.#append([encodeFooter(await this.#writeDirectory(directory))]);
     await this.#flush();
     await this.#file.sync();
     return this.#written;
@@ -164,11 +166,11 @@ export class SegmentWriter {
   }
 
   async #writeDirectory(directory: SegmentDirectory): Promise<PartHandle> {
-    const offset = this.#written + this.#bufferedBytes;
+    const offset = this.#written + this.#buffered.bytes;
     let length = 0;
     let crc = 0;
     for (const part of directoryParts(directory)) {
-      this.#append(part);
+      this.#append([part]);
       length += part.length;
       crc = crc32c(part, crc);
       // Each write yields to the event loop.
@@ -215,7 +217,9 @@ export class SegmentWriter {
 
   #emit(part: Uint8Array, compressor = this.#pageCompressor): PartHandle {
     const place: QueuedPart["place"] = [0, 0, 0];
-    this.#queued.push({ bytes: copyBytes(part), compressor, place });
+    const bytes = this.#queuedMemory.allocate(part.length);
+    bytes.set(part);
+    this.#queued.push({ bytes, compressor, place });
     this.#queuedBytes += part.length;
     return place;
   }
@@ -230,22 +234,25 @@ export class SegmentWriter {
         Object.assign(place, this.#append(compressed[i]!));
       }
     }
+    this.#queuedMemory.release();
     this.#queuedBytes = 0;
   }
 
-  #append(bytes: Buffer): PartHandle {
-    const offset = this.#written + this.#bufferedBytes;
-    this.#buffered.push(bytes);
-    this.#bufferedBytes += bytes.length;
-    return [offset, bytes.length, crc32c(bytes)];
+  #append(chunks: readonly Uint8Array[]): PartHandle {
+    const start = this.#buffered.bytes;
+    let crc = 0;
+    for (const chunk of chunks) {
+      this.#buffered.add(chunk);
+      crc = crc32c(chunk, crc);
+    }
+    return [this.#written + start, this.#buffered.bytes - start, crc];
   }
 
   async #flush(): Promise<void> {
-    if (this.#written + this.#bufferedBytes > this.#bytesMax) throw new SegmentTooLargeError();
-    await writevFully(this.#file, this.#buffered, this.#written);
-    this.#written += this.#bufferedBytes;
-    this.#buffered = [];
-    this.#bufferedBytes = 0;
+    if (this.#written + this.#buffered.bytes > this.#bytesMax) throw new SegmentTooLargeError();
+    const bytes = this.#buffered.take();
+    await writeFully(this.#file, bytes, this.#written);
+    this.#written += bytes.length;
     if (this.#written - this.#synced < SYNC_BYTES) return;
     await this.#file.datasync();
     this.#synced = this.#written;
@@ -260,7 +267,7 @@ class PartBuffer {
   add(chunk: Uint8Array): void {
     const end = this.bytes + chunk.length;
     if (end > this.#buffer.length) {
-      const larger = Buffer.allocUnsafeSlow(end);
+      const larger = Buffer.allocUnsafeSlow(Math.max(end, 2 * this.#buffer.length));
       larger.set(this.#buffer.subarray(0, this.bytes));
       this.#buffer = larger;
     }
