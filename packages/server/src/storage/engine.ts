@@ -148,7 +148,7 @@ export interface Engine {
   getWarm?(key: Uint8Array, memory: SlabArena): Uint8Array | undefined;
   /**
    * Like `getWarm`, for the record blocks in blob files that are stored under `keys`, which lack the bucket. The
-   * result ends early if most keys have no such block.
+   * blocks are never stale. The result ends early if most keys have no such block.
    */
   getWarmBlobs?(keys: readonly Uint8Array[], memory: SlabArena): (Uint8Array | undefined)[];
   /** Returns the location of a key's value if it is in a blob file. */
@@ -162,6 +162,8 @@ export interface Engine {
   flush(): Promise<void>;
   /** Removes a range's deleted and overwritten data from disk, unless a snapshot pins it. Default: all keys. */
   compact(range?: KeyBounds): Promise<void>;
+  /** Reclaims the blob file with the most garbage per live byte. Resolves to false if none has more than the given ratio. */
+  rewriteBlobFile?(garbageRatioMin: number): Promise<boolean>;
   /** Resolves when all currently open snapshots have been closed. */
   snapshotsClosed?(): Promise<void>;
   /**

@@ -188,6 +188,12 @@ export class ReopeningEngine implements Engine {
     return this.#compact((engine) => engine.compact(range));
   }
 
+  rewriteBlobFile(garbageRatioMin: number): Promise<boolean> {
+    return this.#compactions.run(
+      async () => (await this.#generation.engine.rewriteBlobFile?.(garbageRatioMin)) ?? false,
+    );
+  }
+
   async snapshotsClosed(): Promise<void> {
     await Promise.all([this.#generation.engine.snapshotsClosed?.(), ...this.#retired.values()]);
   }

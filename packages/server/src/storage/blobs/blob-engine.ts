@@ -4,17 +4,14 @@
  * gain nothing from that, because they arrive in key order. A blob file is written once, and rewritten only to reclaim
  * garbage.
  *
- * A block is either in a blob file or inline, that is, in the underlying engine. Overwriting a block moves it inline,
- * unless `holdsAllBlocks` is set.
+ * A block is either in a blob file or inline, that is, in the underlying engine. `split-batch.ts` decides which.
  */
 import type { Clock } from "../../env/env.ts";
 import type { FileDamage } from "../../env/file-damage.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { useNativeChecksums } from "../../env/native-checksums.ts";
 import { isOutOfSpace } from "../../env/out-of-space.ts";
-import { yieldToEventLoop } from "../../env/sleep.ts";
 import { assert } from "../../lib/assert.ts";
-import { bytesToKey, compareBytes, EMPTY } from "../../lib/bytes.ts";
 import { toError } from "../../lib/error-code.ts";
 import { Mutex } from "../../lib/mutex.ts";
 import type { SlabArena } from "../../lib/slab-arena.ts";
@@ -22,7 +19,6 @@ import {
   type Engine,
   type EngineBatch,
   type EngineCloneOpener,
-  type EngineEntry,
   EngineError,
   type EngineIterator,
   type Engines,
@@ -31,24 +27,19 @@ import {
   type FileExtent,
   type IterateOptions,
   type KeyBounds,
-  ListBatch,
 } from "../engine.ts";
 import { BlobAppender, type BlobFile } from "./blob-files.ts";
-import { type BlobChange, type BlobEntry, type BlobHandle, isBlobKey } from "./blob-index.ts";
+import type { BlobHandle } from "./blob-index.ts";
 import { BlobIterator } from "./blob-iterator.ts";
 import { BlobReader } from "./blob-reader.ts";
-import { BlobRewriter } from "./blob-rewriter.ts";
+import { BlobRewriter, type SelectFiles, selectSparsest } from "./blob-rewriter.ts";
 import { BlobState, type BlobVersion } from "./blob-state.ts";
+import { splitBatch } from "./split-batch.ts";
 
 /** The minimum size of a full file. Rewriting one needs free space for its live blocks. */
 const FILE_BYTES = 16 * 1024 * 1024;
 /** Short reads may pin a file or two without stopping a rewrite. */
 const PINNED_FILES_MIN = 3;
-/** Fewer appended bytes stay inline, because syncing a second file would cost more than it saves. */
-const BATCH_BYTES_MIN = 64 * 1024;
-/** Limits for one slice of a batch, about a millisecond of checksumming, before yielding to the event loop. */
-const SLICE_OPERATIONS = 2048;
-const SLICE_BYTES = 1024 * 1024;
 
 export interface BlobOptions {
   readonly clock: Clock;
@@ -241,8 +232,12 @@ class BlobEngine implements Engine {
   }
 
   async compact(range?: KeyBounds): Promise<void> {
-    await this.#rewrite(range);
+    await this.#rewrite((files) => this.#rewriter.selectRange(files, range));
     await this.#inner.compact(range);
+  }
+
+  rewriteBlobFile(garbageRatioMin: number): Promise<boolean> {
+    return this.#rewrite((files) => selectSparsest(files, garbageRatioMin));
   }
 
   async snapshotsClosed(): Promise<void> {
@@ -250,7 +245,7 @@ class BlobEngine implements Engine {
   }
 
   async expunge(): Promise<void> {
-    await this.#rewrite(undefined);
+    await this.#rewrite((files) => this.#rewriter.selectRange(files, undefined));
     await (this.#inner.expunge?.() ?? this.#inner.compact());
   }
 
@@ -339,95 +334,26 @@ class BlobEngine implements Engine {
 
   async #write(batch: EngineBatch): Promise<void> {
     const { index } = this.#state.current;
-    const { keys, values } = await this.#collect(batch);
-    const holdsAll = this.#parts.options.holdsAllBlocks === true;
-    const appended = holdsAll ? 0 : this.#countSeparated(batch, keys, values);
-    const isBlockAt = (i: number): boolean => i < appended || (holdsAll && isBlobKey(keys[i]!));
-    if (putsBlocksInOrder(keys, values, isBlockAt)) {
-      return this.#writeInOrder(keys, values, isBlockAt);
+    const { inline, changes } = await splitBatch(batch, index, this.#parts.options);
+    const puts = changes.filter(({ value }) => value !== undefined);
+    if (puts.length > 0) {
+      // A load that fills blob files needs many long checksums, both here and in the write-ahead log.
+      useNativeChecksums();
+      const handles = await this.#appender.append(
+        puts.map(({ key }) => key),
+        puts.map(({ value }) => value!),
+      );
+      puts.forEach((put, i) => (put.handle = handles[i]));
     }
-    const separated = new Map<string, EngineEntry>();
-    const changes = new Map<string, BlobChange>();
-    const inline = new ListBatch();
-    for (const [i, key] of keys.entries()) {
-      const value = values[i];
-      const isBlock = isBlockAt(i);
-      if (isBlock && value !== undefined) {
-        separated.set(bytesToKey(key), [key, value]);
-        continue;
-      }
-      if (isBlock) separated.delete(bytesToKey(key));
-      const isInBlobFile = index.find(key) !== undefined;
-      if (isInBlobFile) changes.set(bytesToKey(key), { key, handle: undefined });
-      if (value !== undefined) inline.put(key, value);
-      else if (!isInBlobFile) inline.delete(key);
-    }
-    for (const handle of await this.#append([...separated.values()])) {
-      changes.set(bytesToKey(handle.key), { key: handle.key, handle });
-    }
-    await this.#state.commit([...changes.values()], inline);
-  }
-
-  /** No write in such a batch overrides another's block, so it needs no maps, which are costly in a bulk load. */
-  async #writeInOrder(
-    keys: Uint8Array[],
-    values: Values,
-    isBlockAt: (i: number) => boolean,
-  ): Promise<void> {
-    const blocks: EngineEntry[] = [];
-    const inline = new ListBatch();
-    keys.forEach((key, i) => {
-      const value = values[i];
-      if (value === undefined) inline.delete(key);
-      else if (isBlockAt(i)) blocks.push([key, value]);
-      else inline.put(key, value);
-    });
-    const changes = (await this.#append(blocks)).map((handle) => ({ key: handle.key, handle }));
     await this.#state.commit(changes, inline);
   }
 
-  async #append(blocks: readonly EngineEntry[]): Promise<BlobEntry[]> {
-    if (blocks.length === 0) return [];
-    // A load that fills blob files needs many long checksums, both here and in the write-ahead log.
-    useNativeChecksums();
-    return this.#appender.append(
-      blocks.map(([key]) => key),
-      blocks.map(([, block]) => block),
-    );
-  }
-
-  /** Reads a batch in slices, because it computes its checksums on demand. */
-  async #collect(batch: EngineBatch): Promise<{ keys: Uint8Array[]; values: Values }> {
-    const keys: Uint8Array[] = [];
-    const values: Values = [];
-    for (let i = 0, bytes = 0; i < batch.size; i++) {
-      const value = batch.valueAt(i);
-      keys.push(batch.keyAt(i));
-      values.push(value);
-      bytes += value?.length ?? 0;
-      if (bytes < SLICE_BYTES && (i + 1) % SLICE_OPERATIONS !== 0) continue;
-      bytes = 0;
-      await yieldToEventLoop(this.#parts.options.clock);
-    }
-    return { keys, values };
-  }
-
-  /** Returns how many of the batch's first writes go to a blob file. */
-  #countSeparated({ appendedCount = 0 }: EngineBatch, keys: Uint8Array[], values: Values): number {
-    const { batchBytesMin = BATCH_BYTES_MIN } = this.#parts.options;
-    let bytes = 0;
-    for (let i = 0; i < appendedCount; i++) {
-      if (!isBlobKey(keys[i]!)) return 0;
-      bytes += values[i]!.length;
-    }
-    return bytes < batchBytesMin ? 0 : appendedCount;
-  }
-
-  #rewrite(range: KeyBounds | undefined): Promise<void> {
+  #rewrite(select: SelectFiles): Promise<boolean> {
     return this.#rewrites.run(async () => {
       try {
-        await this.#rewriter.run(range, () => this.#prepareRewrite());
+        const hasEmptied = await this.#rewriter.run(select, () => this.#prepareRewrite());
         await this.#removeUnused();
+        return hasEmptied;
       } catch (thrown) {
         const error = this.#toEngineError(thrown);
         // The copy was never referenced, so a full disk leaves the engine usable. Other write errors are fatal.
@@ -483,21 +409,6 @@ class BlobEngine implements Engine {
     const message = `storage engine in ${this.#parts.directory}: ${error.message}`;
     return new EngineError("engine/io", message, error);
   }
-}
-
-/** True if all of a batch's writes to blocks are puts into a blob file, under increasing keys. */
-function putsBlocksInOrder(
-  keys: Uint8Array[],
-  values: Values,
-  isBlockAt: (i: number) => boolean,
-): boolean {
-  let last = EMPTY;
-  return keys.every((key, i) => {
-    if (!isBlobKey(key)) return true;
-    const isInOrder = compareBytes(last, key) < 0;
-    last = key;
-    return isInOrder && isBlockAt(i) && values[i] !== undefined;
-  });
 }
 
 function unwrap(snapshot: EngineSnapshot | undefined): EngineSnapshot | undefined {

@@ -135,8 +135,18 @@ export class BlobIndex {
     }
   }
 
-  /** Returns the index after `changes`, whose keys must be increasing. Adds the page writes to `batch`. */
-  edit(changes: readonly BlobChange[], batch: ListBatch): BlobIndex {
+  /** Yields the entries of one file, whose keys are from `first` up to and including `last`, a page at a time. */
+  *entriesOfFile(file: number, first: Uint8Array, last: Uint8Array): Generator<BlobEntry[]> {
+    for (const page of this.#pages.slice(this.#findPage(first), this.#findPage(last) + 1)) {
+      yield filterByFile(page, file);
+    }
+  }
+
+  /**
+   * Returns the index after `changes`, whose keys must be increasing. Adds the page writes to `batch`, and the former
+   * locations of the changed blocks to `replaced`.
+   */
+  edit(changes: readonly BlobChange[], batch: ListBatch, replaced: BlobHandle[] = []): BlobIndex {
     const pages: Buffer[] = [];
     // Unchanged pages are not touched, because a large index has thousands.
     const firstKeys: Buffer[] = [];
@@ -151,7 +161,7 @@ export class BlobIndex {
       keepUpTo(target);
       const page = this.#pages[position++] ?? Buffer.alloc(0);
       if (page.length > 0) batch.delete(pageKey(page));
-      let entries = applyChanges(page, group);
+      let entries = applyChanges(page, group, replaced);
       const previous = pages.at(-1);
       if (previous !== undefined && previous.length + entries.length <= PAGE_BYTES_MAX) {
         // The merged page has the first key of `previous`, and so overwrites it.
@@ -176,8 +186,14 @@ export class BlobIndex {
     const groups = new Map<number, BlobChange[]>();
     let position = 0;
     for (const change of changes) {
-      // The keys increase, so the rest belong to the last page once one does.
-      if (position < this.#pages.length - 1) position = this.#findPage(change.key);
+      // The keys increase, so a search is needed only for one that has reached the next page.
+      const next = (position + 1) * KEY_BYTES;
+      if (
+        next < this.#firstKeys.length &&
+        compareAt(this.#firstKeys, next, KEY_BYTES, change.key, 0) <= 0
+      ) {
+        position = this.#findPage(change.key);
+      }
       if (groups.get(position)?.push(change) === undefined) groups.set(position, [change]);
     }
     return groups;
@@ -210,14 +226,29 @@ function compareRevision(
   return order;
 }
 
-function applyChanges(page: Buffer, changes: readonly BlobChange[]): Buffer {
+function filterByFile(page: Buffer, file: number): BlobEntry[] {
+  const entries: BlobEntry[] = [];
+  for (let start = 0; start < page.length; start += ENTRY_BYTES) {
+    if (getUint32(page, start + KEY_BYTES) !== file) continue;
+    const { offset, length } = decodeHandle(page, start);
+    entries.push({ key: page.subarray(start, start + KEY_BYTES), file, offset, length });
+  }
+  return entries;
+}
+
+function applyChanges(
+  page: Buffer,
+  changes: readonly BlobChange[],
+  replaced: BlobHandle[],
+): Buffer {
   const result = Buffer.allocUnsafe(page.length + changes.length * ENTRY_BYTES);
   let copied = 0;
   let length = 0;
   for (const { key, handle } of changes) {
-    const start = copied === page.length ? copied : seek(page, key);
+    const start = copied === page.length || isEntryOf(page, copied, key) ? copied : seek(page, key);
     if (start > copied) length += page.copy(result, length, copied, start);
     copied = isEntryOf(page, start, key) ? start + ENTRY_BYTES : start;
+    if (copied > start) replaced.push(decodeHandle(page, start));
     if (handle === undefined) continue;
     result.set(key, length);
     putUint32(result, length + KEY_BYTES, handle.file);

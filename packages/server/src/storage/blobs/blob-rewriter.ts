@@ -7,13 +7,16 @@ import { SlabArena } from "../../lib/slab-arena.ts";
 import { SlabPool } from "../../lib/slab-pool.ts";
 import { type KeyBounds, ListBatch } from "../engine.ts";
 import { BlobAppender, type BlobFile } from "./blob-files.ts";
-import { type BlobEntry, ENTRIES_PER_SLICE } from "./blob-index.ts";
+import type { BlobEntry } from "./blob-index.ts";
 import type { BlobReader } from "./blob-reader.ts";
 import type { BlobState } from "./blob-state.ts";
 
 /** Bytes moved per step. Each step ends with a sync, and a long sync would delay those of the WAL. */
 const STEP_BYTES = 2 * 1024 * 1024;
 const SLAB_BYTES = 256 * 1024;
+const POOLED_SLABS_MAX = 32;
+/** Index pages to search per event-loop iteration, about a millisecond of work. */
+const PAGES_PER_SLICE = 1024;
 /** A file is worth rewriting above this much garbage per live byte, which is also what a member tolerates in total. */
 const GARBAGE_RATIO_MIN = 1 / 4;
 /** Each restart seals a file early. Files below this fraction of the usual size are merged, to bound their number. */
@@ -28,30 +31,48 @@ export interface BlobRewriterOptions {
   readonly exclusive: (write: () => Promise<void>) => Promise<void>;
 }
 
+export type SelectFiles = (files: readonly BlobFile[]) => BlobFile[];
+
+/** Selects the file that frees the most space per byte moved, if that exceeds `garbageRatioMin`. */
+export function selectSparsest(files: readonly BlobFile[], garbageRatioMin: number): BlobFile[] {
+  const ratio = ({ size, liveBytes }: BlobFile): number => (size - liveBytes) / liveBytes;
+  const candidates = files.filter(
+    (file) => file.liveBytes > 0 && file.garbageBytes > 0 && ratio(file) > garbageRatioMin,
+  );
+  return candidates.sort((a, b) => ratio(b) - ratio(a)).slice(0, 1);
+}
+
 export class BlobRewriter {
   readonly #options: BlobRewriterOptions;
   /** Blocks that have survived a compaction tend to survive the next, so they do not share files with new ones. */
   readonly #appender: BlobAppender;
+  readonly #slabs = new SlabPool(SLAB_BYTES, POOLED_SLABS_MAX);
 
   constructor(options: BlobRewriterOptions) {
     this.#options = options;
     this.#appender = new BlobAppender(options.state.files, options.fileBytes);
   }
 
-  /** Empties the files worth rewriting in a range, or every file with garbage if there is no range. */
-  async run(range: KeyBounds | undefined, beforeFile: () => Promise<void>): Promise<void> {
+  /** Empties the selected files. Resolves to false if there are none. */
+  async run(select: SelectFiles, beforeFile: () => Promise<void>): Promise<boolean> {
     const { state, exclusive } = this.#options;
     let files: BlobFile[] = [];
     // A write in progress could still add blocks to a selected file.
     await exclusive(async () => {
-      files = state.files.all.filter((file) => this.#shouldRewrite(file, range));
+      files = select(state.files.all);
       for (const file of files) file.isSealed = true;
     });
-    const memory = new SlabArena(new SlabPool(SLAB_BYTES, Infinity));
+    const memory = new SlabArena(this.#slabs);
     for (const file of files) {
       await beforeFile();
       await this.#empty(file, memory);
     }
+    return files.length > 0;
+  }
+
+  /** Selects the files worth rewriting in a range, or every file with garbage if there is no range. */
+  selectRange(files: readonly BlobFile[], range: KeyBounds | undefined): BlobFile[] {
+    return files.filter((file) => this.#shouldRewrite(file, range));
   }
 
   #shouldRewrite(file: BlobFile, range: KeyBounds | undefined): boolean {
@@ -71,19 +92,23 @@ export class BlobRewriter {
     const { state, clock } = this.#options;
     const version = state.current;
     const unpin = state.pin(version);
-    const bounds = { gte: file.firstKey, lt: Buffer.concat([file.lastKey!, Uint8Array.of(0)]) };
     try {
       let step: BlobEntry[] = [];
       let bytes = 0;
-      let examined = 0;
-      for (const entry of version.index.entries(bounds)) {
-        if (++examined % ENTRIES_PER_SLICE === 0) await sleep(clock, 0);
-        if (entry.file !== file.number) continue;
-        step.push(entry);
-        bytes += entry.length;
-        if (bytes < STEP_BYTES) continue;
-        await this.#move(step, memory);
-        [step, bytes] = [[], 0];
+      let pages = 0;
+      for (const entries of version.index.entriesOfFile(
+        file.number,
+        file.firstKey!,
+        file.lastKey!,
+      )) {
+        if (++pages % PAGES_PER_SLICE === 0) await sleep(clock, 0);
+        for (const entry of entries) {
+          step.push(entry);
+          bytes += entry.length;
+          if (bytes < STEP_BYTES) continue;
+          await this.#move(step, memory);
+          [step, bytes] = [[], 0];
+        }
       }
       if (step.length > 0) await this.#move(step, memory);
     } finally {

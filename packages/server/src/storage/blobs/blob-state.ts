@@ -7,21 +7,14 @@
  * A crash before the batch leaves unreferenced bytes, which are garbage like any other.
  */
 import type { Env } from "../../env/env.ts";
-import {
-  asBuffer,
-  compareBytes,
-  getUint32,
-  getUint64,
-  putUint32,
-  putUint64,
-} from "../../lib/bytes.ts";
+import { asBuffer, getUint32, getUint64, putUint32, putUint64 } from "../../lib/bytes.ts";
 import { iterateBucket } from "../bucket-iterator.ts";
 import { blobHeaderKey, buckets } from "../buckets.ts";
 import { sealValue, unsealValue } from "../checked-value.ts";
 import { type Engine, EngineError, type EngineSnapshot, type ListBatch } from "../engine.ts";
 import { entryBatches } from "../entry-batches.ts";
 import { type BlobFile, BlobFiles } from "./blob-files.ts";
-import { type BlobChange, BlobIndex } from "./blob-index.ts";
+import { type BlobChange, type BlobHandle, BlobIndex } from "./blob-index.ts";
 
 /** The header record is the format (u32) and the generation (u64). */
 const FORMAT = 1;
@@ -98,24 +91,19 @@ export class BlobState {
     };
   }
 
-  /** Writes `batch` together with the changes, which must have distinct keys. Calls must not overlap. */
+  /** Writes `batch` together with the changes, which must have increasing keys. Calls must not overlap. */
   async commit(changes: readonly BlobChange[], batch: ListBatch): Promise<void> {
     if (changes.length === 0) return this.#engine.write(batch);
-    const previous = this.current.index;
     const generation = this.current.generation + 1;
-    const sorted = [...changes].sort((a, b) => compareBytes(a.key, b.key));
-    const next = { index: previous.edit(sorted, batch), generation };
+    const replaced: BlobHandle[] = [];
+    const next = { index: this.current.index.edit(changes, batch, replaced), generation };
     batch.put(blobHeaderKey, encodeHeader(generation));
     this.#pending = next;
     // After a failure the batch may or may not be visible, so the pending version must remain.
     await this.#engine.write(batch);
     this.#pending = undefined;
     this.current = next;
-    for (const { key } of sorted) {
-      if (previous.endsBefore(key)) break;
-      const replaced = previous.find(key);
-      if (replaced !== undefined) this.files.release(replaced, generation);
-    }
+    for (const handle of replaced) this.files.release(handle, generation);
   }
 
   /** Removes the files that neither the index nor a reader needs. `mayRemove` is checked before each. */
