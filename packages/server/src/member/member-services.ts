@@ -175,6 +175,7 @@ export function createMemoryGuard(
       repackIndex: (cachedBytesMax) => {
         const { store, clock, scheduler } = state;
         store.state.index.cacheBytesMax = cachedBytesMax;
+        store.state.checksumBytesMax = cachedBytesMax;
         void store.state.index.repack(new TimeSlicer(clock, scheduler), () => store.isClosed);
       },
     });

@@ -16,7 +16,7 @@ import type { Scheduler } from "./scheduler.ts";
 import { TimeSlicer } from "./time-slicer.ts";
 
 const KEY_BUCKET_CRC = crc32c(Buffer.from("key"));
-const SCAN_KEYS = 1000;
+const SCAN_KEYS = 256;
 
 export interface KeyValueHash {
   readonly hash: number;
@@ -78,7 +78,6 @@ export async function hashKeyValues(
       if (main <= scope.compactRevision) {
         const isOldTombstone = main === scope.compactRevision && isTombstone;
         if (isOldTombstone || !isKept(record)) {
-          // The history must not link to a corrupt record.
           if (entry === undefined) state.corruptRecords.report({ key, main, sub });
           continue;
         }
@@ -122,9 +121,9 @@ function isKeptAt(
 /**
  * Reports whether a compaction at the scope's revision would keep any version. If none is kept, etcd filters nothing.
  */
-async function keepsAnyVersion(
+export async function keepsAnyVersion(
   state: StoreState,
-  scope: HashScope,
+  scope: Omit<HashScope, "isPeerHash">,
   slicer: TimeSlicer,
 ): Promise<boolean> {
   let next: string | undefined = "";

@@ -11,3 +11,15 @@ export interface JobContext {
   /** True once the store is closed or its state is replaced. The job then exits early. */
   readonly isCanceled: () => boolean;
 }
+
+export async function withView<T>(
+  { freeze }: Pick<JobContext, "freeze">,
+  read: (view: FrozenView) => Promise<T>,
+): Promise<T> {
+  const view = await freeze();
+  try {
+    return await read(view);
+  } finally {
+    await view.close();
+  }
+}

@@ -97,8 +97,8 @@ export class ReplaceableBackend implements Backend {
     this.#live.delete(bucket, key);
   }
 
-  deleteRecords(first: Uint8Array, last: Uint8Array): void {
-    this.#live.deleteRecords(first, last);
+  deleteRecords(first: Uint8Array, last: Uint8Array, lastBytes?: number): void {
+    this.#live.deleteRecords(first, last, lastBytes);
   }
 
   append(key: Uint8Array, value: Uint8Array): void {
@@ -115,6 +115,10 @@ export class ReplaceableBackend implements Backend {
 
   estimateRecordBytes(key: Uint8Array): number {
     return this.#live.estimateRecordBytes(key);
+  }
+
+  findRecordBlock(key: Uint8Array): Uint8Array {
+    return this.#live.findRecordBlock(key);
   }
 
   get recordBlocks(): number {
@@ -193,7 +197,7 @@ export class ReplaceableBackend implements Backend {
       },
       get: (bucket, key) => view().get(bucket, key),
       iterate: (bucket, range) => this.#iterator(view().iterate(bucket, range)),
-      scanRecords: (below, memory) => this.#scanner(view().scanRecords(below, memory)),
+      scanRecords: (blocks, memory) => this.#scanner(view().scanRecords(blocks, memory)),
       close: () => opened.close(),
     };
   }
@@ -233,6 +237,10 @@ export class ReplaceableBackend implements Backend {
 
   spanBytes(span: BucketSpan): Promise<number> {
     return this.#read(() => this.#inner.spanBytes(span));
+  }
+
+  rewriteBlobFile(garbageRatioMin: number): Promise<boolean> {
+    return this.run(() => this.#inner.rewriteBlobFile(garbageRatioMin));
   }
 
   snapshotsClosed(): Promise<void> {

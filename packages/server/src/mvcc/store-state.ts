@@ -7,6 +7,7 @@ import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { TreeIndex } from "./index/tree-index.ts";
 import { CorruptRecords } from "./records/corrupt-records.ts";
+import { PageSummaries } from "./records/page-summaries.ts";
 import { createRecordSlabPool } from "./records/record-buffer.ts";
 import { RecordCache } from "./records/record-cache.ts";
 import { encodeRevision } from "./revision.ts";
@@ -27,12 +28,16 @@ export class StoreState {
   readonly pins: ReadPins = new ReadPins();
   readonly slabs: SlabPool = createRecordSlabPool();
   readonly corruptRecords: CorruptRecords;
+  /** A repair of the pages replaces this object, so a reader must get it before it takes its view. */
+  pages: PageSummaries = new PageSummaries();
+  /** Limits the checksums in `pages`. Above it, each compaction reads all records for its hash. */
+  checksumBytesMax: number = Infinity;
   /** Revision of the last completed write; 1 in an empty store. */
   currentRevision = 1;
   /** Reads below this revision are rejected; −1 before the first compaction. */
   compactRevision = -1;
   /**
-   * The last compaction that has removed versions since this state was loaded, or 0. The index and the backend then hold the
+   * The last compaction that has finished since this state was loaded, or 0. The index and the backend then hold the
    * same versions, and no key that was last written before it has any to drop.
    */
   lastRemoval = 0;

@@ -24,10 +24,10 @@ import {
 import {
   type CompactionJob,
   type CompactionContext,
-  compactIndex,
   runCompaction,
   type VersionRecorder,
 } from "./compaction/compaction.ts";
+import { compactIndex } from "./compaction/compact-index.ts";
 import type { CorruptRecords } from "./records/corrupt-records.ts";
 import { type IndexImageOptions, saveImage } from "./index/image-policy.ts";
 import {
@@ -381,8 +381,7 @@ export class Store {
     if (isImageUncompacted) void this.#enqueue(() => this.#compactIndexTo(state, previousRevision));
     if (revision !== undefined) {
       state.compactRevision = revision;
-      const job = { revision, previousRevision, isHashed: false, isResumed: true };
-      void this.#enqueueCompaction(job);
+      void this.#enqueueCompaction({ revision, previousRevision, isHashed: false });
     }
   }
 

@@ -61,8 +61,8 @@ export interface FrozenView {
   get(bucket: Bucket, key: Uint8Array): Uint8Array | undefined;
   /** Iterates over a bucket. For `keyValue`, only an upper bound is supported. */
   iterate(bucket: Bucket, range?: BucketRange): BucketIterator;
-  /** Scans the `keyValue` bucket up to the key `below`. Some records beyond that bound may also be returned. */
-  scanRecords(below?: Uint8Array, memory?: ScanMemory): RecordScanner;
+  /** Scans the blocks of the `keyValue` bucket whose keys are in `blocks`. The last one may extend beyond the bound. */
+  scanRecords(blocks?: KeyBounds, memory?: ScanMemory): RecordScanner;
   close(): Promise<void>;
 }
 
@@ -81,8 +81,11 @@ export interface Backend {
   /** Buffers a write. A later write to the same key replaces it. */
   put(bucket: Bucket, key: Uint8Array, value: Uint8Array): void;
   delete(bucket: Bucket, key: Uint8Array): void;
-  /** Deletes the `keyValue` records from `first` up to and including `last`, all of which must be durable. */
-  deleteRecords(first: Uint8Array, last: Uint8Array): void;
+  /**
+   * Deletes the `keyValue` records from `first` up to and including `last`, all of which must be durable. The length of
+   * the last one's value, if given, can spare a read of its block.
+   */
+  deleteRecords(first: Uint8Array, last: Uint8Array, lastBytes?: number): void;
   /**
    * Appends a record to the `keyValue` bucket, which is the only way to add one. The key must be greater than
    * every key that the bucket has ever held. Records are packed into blocks, which only deletes modify.
@@ -115,6 +118,8 @@ export interface Backend {
   readPacked(bucket: Bucket, from: Uint8Array, bytesMax: number): Promise<PackedRead>;
   /** Estimates the size of a `keyValue` record without reading it. A small one may count as 0. */
   estimateRecordBytes(key: Uint8Array): number;
+  /** Returns the lower bound from which `scanRecords` includes a record. */
+  findRecordBlock(key: Uint8Array): Uint8Array;
   /** The number of blocks of `keyValue` records, whose keys are in memory. */
   readonly recordBlocks: number;
   /** Locates the block of a durable `keyValue` record, if that block is in a blob file and has no other record. */
@@ -163,8 +168,9 @@ export interface Backend {
   spanBytes(span: BucketSpan): Promise<number>;
   /** Adds to the result of `findDamage` if `error`, which another handle of the engine threw, is about corruption. */
   noteError(error: unknown): void;
-  /** This member and the next six are documented in `Engine`. */
+  /** This member and the next seven are documented in `Engine`. */
   findDamage(): Promise<FileDamage[]>;
+  rewriteBlobFile(garbageRatioMin: number): Promise<boolean>;
   snapshotsClosed(): Promise<void>;
   expunge(): Promise<void>;
   obsoleteFiles(): Promise<string[]>;

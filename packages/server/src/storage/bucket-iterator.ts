@@ -89,7 +89,7 @@ export function iterateBucket(
 ): BucketIterator {
   if (bucket === buckets.keyValue) {
     assert(hasOnlyUpperBound(range), "record iteration supports only an upper bound");
-    return new RecordIterator(scanRecords(engine, range.lt, snapshot), range.lt);
+    return new RecordIterator(scanRecords(engine, range, snapshot), range.lt);
   }
   const inner = engine.iterate({
     ...engineRange({ ...range, bucket }),
@@ -100,17 +100,15 @@ export function iterateBucket(
   return new EngineBucketIterator(inner, range);
 }
 
-/** Scans the blocks whose first key is below `below`, or all blocks if it is undefined. */
+/** Scans the blocks whose keys are in `blocks`. */
 export function scanRecords(
   engine: Engine,
-  below: Uint8Array | undefined,
+  blocks: KeyBounds,
   snapshot?: EngineSnapshot,
   memory?: ScanMemory,
 ): RecordScanner {
-  const bucket = buckets.keyValue;
   const inner = engine.iterate({
-    gte: Uint8Array.of(bucket),
-    lt: below === undefined ? Uint8Array.of(bucket + 1) : engineKey(bucket, below),
+    ...engineRange({ ...blocks, bucket: buckets.keyValue }),
     // The blocks contain the keys of their records.
     valuesOnly: true,
     memory,

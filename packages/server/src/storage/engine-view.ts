@@ -10,7 +10,7 @@ import type {
 import { engineKey, iterateBucket, scanRecords } from "./bucket-iterator.ts";
 import { type Bucket, buckets } from "./buckets.ts";
 import { unsealValue } from "./checked-value.ts";
-import type { Engine, EngineSnapshot } from "./engine.ts";
+import type { Engine, EngineSnapshot, KeyBounds } from "./engine.ts";
 import { appliedKey, decodeApplied, type AppliedRecord } from "./write-behind/applied-record.ts";
 import type { ScanMemory } from "./scan-memory.ts";
 
@@ -63,8 +63,8 @@ export class EngineView implements FrozenView {
     return iterateBucket(this.#engine, bucket, range, this.#snapshot);
   }
 
-  scanRecords(below?: Uint8Array, memory?: ScanMemory): RecordScanner {
-    return scanRecords(this.#engine, below, this.#snapshot, memory);
+  scanRecords(blocks: KeyBounds = {}, memory?: ScanMemory): RecordScanner {
+    return scanRecords(this.#engine, blocks, this.#snapshot, memory);
   }
 
   close(): Promise<void> {

@@ -9,8 +9,12 @@ const ACTIVE_READS = 2;
 
 /** Reusable memory for one scan. New buffers for a whole store would cause one full garbage collection after another. */
 export class ScanMemory {
-  readonly #pool = new SlabPool(SLAB_BYTES, POOLED_SLABS_MAX);
+  readonly #pool: SlabPool;
   readonly #reads: SlabArena[] = [];
+
+  constructor(pool: SlabPool = new SlabPool(SLAB_BYTES, POOLED_SLABS_MAX)) {
+    this.#pool = pool;
+  }
 
   /** Returns the memory for the scanner's next read. */
   startRead(): SlabArena {
@@ -22,5 +26,10 @@ export class ScanMemory {
   /** Invalidates the records that the scanner has returned, except for the last one. */
   recycle(): void {
     while (this.#reads.length > ACTIVE_READS) this.#reads.shift()!.release();
+  }
+
+  /** Returns all memory to the pool. The scanner must be closed. */
+  release(): void {
+    for (const read of this.#reads.splice(0)) read.release();
   }
 }

@@ -174,11 +174,12 @@ export class RevisionMetaStore {
   }
 
   /**
-   * True if the metadata covers more than about twice as many revisions as a store with `keysTotal` keys can still
-   * refer to.
+   * True if the metadata up to `revision` covers about three times as many revisions as `keysTotal` keys can still refer
+   * to. Pruning scans all keys, and leaves pages that are at least half full, so as many writes precede the next scan.
    */
-  shouldPrune(keysTotal: number): boolean {
-    return this.#firstRevisions.length > SPARSE_PAGES_MAX + (2 * keysTotal) / PAGE_REVISIONS;
+  shouldPrune(keysTotal: number, revision: number): boolean {
+    const pages = searchLastAtMost(this.#firstRevisions, revision) + 1;
+    return pages > SPARSE_PAGES_MAX + (3 * keysTotal) / PAGE_REVISIONS;
   }
 
   /** Removes revisions below `revision` that are not in the sorted list `live`, and merges the remaining pages. */

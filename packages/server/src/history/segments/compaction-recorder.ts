@@ -9,10 +9,11 @@ import type {
   VersionRecording,
 } from "../../mvcc/compaction/compaction.ts";
 import { sortRevisions } from "../../mvcc/compaction/sort-revisions.ts";
+import { listPages, readPages } from "../../mvcc/records/read-pages.ts";
 import { withPageRepair } from "../../mvcc/records/repair-pages.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import { TimeSlicer } from "../../mvcc/time-slicer.ts";
-import type { Backend, FrozenView } from "../../storage/backend.ts";
+import type { Backend } from "../../storage/backend.ts";
 import { RevisionMetaPage } from "../revision-meta/revision-meta-page.ts";
 import type { RevisionMetaStore } from "../revision-meta/revision-meta-store.ts";
 import { DroppedVersions, type LinkedRecords } from "./dropped-versions.ts";
@@ -27,8 +28,8 @@ const PAGE_REVISIONS = 8192;
 
 const SLICE_KEYS = 512;
 
-/** Fewer bytes are copied at once, which takes hardly longer than linking their files. */
-const LINKED_BYTES_MIN = 8 * 1024 * 1024;
+/** Fewer bytes are copied within a fraction of a second, and linking them would only add the cost of a rewrite. */
+const LINKED_BYTES_MIN = 32 * 1024 * 1024;
 
 export interface CompactionRecorderOptions {
   readonly state: StoreState;
@@ -66,11 +67,11 @@ export class CompactionRecorder implements VersionRecording {
     this.#timeMs = timeMs === segments.all.at(-1)?.timeMs ? timeMs + 1 : timeMs;
   }
 
-  async persist(isVerified: boolean): Promise<void> {
+  async persist(): Promise<void> {
     const { segments, context, guard, recordedTo, job } = this.#options;
     try {
       const range = { previous: recordedTo, revision: job.revision };
-      if (recordedTo < job.revision) await this.#record(range, isVerified);
+      if (recordedTo < job.revision) await this.#record(range);
       await guard.upgrade();
     } catch (error) {
       await guard.upgrade();
@@ -95,29 +96,23 @@ export class CompactionRecorder implements VersionRecording {
   }
 
   /** Records the newest windows first, so that no time is spent on those that the limits would remove. */
-  async #record(range: RevisionRange, mayLink: boolean): Promise<void> {
+  async #record(range: RevisionRange): Promise<void> {
     const { state, context, guard, segments } = this.#options;
     const windows = await withPageRepair(state, context, () =>
-      this.#withView((view) => planWindows(view, range, segments.targetBytes, this.#pause)),
+      planWindows(this.#readPages(range), range, segments.targetBytes, this.#pause),
     );
-    await this.#withView(async (view) => {
-      for (let next = windows.pop(); next !== undefined; next = windows.pop()) {
-        const parts = await this.#recordWindow(view, next, mayLink);
-        if (context.isCanceled()) return;
-        if (parts === undefined) return guard.exclusive(() => segments.startAt(next.revision));
-        windows.push(...parts);
-      }
-    });
+    for (let next = windows.pop(); next !== undefined; next = windows.pop()) {
+      const parts = await this.#recordWindow(next);
+      if (context.isCanceled()) return;
+      if (parts === undefined) return guard.exclusive(() => segments.startAt(next.revision));
+      windows.push(...parts);
+    }
   }
 
   /** Resolves to the parts of the window that are left to record, or to undefined if the history has no room for it. */
-  async #recordWindow(
-    view: FrozenView,
-    range: RevisionRange,
-    mayLink: boolean,
-  ): Promise<RevisionRange[] | undefined> {
+  async #recordWindow(range: RevisionRange): Promise<RevisionRange[] | undefined> {
     const { state, purges } = this.#options;
-    const window = await readWindow(view, range, this.#pause);
+    const window = await readWindow(this.#readPages(range), range, this.#pause);
     const versions = await DroppedVersions.collect({
       state,
       window,
@@ -125,27 +120,21 @@ export class CompactionRecorder implements VersionRecording {
       slicer: this.#slicer,
     });
     try {
-      return (await this.#write(range, versions, mayLink)) ? [] : undefined;
+      return (await this.#write(range, versions)) ? [] : undefined;
     } catch (error) {
       if (!(error instanceof SegmentTooLargeError)) throw error;
       return divide(range, await versions.medianEnd());
     }
   }
 
-  async #withView<T>(read: (view: FrozenView) => Promise<T>): Promise<T> {
-    const view = await this.#options.context.freeze();
-    try {
-      return await read(view);
-    } finally {
-      await view.close();
-    }
+  /** The pages include revision `previous`, because a compaction keeps the tombstones at its own revision. */
+  async *#readPages({ previous, revision }: RevisionRange): AsyncGenerator<Uint8Array> {
+    const { state, context } = this.#options;
+    const summaries = await listPages(state, previous, revision, context);
+    for await (const [, page] of readPages(state, summaries, context)) yield page;
   }
 
-  async #write(
-    { previous, revision }: RevisionRange,
-    versions: DroppedVersions,
-    mayLink: boolean,
-  ): Promise<boolean> {
+  async #write({ previous, revision }: RevisionRange, versions: DroppedVersions): Promise<boolean> {
     const { context, guard, segments, revisionMeta } = this.#options;
     const span = { previous, revision, timeMs: this.#timeMs };
     const writeWith =
@@ -160,13 +149,11 @@ export class CompactionRecorder implements VersionRecording {
         }
         return !context.isCanceled();
       };
-    if (mayLink) {
-      const linked = await versions.findLinkable(LINKED_BYTES_MIN);
-      const paths = new Map<string, string>();
-      for (const { directory, name } of linked.values()) paths.set(name, `${directory}/${name}`);
-      if (paths.size > 0 && (await segments.tryWriteLinked(span, writeWith(linked), paths))) {
-        return true;
-      }
+    const linked = await versions.findLinkable(LINKED_BYTES_MIN);
+    const paths = new Map<string, string>();
+    for (const { directory, name } of linked.values()) paths.set(name, `${directory}/${name}`);
+    if (paths.size > 0 && (await segments.tryWriteLinked(span, writeWith(linked), paths))) {
+      return true;
     }
     return segments.write(span, writeWith(new Map()), (work) => guard.exclusive(work));
   }
@@ -224,8 +211,8 @@ async function* segmentRevisionMeta(
 }
 
 /**
- * Prunes the metadata of revisions that have no version left in the store, once they make up about half of
- * the total. The compaction to `revision` must already have updated the index.
+ * Prunes the metadata of revisions that have no version left in the store, once they make up most of
+ * the compacted ones. The compaction to `revision` must already have updated the index.
  */
 async function pruneRevisionMeta(
   revisionMeta: RevisionMetaStore,
@@ -233,7 +220,7 @@ async function pruneRevisionMeta(
   revision: number,
   slicer: TimeSlicer,
 ): Promise<void> {
-  if (!revisionMeta.shouldPrune(state.keysTotal)) return;
+  if (!revisionMeta.shouldPrune(state.keysTotal, revision)) return;
   const mains = new ChunkedNumberList();
   let next: string | undefined = "";
   while (next !== undefined) {

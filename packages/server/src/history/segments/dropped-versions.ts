@@ -10,12 +10,12 @@ import type { FileExtent } from "../../storage/engine.ts";
 import { type Gap, extendGap } from "./gaps.ts";
 import { singleKey } from "./key-ranges.ts";
 import { type Purge, findPurge, purgesForKey } from "./purges.ts";
-import { type VersionList, recordParts } from "./record-parts.ts";
+import { type RecordPart, type VersionList, recordParts } from "./record-parts.ts";
 import type { RevisionWindow } from "./revision-window.ts";
 import type { SegmentWriter } from "./segment-writer.ts";
 
 /** Reading the clock for every version would cost as much as adding it. */
-const VERSIONS_PER_CHECK = 32;
+const VERSIONS_PER_CHECK = 128;
 const SAMPLES_MAX = 64;
 
 export interface DroppedVersionsOptions {
@@ -78,7 +78,7 @@ export class DroppedVersions {
     return (await sortRevisions(this.#ends, this.#pause))[this.#ends.length >>> 1];
   }
 
-  /** Finds the records that have a block of their own in a blob file, unless a sample suggests less than `bytesMin`. */
+  /** Finds the intact records that have a block of their own in a blob file, unless a sample suggests less than `bytesMin`. */
   async findLinkable(bytesMin: number): Promise<LinkedRecords> {
     const { slicer } = this.#options;
     const { length } = this.#keys;
@@ -96,6 +96,12 @@ export class DroppedVersions {
       if (extent !== undefined) linkable.set(index, extent);
       if (slicer.shouldYield) await slicer.pause();
     }
+    // A link to a corrupt record would make the whole segment unreadable.
+    for await (const part of this.#readRecords((index) => linkable.has(index))) {
+      for (let index = part.start; index < part.end; index++) {
+        if (part.recordAt(index) === undefined) linkable.delete(index);
+      }
+    }
     return linkable;
   }
 
@@ -108,23 +114,44 @@ export class DroppedVersions {
     linked: LinkedRecords,
     isCanceled: () => boolean,
   ): Promise<void> {
-    const { state, slicer } = this.#options;
-    const versions: VersionList = {
-      length: this.#keys.length,
-      mainAt: (index) => this.#mains.at(index),
-      subAt: (index) => this.#subs.at(index),
-      needsRecord: (index) => this.#versions.at(index) > 0 && !linked.has(index),
-    };
+    const { slicer } = this.#options;
+    const needsRecord = (index: number): boolean =>
+      this.#versions.at(index) > 0 && !linked.has(index);
     for (const gap of this.#purged.values()) writer.addGap(gap);
-    for await (const part of recordParts(state, versions, { pause: this.#pause })) {
-      for (let index = part.start; index < part.end; index++) {
-        this.#write(writer, index, part.recordAt(index), linked.get(index));
-        if (!writer.needsFlush && (index % VERSIONS_PER_CHECK > 0 || !slicer.shouldYield)) continue;
+    for await (const part of this.#readRecords(needsRecord)) {
+      for (let next = part.start; next < part.end; ) {
+        next = this.#writeSlice(writer, part, next, linked);
         await writer.maybeFlush();
         await slicer.pause();
         if (isCanceled()) return;
       }
     }
+  }
+
+  #readRecords(needsRecord: VersionList["needsRecord"]): AsyncGenerator<RecordPart> {
+    const { state } = this.#options;
+    const versions: VersionList = {
+      length: this.#keys.length,
+      mainAt: (index) => this.#mains.at(index),
+      subAt: (index) => this.#subs.at(index),
+      needsRecord,
+    };
+    return recordParts(state, versions, { pause: this.#pause, slabs: state.slabs });
+  }
+
+  /** Returns the index at which to continue. */
+  #writeSlice(
+    writer: SegmentWriter,
+    part: RecordPart,
+    start: number,
+    linked: LinkedRecords,
+  ): number {
+    const end = Math.min(part.end, start + VERSIONS_PER_CHECK);
+    let index = start;
+    for (; index < end && !writer.needsFlush; index++) {
+      this.#write(writer, index, part.recordAt(index), linked.get(index));
+    }
+    return index;
   }
 
   #write(writer: SegmentWriter, index: number, record?: Uint8Array, link?: FileExtent): void {
@@ -141,7 +168,9 @@ export class DroppedVersions {
       );
     }
     writer.addTombstone(key, main, sub);
-    if (version > 0) writer.addGap({ ...singleKey(key), from: main, to: this.#ends.at(index) });
+    if (version === 0) return;
+    this.#options.state.corruptRecords.add([{ key, main, sub }]);
+    writer.addGap({ ...singleKey(key), from: main, to: this.#ends.at(index) });
   }
 
   #locate(index: number): FileExtent | undefined {

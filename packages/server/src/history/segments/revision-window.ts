@@ -5,14 +5,9 @@
 import type { MaybeYield } from "../../lib/key-order.ts";
 import { type SortedVersions, VersionSorter } from "../../mvcc/index/version-sorter.ts";
 import { haveSameKey, KeyMetaReader } from "../../mvcc/records/key-meta.ts";
-import { encodeRevision } from "../../mvcc/revision.ts";
-import type { FrozenView } from "../../storage/backend.ts";
-import { buckets } from "../../storage/buckets.ts";
-import { entryBatches, firstEntry } from "../../storage/entry-batches.ts";
 
 const VERSIONS_MAX = 2 ** 17;
 const METADATA_BYTES_MAX = 8 * 1024 * 1024;
-const PAGES_PER_READ = 16;
 const VERSIONS_PER_BATCH = 256;
 
 /** The revisions above `previous`, up to `revision`. */
@@ -31,7 +26,7 @@ export interface RevisionWindow extends RevisionRange {
  * as large as the versions that they replace. A revision is never divided.
  */
 export async function planWindows(
-  view: FrozenView,
+  pages: AsyncIterable<Uint8Array>,
   range: RevisionRange,
   recordBytesMax: number,
   pause: MaybeYield,
@@ -40,7 +35,7 @@ export async function planWindows(
   const meta = new KeyMetaReader();
   let { previous } = range;
   let [versions, metadataBytes, recordBytes] = [0, 0, 0];
-  for await (const page of readPages(view, range)) {
+  for await (const page of pages) {
     for (meta.open(page); meta.next() && meta.main < range.revision; ) {
       if (meta.main <= previous || !endsVersion(meta)) continue;
       metadataBytes += meta.end - meta.start;
@@ -57,13 +52,13 @@ export async function planWindows(
 }
 
 export async function readWindow(
-  view: FrozenView,
+  pages: AsyncIterable<Uint8Array>,
   range: RevisionRange,
   pause: MaybeYield,
 ): Promise<RevisionWindow> {
   const sorter = new VersionSorter(0);
   const meta = new KeyMetaReader();
-  for await (const page of readPages(view, range)) {
+  for await (const page of pages) {
     const runs: Uint8Array[] = [];
     let start = 0;
     for (meta.open(page); meta.next(); ) {
@@ -80,21 +75,6 @@ export async function readWindow(
 /** True for an overwrite or a delete. */
 function endsVersion({ version }: KeyMetaReader): boolean {
   return version !== 1;
-}
-
-/** The pages include revision `previous`, because a compaction keeps the tombstones at its own revision. */
-async function* readPages(
-  view: FrozenView,
-  { previous, revision }: RevisionRange,
-): AsyncGenerator<Uint8Array> {
-  const lt = encodeRevision(previous, 0);
-  const first = await firstEntry(
-    view.iterate(buckets.keyMeta, { lt, reverse: true, keysOnly: true }),
-  );
-  const bounds = { gte: first?.[0], lt: encodeRevision(revision + 1, 0) };
-  for await (const pages of entryBatches(view.iterate(buckets.keyMeta, bounds), PAGES_PER_READ)) {
-    for (const [, page] of pages) yield page;
-  }
 }
 
 function* distinctKeys({ bytes, entries, order }: SortedVersions): Generator<string[]> {

@@ -2,10 +2,22 @@
  * Tracks the size of the store's live data: the result of a scan after each compaction, plus the bytes appended since.
  */
 import type { Log } from "../../env/env.ts";
-import { type LiveExtent, measureLiveExtents } from "../../mvcc/compaction/live-extents.ts";
+import {
+  type LiveExtent,
+  measureOtherExtents,
+  measureVersionExtents,
+} from "../../mvcc/compaction/live-extents.ts";
+import { TimeSlicer } from "../../mvcc/time-slicer.ts";
 import type { Backend } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
+
+/** The buckets that hold no versions, and the backend's counters when they were read. */
+interface OtherExtents {
+  readonly extents: readonly LiveExtent[];
+  readonly writtenBytes: number;
+  readonly otherBytes: number;
+}
 
 export interface LiveScan {
   readonly backend: Backend;
@@ -14,7 +26,7 @@ export interface LiveScan {
   /** The store and backend counters when the scan started. */
   readonly removedTotal: number;
   readonly appendedBytes: number;
-  readonly otherBytes: number;
+  readonly others: OtherExtents;
   /** The live restore whose upload is among the extents; empty if there is none. */
   readonly restoreId: string;
 }
@@ -28,6 +40,12 @@ const SCAN_INTERVAL_MS = 1_000;
 
 function getOtherBytes({ writtenBytes, appendedBytes }: Backend): number {
   return writtenBytes - appendedBytes;
+}
+
+/** The upload of a live restore must not use up the quota of the data that it replaces. */
+function sumLiveBytes(extents: readonly LiveExtent[]): number {
+  const counted = extents.filter(({ bucket }) => bucket !== buckets.stagedRestore);
+  return counted.reduce((sum, { liveBytes }) => sum + liveBytes, 0);
 }
 
 export class LiveSize {
@@ -82,7 +100,7 @@ export class LiveSize {
     if (this.#state.store.compactionsQueued > 0) return false;
     // An abort frees the whole upload with a few small writes.
     if (scan.restoreId !== this.#state.restores.record.id) return true;
-    return getOtherBytes(scan.backend) - scan.otherBytes > bytes * UNCERTAIN_FRACTION;
+    return getOtherBytes(scan.backend) - scan.others.otherBytes > bytes * UNCERTAIN_FRACTION;
   }
 
   #start(): Promise<void> {
@@ -103,14 +121,21 @@ export class LiveSize {
     const { backend, store } = this.#state;
     const { removedTotal, currentRevision } = store;
     const restoreId = this.#state.restores.record.id;
+    const { pages } = store.state;
+    const slicer = new TimeSlicer(this.#state.clock, this.#state.scheduler);
     const view = await this.#state.freeze();
     try {
-      const counters = { appendedBytes: backend.appendedBytes, otherBytes: getOtherBytes(backend) };
-      const extents = await measureLiveExtents(view, currentRevision);
-      // The upload of a live restore must not use up the quota of the data that it replaces.
-      const counted = extents.filter(({ bucket }) => bucket !== buckets.stagedRestore);
-      const liveBytes = counted.reduce((sum, extent) => sum + extent.liveBytes, 0);
-      this.#scan = { backend, extents, liveBytes, removedTotal, restoreId, ...counters };
+      const { appendedBytes, writtenBytes } = backend;
+      const otherBytes = getOtherBytes(backend);
+      const versions = await measureVersionExtents(pages, view, currentRevision, slicer);
+      let others = this.scan?.restoreId === restoreId ? this.scan.others : undefined;
+      const uncertainBytes = writtenBytes - (others?.writtenBytes ?? 0);
+      if (others === undefined || uncertainBytes > sumLiveBytes(versions) * UNCERTAIN_FRACTION) {
+        others = { extents: await measureOtherExtents(view), writtenBytes, otherBytes };
+      }
+      const extents = [...versions, ...others.extents];
+      const liveBytes = sumLiveBytes(extents);
+      this.#scan = { backend, extents, liveBytes, removedTotal, restoreId, appendedBytes, others };
       this.#hasFailed = false;
     } finally {
       await view.close();

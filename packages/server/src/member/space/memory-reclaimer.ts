@@ -38,7 +38,7 @@ export interface MemoryReclaimerOptions {
   readonly cachedBytesMax: number;
   /** Limits the caches to a fraction of their budgets. */
   readonly limitCaches: (fraction: number) => void;
-  /** Repacks the index if that frees enough, and limits its cache of decoded histories. */
+  /** Repacks the index if that frees enough, and limits its caches of decoded histories and of checksums. */
   readonly repackIndex: (cachedBytesMax: number) => void;
 }
 

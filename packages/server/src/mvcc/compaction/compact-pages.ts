@@ -1,5 +1,5 @@
 /**
- * The phase of a compaction that frees disk space. It scans the key-meta pages up to the compacted revision,
+ * The phase of a compaction that frees disk space. It reads the key-meta pages that have lost versions,
  * drops each entry that is missing from the index together with its record, and merges small pages.
  *
  *     pages    [2 3 4] [5 6] [7 8 9]          index holds 3, 8, 9, compacted to 8
@@ -8,16 +8,20 @@
  * Pages that are merged are replaced synchronously, and therefore in the same checkpoint. Apart from
  * `repair-pages.ts`, no other code modifies existing pages; writes only append new ones.
  */
-import type { FrozenView } from "../../storage/backend.ts";
+import { copyRange } from "../../lib/bytes.ts";
 import { buckets } from "../../storage/buckets.ts";
-import { entryBatches } from "../../storage/entry-batches.ts";
 import type { JobContext } from "../job-context.ts";
 import { KeyMetaReader } from "../records/key-meta.ts";
+import { PageSummary } from "../records/page-summaries.ts";
+import { listPages, readPages } from "../records/read-pages.ts";
 import { encodeRevision } from "../revision.ts";
 import type { StoreState } from "../store-state.ts";
 import { TimeSlicer } from "../time-slicer.ts";
+import type { DroppedRevisions } from "./compact-index.ts";
+import type { IncrementalHash } from "./incremental-hash.ts";
 
-const PAGES_PER_READ = 16;
+/** Skipping this many pages takes a fraction of a millisecond. */
+const PAGES_PER_GROUP = 1024;
 /** Pages are merged up to this size. An unchanged page larger than half of it is not rewritten. */
 const PAGE_BYTES_MAX = 8 * 1024;
 /** Limits the records removed in one synchronous step. The last page added may exceed it. */
@@ -28,12 +32,12 @@ const DROPPED_MAX = 512;
  */
 export const COMPACTION_PENDING_BYTES_MAX: number = 4 * 1024 * 1024;
 
-/** Returns false for a main revision of which all stored versions are known to be in the index. */
-type MayBeDropped = (main: number) => boolean;
-
 interface PageCompaction {
   readonly revision: number;
-  readonly mayBeDropped: MayBeDropped;
+  /** If undefined, every entry is looked up in the index. */
+  readonly dropped: DroppedRevisions | undefined;
+  /** Requires the checksums of all pages. */
+  readonly hash: IncrementalHash | undefined;
 }
 
 /** The caller must have compacted the index to `revision`. */
@@ -42,32 +46,37 @@ export async function compactPages(
   compaction: PageCompaction,
   ctx: JobContext,
 ): Promise<void> {
-  const view = await ctx.freeze();
-  try {
-    await scanPages(state, view, compaction, ctx);
-  } finally {
-    await view.close();
+  const { revision, dropped, hash } = compaction;
+  const slicer = new TimeSlicer(ctx.clock, ctx.scheduler);
+  const merger = new PageMerger(state, compaction);
+  const pages = await listPages(state, 0, revision, ctx);
+  const mayShrink = (page: PageSummary): boolean => dropped?.pages.has(page) ?? true;
+  const mayMerge = (page: PageSummary | undefined): boolean =>
+    page !== undefined && (isSmall(page) || mayShrink(page));
+  const isNeeded = (page: PageSummary, position: number): boolean =>
+    mayShrink(page) ||
+    hash?.needsEntries(page) === true ||
+    (isSmall(page) && (mayMerge(pages[position - 1]) || mayMerge(pages[position + 1])));
+  for (let start = 0; start < pages.length; start += PAGES_PER_GROUP) {
+    const group = pages.slice(start, start + PAGES_PER_GROUP);
+    const needed = group.filter((page, i) => isNeeded(page, start + i));
+    let next = 0;
+    for await (const [summary, page] of readPages(state, needed, ctx)) {
+      await waitForCheckpoint(state, ctx);
+      if (ctx.isCanceled()) return;
+      while (group[next] !== summary) merger.skip(group[next++]!);
+      merger.add(group[next++]!, page);
+      if (slicer.shouldYield) await slicer.pause();
+    }
+    await slicer.pause();
+    if (ctx.isCanceled()) return;
+    while (next < group.length) merger.skip(group[next++]!);
   }
+  merger.flush();
 }
 
-async function scanPages(
-  state: StoreState,
-  view: FrozenView,
-  { revision, mayBeDropped }: PageCompaction,
-  ctx: JobContext,
-): Promise<void> {
-  const slicer = new TimeSlicer(ctx.clock, ctx.scheduler);
-  const merger = new PageMerger(state, (main) => main <= revision && mayBeDropped(main));
-  const iterator = view.iterate(buckets.keyMeta, { lt: encodeRevision(revision + 1, 0) });
-  for await (const pages of entryBatches(iterator, PAGES_PER_READ)) {
-    if (ctx.isCanceled()) return;
-    for (const [key, page] of pages) {
-      await waitForCheckpoint(state, ctx);
-      merger.add(key, page);
-      await slicer.pause();
-    }
-  }
-  if (!ctx.isCanceled()) merger.flush();
+function isSmall({ bytes }: PageSummary): boolean {
+  return bytes <= PAGE_BYTES_MAX / 2;
 }
 
 async function waitForCheckpoint({ backend }: StoreState, ctx: JobContext): Promise<void> {
@@ -76,30 +85,29 @@ async function waitForCheckpoint({ backend }: StoreState, ctx: JobContext): Prom
 }
 
 interface FilteredPage {
-  /** The surviving entries. Adjacent entries share a chunk. */
-  readonly chunks: readonly Uint8Array[];
-  readonly bytes: number;
-  /** Revision key of the first surviving entry, if any. */
-  readonly firstKey: Uint8Array | undefined;
-  readonly isChanged: boolean;
+  readonly original: PageSummary;
+  /** Summarizes the surviving entries, if there are any. */
+  readonly kept: PageSummary | undefined;
+  readonly page: Uint8Array;
+  /** The start and end offsets of each run of surviving entries. */
+  readonly offsets: readonly number[];
   readonly runs: readonly DroppedRun[];
-  readonly droppedCount: number;
 }
 
 /** Adjacent records to delete. */
 interface DroppedRun {
-  readonly first: Uint8Array;
+  readonly firstMain: number;
+  readonly firstSub: number;
   lastMain: number;
   lastSub: number;
+  lastBytes: number;
 }
 
 /** Collects the entries of adjacent pages and writes them as one page. */
 class PageMerger {
   readonly #state: StoreState;
-  readonly #mayBeDropped: MayBeDropped;
+  readonly #compaction: PageCompaction;
   readonly #meta = new KeyMetaReader();
-  /** Keys of the pages being replaced. */
-  #replaced: Uint8Array[] = [];
   #pages: FilteredPage[] = [];
   #bytes = 0;
   /** Number of records to delete when the pages are replaced. */
@@ -107,28 +115,37 @@ class PageMerger {
   /** The last run, unless a record has been kept since. */
   #run: DroppedRun | undefined;
 
-  constructor(state: StoreState, mayBeDropped: MayBeDropped) {
+  constructor(state: StoreState, compaction: PageCompaction) {
     this.#state = state;
-    this.#mayBeDropped = mayBeDropped;
+    this.#compaction = compaction;
   }
 
-  add(key: Uint8Array, page: Uint8Array): void {
-    const filtered = this.#filter(page);
-    const canSkip = !filtered.isChanged && filtered.bytes > PAGE_BYTES_MAX / 2;
-    const isFull = this.#bytes + filtered.bytes > PAGE_BYTES_MAX || this.#dropped > DROPPED_MAX;
+  /** Passes over a page that stays as it is. */
+  skip(summary: PageSummary): void {
+    this.flush();
+    this.#run = undefined;
+    this.#compaction.hash?.addPage(summary, summary);
+  }
+
+  add(summary: PageSummary, page: Uint8Array): void {
+    const { hash } = this.#compaction;
+    const needsEntries = hash?.needsEntries(summary) === true;
+    const filtered = this.#filter(summary, page, needsEntries ? hash : undefined);
+    if (!needsEntries) hash?.addPage(summary, filtered.kept);
+    const bytes = filtered.kept?.bytes ?? 0;
+    const canSkip = bytes === summary.bytes && !isSmall(summary);
+    const isFull = this.#bytes + bytes > PAGE_BYTES_MAX || this.#dropped > DROPPED_MAX;
     if (canSkip || isFull) this.flush();
-    if (!canSkip) {
-      this.#replaced.push(key);
-      this.#pages.push(filtered);
-      this.#bytes += filtered.bytes;
-      this.#dropped += filtered.droppedCount;
-    }
+    if (canSkip) return;
+    this.#pages.push(filtered);
+    this.#bytes += bytes;
+    this.#dropped += summary.records - (filtered.kept?.records ?? 0);
   }
 
   flush(): void {
     const pages = this.#pages;
-    if (pages.length > 1 || pages.some(({ isChanged }) => isChanged)) this.#write(pages);
-    this.#replaced = [];
+    if (pages.length === 0) return;
+    if (pages.length > 1 || pages[0]!.original.bytes !== this.#bytes) this.#write(pages);
     this.#pages = [];
     this.#bytes = 0;
     this.#dropped = 0;
@@ -136,65 +153,76 @@ class PageMerger {
 
   #write(pages: readonly FilteredPage[]): void {
     const { backend } = this.#state;
-    for (const key of this.#replaced) {
-      backend.delete(buckets.keyMeta, key);
+    const merged = Buffer.allocUnsafe(this.#bytes);
+    const parts: PageSummary[] = [];
+    let length = 0;
+    for (const { original, kept, page, offsets, runs } of pages) {
+      backend.delete(buckets.keyMeta, original.key);
+      for (const { firstMain, firstSub, lastMain, lastSub, lastBytes } of runs) {
+        const first = encodeRevision(firstMain, firstSub);
+        const isSingle = firstMain === lastMain && firstSub === lastSub;
+        backend.deleteRecords(
+          first,
+          isSingle ? first : encodeRevision(lastMain, lastSub),
+          lastBytes,
+        );
+      }
+      for (let i = 0; i < offsets.length; i += 2) {
+        length = copyRange(page, offsets[i]!, offsets[i + 1]!, merged, length);
+      }
+      if (kept !== undefined) parts.push(kept);
     }
-    for (const { first, lastMain, lastSub } of pages.flatMap(({ runs }) => runs)) {
-      backend.deleteRecords(first, encodeRevision(lastMain, lastSub));
-    }
-    const firstKey = pages.find((filtered) => filtered.firstKey !== undefined)?.firstKey;
-    if (firstKey !== undefined) {
-      const page = Buffer.concat(pages.flatMap(({ chunks }) => chunks));
-      backend.put(buckets.keyMeta, firstKey, page);
-    }
+    const summary = parts.length > 0 ? PageSummary.concat(parts) : undefined;
+    if (summary !== undefined) backend.put(buckets.keyMeta, summary.key, merged);
+    const originals = pages.map(({ original }) => original);
+    this.#state.pages.replace(originals, summary);
   }
 
-  #filter(page: Uint8Array): FilteredPage {
+  #filter(original: PageSummary, page: Uint8Array, hash?: IncrementalHash): FilteredPage {
     const meta = this.#meta;
-    const chunks: Uint8Array[] = [];
+    const offsets: number[] = [];
     const runs: DroppedRun[] = [];
-    let droppedCount = 0;
-    let firstKey: Uint8Array | undefined;
-    let chunkStart = 0;
-    let isChanged = false;
-    const endChunk = (end: number): void => {
-      if (end > chunkStart) chunks.push(page.subarray(chunkStart, end));
-    };
+    const checksums: number[] = [];
+    let kept: PageSummary | undefined;
     meta.open(page);
-    while (meta.next()) {
-      if (this.#shouldKeep()) {
-        firstKey ??= encodeRevision(meta.main, meta.sub);
+    for (let position = 0; meta.next(); position++) {
+      const checksum = original.checksums?.[position];
+      const isKept = this.#shouldKeep();
+      hash?.addEntry(meta, checksum!, isKept);
+      if (isKept) {
+        kept ??= new PageSummary(meta.main, meta.sub);
+        kept.add(meta, checksum);
+        if (checksum !== undefined) checksums.push(checksum);
+        if (offsets.at(-1) === meta.start) offsets[offsets.length - 1] = meta.end;
+        else offsets.push(meta.start, meta.end);
         this.#run = undefined;
-        continue;
-      }
-      endChunk(meta.start);
-      chunkStart = meta.end;
-      isChanged = true;
-      if (!meta.isTombstone) {
+      } else if (!meta.isTombstone) {
         this.#state.corruptRecords.remove(meta.main, meta.sub);
         this.#addToRun(runs);
-        droppedCount++;
       }
     }
-    endChunk(page.length);
-    const bytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
-    return { chunks, bytes, firstKey, isChanged, runs, droppedCount };
+    if (kept !== undefined && checksums.length > 0) kept.checksums = new Int32Array(checksums);
+    return { original, kept, page, offsets, runs };
   }
 
   /** A run that continues on a new page overlaps its earlier part, so that the block between them is not rewritten. */
   #addToRun(runs: DroppedRun[]): void {
-    const { main, sub } = this.#meta;
+    const { main, sub, recordBytes } = this.#meta;
     if (this.#run === undefined || runs.length === 0) {
-      const first = encodeRevision(this.#run?.lastMain ?? main, this.#run?.lastSub ?? sub);
-      this.#run = { first, lastMain: main, lastSub: sub };
+      const firstMain = this.#run?.lastMain ?? main;
+      const firstSub = this.#run?.lastSub ?? sub;
+      this.#run = { firstMain, firstSub, lastMain: main, lastSub: sub, lastBytes: recordBytes };
       runs.push(this.#run);
     }
     this.#run.lastMain = main;
     this.#run.lastSub = sub;
+    this.#run.lastBytes = recordBytes;
   }
 
   #shouldKeep(): boolean {
     const { main, sub } = this.#meta;
-    return !this.#mayBeDropped(main) || this.#state.index.hasRevision(this.#meta.key, main, sub);
+    const { revision, dropped } = this.#compaction;
+    if (main > revision || dropped?.mayHave(main, sub) === false) return true;
+    return this.#state.index.hasRevision(this.#meta.key, main, sub);
   }
 }

@@ -160,7 +160,7 @@ async function* walkRecords<R>(
   memory?: ScanMemory,
 ): AsyncGenerator<R[]> {
   const below = belowMain === Infinity ? undefined : encodeRevision(belowMain, 0);
-  const records = new OrderedRecords(view.scanRecords(below, memory));
+  const records = new OrderedRecords(view.scanRecords({ lt: below }, memory));
   const meta = new KeyMetaReader();
   const range = below === undefined ? {} : { lt: below };
   let bumpedRevision = readCompactRevision(view, bumpedRevisionKey) ?? Infinity;
@@ -231,12 +231,12 @@ function tombstoneRecord(key: string): Uint8Array {
   return record;
 }
 
-function tombstoneEntry({ main, sub, key }: RecordMeta): EntrySlice {
+export function tombstoneEntry({ main, sub, key }: RecordMeta): EntrySlice {
   return EntrySlice.of(encodeTombstone(main, sub), tombstoneRecord(key));
 }
 
 /** Scans the key-value bucket for a caller that looks up the expected records in order. */
-class OrderedRecords {
+export class OrderedRecords {
   readonly #scan: RecordScanner;
   /** A record that has been read but not yet requested. */
   #next: EntrySlice | undefined = undefined;

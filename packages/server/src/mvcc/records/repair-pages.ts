@@ -13,6 +13,7 @@ import { finishedCompactKey, readCompactRevision } from "../compaction/compact-m
 import type { KeyIndex } from "../index/key-index.ts";
 import type { JobContext } from "../job-context.ts";
 import { encodePutMeta, encodeTombstoneMeta } from "./key-meta.ts";
+import { PageSummaries } from "./page-summaries.ts";
 import { encodeRevision, revisionMain, revisionSub } from "../revision.ts";
 import type { StoreState } from "../store-state.ts";
 import { TimeSlicer } from "../time-slicer.ts";
@@ -80,7 +81,13 @@ export async function repairPages(state: StoreState, ctx: JobContext): Promise<b
       // write and the last page is corrupt, start over.
       const isRevisionUnchanged = currentRevision === state.currentRevision;
       const corruptPages = await findCorruptPages(view, slicer);
-      if (corruptPages.length === 0 || ctx.isCanceled()) return false;
+      if (ctx.isCanceled()) return false;
+      if (corruptPages.length === 0) {
+        // The summaries lack a page whose corruption was transient.
+        const { hasCorrupt } = state.pages;
+        if (hasCorrupt) state.pages = new PageSummaries();
+        return hasCorrupt;
+      }
       if (!isRevisionUnchanged && corruptPages.at(-1)!.endKey === undefined) continue;
       const end = encodeRevision(currentRevision + 1, 0);
       for (const { key, endKey = end } of corruptPages) {
@@ -90,6 +97,7 @@ export async function repairPages(state: StoreState, ctx: JobContext): Promise<b
         const indexedRevisions = new Set(entries.map(({ revision }) => bytesToKey(revision)));
         const { records } = await scanRecords(view, corruptPage);
         writePages(state.backend, corruptPage, entries);
+        state.pages = new PageSummaries();
         // Delete the remaining records, which a compaction has already removed from the index.
         for (const [revision] of records) {
           if (!indexedRevisions.has(bytesToKey(revision))) {
@@ -209,7 +217,7 @@ interface ScannedRecords {
 
 async function scanRecords(view: FrozenView, corruptPage: CorruptPage): Promise<ScannedRecords> {
   const records: [Uint8Array, Uint8Array][] = [];
-  const scan = view.scanRecords(corruptPage.endKey);
+  const scan = view.scanRecords({ lt: corruptPage.endKey });
   try {
     while (await scan.read()) {
       for (let record = scan.take(); record !== undefined; record = scan.take()) {

@@ -117,6 +117,12 @@ export class TestStore {
    * must have been checkpointed.
    */
   async corrupt(...revisions: readonly number[]): Promise<void> {
+    await this.corruptRecords(...revisions);
+    await this.killAndRestart();
+  }
+
+  /** Like `corrupt`, without the running store noticing. */
+  async corruptRecords(...revisions: readonly number[]): Promise<void> {
     const batch = new ListBatch();
     const range = { gte: Uint8Array.of(buckets.keyValue), lt: Uint8Array.of(buckets.keyValue + 1) };
     for await (const blocks of entryBatches(this.#engine.iterate(range))) {
@@ -130,7 +136,6 @@ export class TestStore {
       }
     }
     await this.#engine.write(batch);
-    await this.killAndRestart();
   }
 
   /** Corrupts the metadata page that starts at the revision, without the running store noticing. */

@@ -113,7 +113,7 @@ test("blob files hold what was written, under snapshots, concurrent rewrites and
     for (let step = 0; step < 20; step++) {
       const [snapshot, before] = [engine.snapshot(), new Map(model)];
       const range = prng.chance(0.5) ? { gte: blockKey(prng.nextInt(1000 * step + 1)) } : undefined;
-      const compaction = prng.chance(0.5) ? engine.compact(range) : undefined;
+      const compaction = prng.chance(0.5) ? engine.compact(range) : engine.rewriteBlobFile!(1);
       await Promise.all([compaction, engine.write(randomBatch(model, 1000 * step, prng))]);
       await engine.flush();
       await assertHolds(engine, before, snapshot);
@@ -379,4 +379,45 @@ test("getWarmBlobs finds unevenly spaced blocks, and gives up on absent ones", a
     );
   }
   assert.ok(read(ascending.map((number) => 7 * number)).length < 10);
+});
+
+test("the sparsest file is reclaimed first, and only above the given ratio", async () => {
+  const { open, blobFiles } = await setUp();
+  const engine = await open();
+  const model: Model = new Map();
+  for (const first of [0, 100, 200]) await engine.write(append(model, first, 100));
+  const garbagePercent = [50, 80, 10];
+  await engine.write(remove(model, (n) => n % 100 < garbagePercent[Math.floor(n / 100)]!));
+  const left = [];
+  while (await engine.rewriteBlobFile!(1 / 2))
+    left.push((await blobFiles()).map((file) => Number.parseInt(file)));
+  assert.deepEqual(left, [
+    [1, 3, 4],
+    [3, 4],
+  ]);
+  await assertHolds(engine, model);
+});
+
+test("deleting records reads only shared blocks, whose rest stays in a blob file", async ({
+  mock,
+}) => {
+  const engine = await (await setUp()).open();
+  const backend = await openBackend(engine);
+  const checkpoint = () =>
+    backend.checkpoint(() => ({ index: 1, term: 1, confState: Buffer.alloc(0) }));
+  const sizes = [3000, 3000, 500, 3000];
+  const keys = sizes.map((_size, i) => blockKey(i).subarray(1));
+  backend.mayUseBlobFiles = true;
+  for (const [i, key] of keys.entries()) backend.append(key, Buffer.alloc(sizes[i]!));
+  await checkpoint();
+  const reads = mock.method(engine as Required<Engine>, "getWarmBlobs");
+  for (const key of keys.slice(0, 2)) backend.deleteRecords(key, key, 3000);
+  await checkpoint();
+  assert.deepEqual(
+    reads.mock.calls.flatMap((call) => call.arguments[0]),
+    [keys[1]],
+  );
+  const lengths = keys.map((key) => backend.get(buckets.keyValue, key)?.length);
+  assert.deepEqual(lengths, [undefined, undefined, 500, 3000]);
+  assert.notEqual(engine.locate!(blockKey(1)), undefined);
 });

@@ -80,42 +80,55 @@ export class BlockDirectory {
   }
 
   /** Returns the keys of the blocks that can contain a key from `first` up to and including `last`. */
-  findBlocks(first: Uint8Array, last: Uint8Array): string[] {
-    const [low, high] = [bytesPrefix(first), bytesPrefix(last)];
-    const select = <T>(items: T[], keys: Page): T[] =>
-      items.slice(Math.max(0, countUpTo(keys, first, low) - 1), countUpTo(keys, last, high));
-    const pages = select(this.#pages, this.#pageKeys);
-    return ([] as string[]).concat(...pages.map((page) => select(page.blocks, page)));
+  findBlocks(first: string, last: string): string[] {
+    const found: string[] = [];
+    const prefix = stringPrefix(first);
+    const start = Math.max(0, countUpTo(this.#pageKeys, first, prefix) - 1);
+    for (let position = start; position < this.#pages.length; position++) {
+      const page = this.#pages[position]!;
+      const from = position === start ? Math.max(0, countUpTo(page, first, prefix) - 1) : 0;
+      for (let i = from; i < page.blocks.length; i++) {
+        if (page.blocks[i]! > last) return found;
+        found.push(page.blocks[i]!);
+      }
+    }
+    return found;
   }
 
   /** Removes blocks. A page that shrinks is merged into its predecessor if it fits. */
-  remove(removed: ReadonlySet<string>): PageChange[] {
-    const shrunk = new Set([...removed].map((block) => this.#findPage(keyToBytes(block))));
-    const changes: PageChange[] = [];
-    const pages: Page[] = [];
-    for (const page of this.#pages) {
-      if (!shrunk.has(page)) {
-        pages.push(page);
-        continue;
-      }
-      const blocks = page.blocks.filter((block) => !removed.has(block));
-      this.#size -= page.blocks.length - blocks.length;
-      const previous = pages.at(-1);
-      if (previous !== undefined && previous.blocks.length + blocks.length <= PAGE_BLOCKS_MAX) {
-        previous.blocks.push(...blocks);
-        previous.prefixes.push(...blocks.map(stringPrefix));
-        changes.push(pageChange(page.key, []), pageChange(previous.key, previous.blocks));
-      } else {
-        pages.push(createPage(page.key, blocks));
-        changes.push(pageChange(page.key, blocks));
-      }
+  remove(removed: readonly string[]): PageChange[] {
+    const positions = new Map<Page, number[]>();
+    for (const block of removed) {
+      const prefix = stringPrefix(block);
+      const page = this.#pages[countUpTo(this.#pageKeys, block, prefix) - 1];
+      const position = page === undefined ? -1 : countUpTo(page, block, prefix) - 1;
+      if (page?.blocks[position] !== block) continue;
+      if (positions.get(page)?.push(position) === undefined) positions.set(page, [position]);
     }
-    this.#pages = pages.filter(({ blocks }) => blocks.length > 0);
-    this.#pageKeys = createPage(
-      "",
-      this.#pages.map(({ key }) => key),
-    );
-    return changes;
+    const changed = new Set<Page>();
+    const pages: Page[] = [];
+    for (const page of positions.size > 0 ? this.#pages : []) {
+      const previous = pages.at(-1);
+      if (positions.has(page)) {
+        this.#size -= removeAt(page, positions.get(page)!);
+        changed.add(page);
+        const { length } = page.blocks;
+        if (previous && length > 0 && previous.blocks.length + length <= PAGE_BLOCKS_MAX) {
+          previous.blocks.push(...page.blocks.splice(0));
+          previous.prefixes.push(...page.prefixes.splice(0));
+          changed.add(previous);
+        }
+      }
+      if (page.blocks.length > 0) pages.push(page);
+    }
+    if (changed.size > 0 && pages.length < this.#pages.length) {
+      this.#pages = pages;
+      this.#pageKeys = createPage(
+        "",
+        pages.map(({ key }) => key),
+      );
+    }
+    return [...changed].map(pageChange);
   }
 
   #addPage(page: Page): void {
@@ -150,7 +163,7 @@ function stringPrefix(key: string): number {
 }
 
 /** Returns how many of the keys are at most `key`, whose prefix is `prefix`. */
-function countUpTo({ blocks, prefixes }: Page, key: Uint8Array, prefix: number): number {
+function countUpTo({ blocks, prefixes }: Page, key: Uint8Array | string, prefix: number): number {
   let low = 0;
   let high = prefixes.length;
   while (low < high) {
@@ -162,7 +175,8 @@ function countUpTo({ blocks, prefixes }: Page, key: Uint8Array, prefix: number):
   return low;
 }
 
-function isAbove(block: string, key: Uint8Array): boolean {
+function isAbove(block: string, key: Uint8Array | string): boolean {
+  if (typeof key === "string") return block > key;
   const common = Math.min(block.length, key.length);
   for (let i = 0; i < common; i++) {
     const difference = block.charCodeAt(i) - key[i]!;
@@ -171,7 +185,29 @@ function isAbove(block: string, key: Uint8Array): boolean {
   return block.length > key.length;
 }
 
-function pageChange(key: string, blocks: readonly string[]): PageChange {
-  const entries = blocks.map((block) => directoryEntry(keyToBytes(block)));
-  return [keyToBytes(key), entries.length === 0 ? undefined : Buffer.concat(entries)];
+/** Returns the number of blocks removed. */
+function removeAt({ blocks, prefixes }: Page, positions: readonly number[]): number {
+  const { length } = blocks;
+  for (const position of positions) prefixes[position] = -1;
+  let kept = 0;
+  for (let i = 0; i < length; i++) {
+    if (prefixes[i]! < 0) continue;
+    blocks[kept] = blocks[i]!;
+    prefixes[kept++] = prefixes[i]!;
+  }
+  blocks.length = kept;
+  prefixes.length = kept;
+  return length - kept;
+}
+
+function pageChange({ key, blocks }: Page): PageChange {
+  if (blocks.length === 0) return [keyToBytes(key), undefined];
+  // The separators leave room for the lengths.
+  const page = keyToBytes(` ${blocks.join(" ")}`);
+  let offset = 0;
+  for (const { length } of blocks) {
+    page[offset] = length;
+    offset += 1 + length;
+  }
+  return [keyToBytes(key), page];
 }

@@ -4,7 +4,8 @@
  */
 import { useNativeChecksums } from "../../env/native-checksums.ts";
 import { bytesToKey, copyBytes, keyToBytes } from "../../lib/bytes.ts";
-import type { SlabArena } from "../../lib/slab-arena.ts";
+import { SlabArena } from "../../lib/slab-arena.ts";
+import { SlabPool } from "../../lib/slab-pool.ts";
 import { engineKey, iterateBucket } from "../bucket-iterator.ts";
 import { buckets } from "../buckets.ts";
 import { sealValue } from "../checked-value.ts";
@@ -17,9 +18,15 @@ import {
 } from "../engine.ts";
 import { entryBatches } from "../entry-batches.ts";
 import { BlockDirectory, directoryEntry } from "./block-directory.ts";
-import type { DeletedRanges } from "./deleted-ranges.ts";
+import type { DeletedRanges, RecordRange } from "./deleted-ranges.ts";
 import { BlockView, readBlock, readBlocks } from "./read-blocks.ts";
-import { BLOCK_BYTES, BlockCursor, findInBlock, withoutRecords } from "./record-block.ts";
+import {
+  BLOCK_BYTES,
+  BlockCursor,
+  findInBlock,
+  RECORD_OVERHEAD_BYTES,
+  withoutRecords,
+} from "./record-block.ts";
 
 const { keyValue, keyValueBlocks } = buckets;
 const PAGES_PER_READ = 16;
@@ -38,7 +45,7 @@ type Values = (Uint8Array | undefined)[];
 
 interface RewriteContext {
   readonly batch: ListBatch;
-  readonly emptied: Set<string>;
+  readonly emptied: string[];
   readonly arena: SlabArena;
   /**
    * A snapshot of the current state. The shared read view cannot be used, because blocks may have been rewritten since
@@ -50,6 +57,8 @@ interface RewriteContext {
 export class BlockStore {
   readonly #engine: Engine;
   readonly #directory = new BlockDirectory();
+  /** Holds the blocks that are being rewritten. */
+  readonly #rewriteMemory = new SlabArena(new SlabPool(BLOCKS_PER_READ * BLOCK_BYTES, 4));
   /** The key of the highest durable block. */
   #lastDurable = "";
   #view: BlockView | undefined = undefined;
@@ -112,18 +121,18 @@ export class BlockStore {
   }
 
   /** Runs `work` while reads share no view, which would pin every file that `work` replaces. */
-  async withoutView(work: () => Promise<void>): Promise<void> {
+  async withoutView<T>(work: () => Promise<T>): Promise<T> {
     this.#unsharedCount += 1;
     try {
       await this.retireView();
-      await work();
+      return await work();
     } finally {
       this.#unsharedCount -= 1;
     }
   }
 
   /** Returns the keys of the blocks that can contain a key from `first` up to and including `last`. */
-  findBlocks(first: Uint8Array, last: Uint8Array): string[] {
+  findBlocks(first: string, last: string): string[] {
     return this.#directory.findBlocks(first, last);
   }
 
@@ -213,7 +222,7 @@ export class BlockStore {
   ): Promise<EngineBatch> {
     const batch = new ListBatch();
     if (keys.all.length + unwritten.size === 0) return batch;
-    const emptied = new Set(unwritten);
+    const emptied = [...unwritten];
     const snapshot = this.#engine.snapshot();
     try {
       await this.#rewriteAll(keys, { batch, emptied, arena, snapshot });
@@ -231,26 +240,48 @@ export class BlockStore {
     return batch;
   }
 
+  /** Works in slices, so that the engine reads yield to the event loop. */
   async #rewriteAll(keys: DeletedRanges, ctx: RewriteContext): Promise<void> {
-    let affected: string[] = [];
     let previous: string | undefined;
-    for (const [index, { first, last }] of keys.all.entries()) {
-      const blockKeys = this.#directory.findBlocks(keyToBytes(first), keyToBytes(last));
+    for (let start = 0; start < keys.all.length; start += RANGES_PER_SLICE) {
+      const affected = this.#removeCovered(
+        keys.all.slice(start, start + RANGES_PER_SLICE),
+        previous,
+        ctx,
+      );
+      previous = affected.at(-1) ?? previous;
+      for (let next = 0; next < affected.length; next += BLOCKS_PER_READ) {
+        await this.#rewrite(affected.slice(next, next + BLOCKS_PER_READ), keys, ctx);
+      }
+    }
+  }
+
+  /** Removes the blocks that are known to lie within a range. Returns the other affected blocks after `previous`. */
+  #removeCovered(
+    ranges: readonly RecordRange[],
+    previous: string | undefined,
+    ctx: RewriteContext,
+  ): string[] {
+    const affected: string[] = [];
+    for (const range of ranges) {
+      const blockKeys = this.#directory.findBlocks(range.first, range.last);
       for (const blockKey of blockKeys) {
         if (blockKey === previous) continue;
         previous = blockKey;
-        const endsInRange =
-          blockKey !== blockKeys.at(-1) || this.locateRecord(blockKey) !== undefined;
-        if (blockKey >= first && endsInRange) removeBlock(blockKey, ctx);
+        const isCovered =
+          blockKey >= range.first &&
+          (blockKey !== blockKeys.at(-1) || this.#holdsOnlyLast(blockKey, range));
+        if (isCovered) removeBlock(blockKey, ctx);
         else affected.push(blockKey);
       }
-      // Rewrite in slices, so that the engine reads yield to the event loop.
-      if ((index + 1) % RANGES_PER_SLICE === 0) {
-        await this.#rewrite(affected, keys, ctx);
-        affected = [];
-      }
     }
-    await this.#rewrite(affected, keys, ctx);
+    return affected;
+  }
+
+  #holdsOnlyLast(blockKey: string, { last, lastBytes = Infinity }: RecordRange): boolean {
+    if (blockKey !== last) return false;
+    const length = this.#engine.locate?.(blockEngineKey(blockKey))?.length ?? 0;
+    return length > BLOCK_BYTES || length === RECORD_OVERHEAD_BYTES + last.length + lastBytes;
   }
 
   /** Adds the rewritten blocks to the batch and tracks those that have become empty. */
@@ -260,15 +291,17 @@ export class BlockStore {
     ctx: RewriteContext,
   ): Promise<void> {
     const { batch, arena, snapshot } = ctx;
-    for (let start = 0; start < blockKeys.length; start += BLOCKS_PER_READ) {
-      const chunk = blockKeys.slice(start, start + BLOCKS_PER_READ);
-      const blocks = await readBlocks(this.#engine, chunk.map(blockEngineKey), snapshot);
-      for (const [i, blockKey] of chunk.entries()) {
-        const rest = withoutRecords(blocks[i] ?? NO_BLOCK, dropped, arena);
-        if (rest.length === 0) removeBlock(blockKey, ctx);
-        else if (rest.length < blocks[i]!.length) batch.put(blockEngineKey(blockKey), rest);
-      }
+    const keys = blockKeys.map(blockEngineKey);
+    const warm = this.#engine.getWarmBlobs?.(blockKeys.map(keyToBytes), this.#rewriteMemory) ?? [];
+    const rest = keys.filter((_key, i) => warm[i] === undefined);
+    const cold = rest.length > 0 ? await readBlocks(this.#engine, rest, snapshot) : [];
+    for (let i = 0, next = 0; i < keys.length; i++) {
+      const block = warm[i] ?? cold[next++] ?? NO_BLOCK;
+      const kept = withoutRecords(block, dropped, arena);
+      if (kept.length === 0) removeBlock(blockKeys[i]!, ctx);
+      else if (kept.length < block.length) batch.put(keys[i]!, kept);
     }
+    this.#rewriteMemory.release();
   }
 
   async #readShared(blocks: readonly string[]): Promise<(Uint8Array | undefined)[]> {
@@ -288,7 +321,7 @@ export class BlockStore {
 
 function removeBlock(blockKey: string, { batch, emptied }: RewriteContext): void {
   batch.delete(blockEngineKey(blockKey));
-  emptied.add(blockKey);
+  emptied.push(blockKey);
 }
 
 function blockEngineKey(block: string): Uint8Array {

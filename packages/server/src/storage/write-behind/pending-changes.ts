@@ -4,7 +4,7 @@ import { SlabArena } from "../../lib/slab-arena.ts";
 import type { SlabPool } from "../../lib/slab-pool.ts";
 import { AppendedBlocks } from "../blocks/appended-blocks.ts";
 import { directoryEntry } from "../blocks/block-directory.ts";
-import { DeletedRanges } from "../blocks/deleted-ranges.ts";
+import { DeletedRanges, type RecordRange } from "../blocks/deleted-ranges.ts";
 import type { PackedPages } from "../blocks/packed-pages.ts";
 import { BLOCK_BYTES, RECORD_OVERHEAD_BYTES, withoutRecords } from "../blocks/record-block.ts";
 import { type Bucket, buckets, bucketsEnd } from "../buckets.ts";
@@ -46,11 +46,11 @@ export class PendingChanges {
   }
 
   /** `blocks` identifies the records' blocks. A block is rewritten once, no matter how many of its records are deleted. */
-  deleteRecords(first: Uint8Array, last: Uint8Array, blocks: readonly string[]): void {
-    const newBlocks = blocks.filter((block) => block !== this.#lastBlock).length;
-    this.bytes += first.length + OVERHEAD_BYTES + newBlocks * BLOCK_BYTES;
+  deleteRecords(range: RecordRange, last: Uint8Array, blocks: readonly string[]): void {
+    const newBlocks = blocks.length - (blocks.length > 0 && blocks[0] === this.#lastBlock ? 1 : 0);
+    this.bytes += last.length + OVERHEAD_BYTES + newBlocks * BLOCK_BYTES;
     this.#lastBlock = blocks.at(-1);
-    this.#blocks.delete(first, last);
+    this.#blocks.delete(range, last);
   }
 
   /** Appends a record. If it starts a new block, calls `onBlock`, passing whether it also starts a directory page. */
@@ -135,9 +135,9 @@ class PendingBlocks {
   }
 
   /** A record that is not durable must be deleted on its own. */
-  delete(first: Uint8Array, last: Uint8Array): void {
-    if (this.#appended.has(last)) this.#deletedPending.add(bytesToKey(last));
-    else this.#deleted.add({ first: bytesToKey(first), last: bytesToKey(last) });
+  delete(range: RecordRange, last: Uint8Array): void {
+    if (this.#appended.has(last)) this.#deletedPending.add(range.last);
+    else this.#deleted.add(range);
   }
 
   /** Returns the pending change to `key`, if any. */

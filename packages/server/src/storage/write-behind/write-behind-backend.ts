@@ -9,7 +9,7 @@
  */
 import type { FileDamage } from "../../env/file-damage.ts";
 import { assert } from "../../lib/assert.ts";
-import { bytesToKey } from "../../lib/bytes.ts";
+import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 import { toError } from "../../lib/error-code.ts";
 import { SlabArena } from "../../lib/slab-arena.ts";
 import type { SlabPool } from "../../lib/slab-pool.ts";
@@ -107,8 +107,14 @@ export class WriteBehindBackend implements Backend {
     else this.#current.delete(bucket, key);
   }
 
-  deleteRecords(first: Uint8Array, last: Uint8Array): void {
-    this.#current.deleteRecords(first, last, this.#blocks.findBlocks(first, last));
+  deleteRecords(first: Uint8Array, last: Uint8Array, lastBytes?: number): void {
+    const firstKey = bytesToKey(first);
+    const range = {
+      first: firstKey,
+      last: last === first ? firstKey : bytesToKey(last),
+      lastBytes,
+    };
+    this.#current.deleteRecords(range, last, this.#blocks.findBlocks(range.first, range.last));
   }
 
   append(key: Uint8Array, value: Uint8Array): void {
@@ -161,6 +167,11 @@ export class WriteBehindBackend implements Backend {
       this.#frozen?.findRecordBytes(key) ??
       this.#blocks.estimateRecordBytes(key)
     );
+  }
+
+  findRecordBlock(key: Uint8Array): Uint8Array {
+    const [block] = this.#blocks.findBlocks(bytesToKey(key), bytesToKey(key));
+    return block === undefined ? key : keyToBytes(block);
   }
 
   get recordBlocks(): number {
@@ -236,6 +247,12 @@ export class WriteBehindBackend implements Backend {
 
   defragment(span?: BucketSpan): Promise<void> {
     return this.#blocks.withoutView(() => this.#engine.compact(span && engineRange(span)));
+  }
+
+  async rewriteBlobFile(garbageRatioMin: number): Promise<boolean> {
+    return this.#blocks.withoutView(
+      async () => (await this.#engine.rewriteBlobFile?.(garbageRatioMin)) ?? false,
+    );
   }
 
   async snapshotsClosed(): Promise<void> {
