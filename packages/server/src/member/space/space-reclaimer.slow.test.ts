@@ -90,7 +90,7 @@ test("a backup is aborted only when the garbage that it pins fills the disk", as
 test("a failed pass is logged, and retried after a backoff", async (t) => {
   const store = await createChurnedStore(t, 500_000);
   const warn = t.mock.fn();
-  t.mock.method(store.backend, "flush", () => Promise.reject(new Error("fault")));
+  t.mock.method(store.backend, "rewriteBlobFile", () => Promise.reject(new Error("fault")));
   const { tick } = await createReclaimer(store, { ...silentLog, warn });
   const nowMs = nodeClock.monotonicMs();
   for (const laterMs of [0, 100, 200]) await tick(nowMs + laterMs);

@@ -7,6 +7,7 @@ import type { Log } from "../../env/env.ts";
 import { sleep } from "../../env/sleep.ts";
 import type { LiveExtent } from "../../mvcc/compaction/live-extents.ts";
 import type { Backend, BucketSpan } from "../../storage/backend.ts";
+import { buckets } from "../../storage/buckets.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { MaintenanceService } from "../services/maintenance-service.ts";
 import { ExponentialBackoff } from "../../lib/exponential-backoff.ts";
@@ -33,6 +34,8 @@ const TOLERATED_FRACTION = 1 / 4;
 /** The minimum tolerated garbage is one engine write buffer, capped at `TOLERATED_QUOTA_FRACTION` of the quota. */
 const TOLERATED_BYTES_MIN = 16 * MIB;
 const TOLERATED_QUOTA_FRACTION = 1 / 8;
+/** A blob file with this much garbage per live byte is rewritten in any pass. Others get cheaper by waiting. */
+const CHEAP_GARBAGE_RATIO = 2 / 3;
 /** An extent is rewritten if it has this much garbage per live byte, which bounds the write amplification. */
 const EXTENT_GARBAGE_RATIO = 1 / 6;
 /** The engine's range size estimates are accurate only to a few blocks. */
@@ -132,17 +135,34 @@ export class SpaceReclaimer {
     return backend === state.backend && !state.store.isClosed;
   }
 
+  /** Takes the cheapest garbage first, and stops once little enough is left. */
   async #reclaim({ backend, extents }: LiveScan): Promise<void> {
     const { maintenance, space, state } = this.#options;
-    await backend.flush();
     let stepMs = 0;
-    for (const step of await planSteps(backend, extents)) {
+    const runStep = async (step: () => Promise<boolean>): Promise<boolean> => {
       // Idle half the time to leave disk bandwidth for the WAL, unless writes outpace reclamation.
-      if (this.#garbageBytes < space.sizeInUseBytes) await sleep(state.clock, stepMs);
-      if (!this.#isLive(backend) || maintenance.isSavingSnapshot) return;
+      if (stepMs > 0 && this.#garbageBytes < space.sizeInUseBytes) await sleep(state.clock, stepMs);
+      if (!mayContinue()) return false;
       const startMs = state.clock.monotonicMs();
-      await backend.defragment(step);
+      const hasFreed = await step();
       stepMs = state.clock.monotonicMs() - startMs;
+      return hasFreed;
+    };
+    const mayContinue = (): boolean => this.#isLive(backend) && !maintenance.isSavingSnapshot;
+    const hasExcess = async (): Promise<boolean> =>
+      mayContinue() && (await backend.sizeBytes()) - (space.live.bytes ?? 0) > this.#toleratedBytes;
+    const defragment = async (isSelected: (extent: LiveExtent) => boolean): Promise<void> => {
+      for (const span of await planSteps(backend, extents.filter(isSelected))) {
+        if (!(await runStep(() => backend.defragment(span).then(() => true)))) return;
+      }
+    };
+    while (await runStep(() => backend.rewriteBlobFile(CHEAP_GARBAGE_RATIO)));
+    if (!(await hasExcess())) return;
+    await backend.flush();
+    await defragment(({ bucket }) => bucket !== buckets.keyValue);
+    while (await hasExcess()) {
+      if (await runStep(() => backend.rewriteBlobFile(TOLERATED_FRACTION))) continue;
+      return defragment(({ bucket }) => bucket === buckets.keyValue);
     }
   }
 }
