@@ -465,6 +465,9 @@ auto-compaction-retention: "1h"
 # Interval between cross-member comparisons of compaction hashes.
 #compact-hash-check-time: 1m
 
+# Time over which the member reads all stored versions once, to verify their checksums. 0 disables it.
+#scrub-interval: 1h
+
 # Revisions removed per compaction batch. 0 selects the default of 1000. (no effect)
 #compaction-batch-limit: 0
 

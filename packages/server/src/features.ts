@@ -9,6 +9,7 @@ import { Member, type Unattached } from "./member/member.ts";
 import { readReplicaFeature } from "./read-replica/feature.ts";
 import { type RescueDeps, rescueFeature, type RunningRescue } from "./lifecycle/rescue/feature.ts";
 import { rehearsalFeature } from "./rehearsal/feature.ts";
+import { scrubFeature } from "./scrub/feature.ts";
 import { settingsFeature, type RunningSettings } from "./settings/feature.ts";
 import { type TrafficDeps, trafficFeature, type RunningTraffic } from "./traffic/feature.ts";
 import { type MigrationDeps, migrationFeature } from "./lifecycle/migration/feature.ts";
@@ -29,6 +30,7 @@ export type KvorumMember = Member<{
   readReplica: RunningFeature;
   history: RunningHistory;
   usage: RunningFeature;
+  scrub: RunningFeature;
   backup: RunningBackup;
   rescue: RunningRescue;
   rehearsal: RunningFeature;
@@ -51,6 +53,7 @@ export function createFeatures(
     readReplica: readReplicaFeature(),
     history: historyFeature(),
     usage: usageFeature(),
+    scrub: scrubFeature(),
     backup: backupFeature(deps),
     rescue: rescueFeature(settings, deps),
     rehearsal: rehearsalFeature(),

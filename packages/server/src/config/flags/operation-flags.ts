@@ -116,6 +116,13 @@ export const TUNING = {
     scope: "shared",
     help: "Interval between cross-member comparisons of compaction hashes.",
   },
+  "scrub-interval": {
+    kind: "duration",
+    default: "1h",
+    scope: "saved",
+    extension: true,
+    help: "Time over which the member reads all stored versions once, to verify their checksums. 0 disables it.",
+  },
   "compaction-batch-limit": {
     kind: "int",
     scope: "shared",

@@ -42,8 +42,13 @@ export function randomSettings(prng: Prng): MemberSettings {
     // With the small budget, a revision of two or three changes is read as it is sent.
     eventBytesMax: prng.chance(0.5) ? 1024 : 2 ** 24,
   };
-  // A draw of its own would change the runs of the recorded seeds.
-  return { ...settings, changeSource: settings.snapshotCount % 2 === 0 ? "index" : "keyMeta" };
+  // Draws of their own would change the runs of the recorded seeds.
+  const flags = { ...SIM_FLAGS, "scrub-interval": settings.catchupEntries % 2 === 0 ? 1_000 : 0 };
+  return {
+    ...settings,
+    flags,
+    changeSource: settings.snapshotCount % 2 === 0 ? "index" : "keyMeta",
+  };
 }
 
 /** The id of a member of the initial cluster. */
