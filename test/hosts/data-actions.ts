@@ -8,6 +8,7 @@ import { findFilesWith } from "../backup/stored-bytes.ts";
 import { waitUntilArchived } from "./archive-checks.ts";
 import { overwriteQuota } from "./early-compaction.ts";
 import type { FaultCluster } from "./fault-cluster.ts";
+import { compactRepeatedly } from "./repeated-compaction.ts";
 import type { Action, Prepare, Round } from "./round.ts";
 import { REVISION_JUMP } from "./trace.ts";
 import { DATA_PREFIX } from "./workload.ts";
@@ -229,4 +230,5 @@ export const DATA_ACTIONS: Readonly<Record<string, Prepare>> = {
   "get-glob": getByGlob,
   setting: changeSetting,
   "early-compaction": overwriteQuota,
+  "repeated-compaction": compactRepeatedly,
 };

@@ -138,6 +138,7 @@ export class Host {
     const command = [...this.#enter, ...this.daemon, ...args];
     const usesFlags = !args.some((arg) => arg.startsWith("--config-file"));
     if (this.isAudited && this.isCurrent && usesFlags) command.push(`--audit-log=${this.auditLog}`);
+    if (this.isCurrent && usesFlags) command.push("--scrub-interval=5s");
     const timeouts = Object.entries(this.timeouts).map(([flag, ms]) => `--${flag}=${ms}`);
     if (usesFlags) command.push(...timeouts);
     this.member = new Member({

@@ -31,7 +31,8 @@ function memberFlags(puts: number): Record<string, string> {
     "snapshot-catchup-entries": String(Math.floor((puts * 3) / 4)),
     // The members compare hashes and raise an alarm if they differ.
     "corrupt-check-time": "1s",
-    "feature-gates": "InitialCorruptCheck=true",
+    "feature-gates": "InitialCorruptCheck=true,CompactHashCheck=true",
+    "compact-hash-check-time": "1s",
     "bcrypt-cost": "4",
   };
 }
