@@ -162,7 +162,7 @@ export interface Engine {
   flush(): Promise<void>;
   /** Removes a range's deleted and overwritten data from disk, unless a snapshot pins it. Default: all keys. */
   compact(range?: KeyBounds): Promise<void>;
-  /** Reclaims the blob file with the most garbage per live byte. Resolves to false if none has more than the given ratio. */
+  /** Reclaims the blob file with the most garbage per live byte, above a minimum, or merges small ones. Resolves to false if it finds none. */
   rewriteBlobFile?(garbageRatioMin: number): Promise<boolean>;
   /** Resolves when all currently open snapshots have been closed. */
   snapshotsClosed?(): Promise<void>;

@@ -1,3 +1,4 @@
+import type { Clock } from "../env/env.ts";
 import { prefixEnd } from "../lib/bytes.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
 import type { Backend, BucketRange } from "./backend.ts";
@@ -12,14 +13,14 @@ import { WriteBehindBackend } from "./write-behind/write-behind-backend.ts";
 
 /**
  * Creates a backend that takes ownership of an open engine. If the engine has lost a checkpoint that was durable,
- * closes it and throws `CorruptionError`.
+ * closes it and throws `CorruptionError`. With a `clock`, checkpoints delete records in time slices.
  */
-export async function openBackend(engine: Engine): Promise<Backend> {
+export async function openBackend(engine: Engine, clock?: Clock): Promise<Backend> {
   try {
     const stored = loadAppliedRecord(engine);
     if (stored !== undefined) verifyRing(await readRing(engine), stored.checkpoint);
     for (const [bucket, range] of POINT_LOOKUP_BUCKETS) await verifyLookups(engine, bucket, range);
-    const blocks = await BlockStore.open(engine);
+    const blocks = await BlockStore.open(engine, clock);
     return new WriteBehindBackend({ engine, stored, blocks });
   } catch (error) {
     await engine.close();

@@ -258,7 +258,7 @@ async function openStore(
   engine: Engine,
   handle: StoreHandle,
 ): Promise<OpenedStore> {
-  if (diskSpace === undefined) return { backend: await openBackend(engine), handle };
+  if (diskSpace === undefined) return { backend: await openBackend(engine, env.clock), handle };
   const relocator = new EngineRelocator({
     clock: env.clock,
     fs: env.fs,
@@ -267,7 +267,7 @@ async function openStore(
     pointer,
     diskSpace,
   });
-  return { backend: await openBackend(relocator.wrap(engine, handle)), handle };
+  return { backend: await openBackend(relocator.wrap(engine, handle), env.clock), handle };
 }
 
 /**

@@ -137,7 +137,7 @@ export class SpaceReclaimer {
 
   /** Takes the cheapest garbage first, and stops once little enough is left. */
   async #reclaim({ backend, extents }: LiveScan): Promise<void> {
-    const { maintenance, space, state } = this.#options;
+    const { disk, maintenance, space, state } = this.#options;
     let stepMs = 0;
     const runStep = async (step: () => Promise<boolean>): Promise<boolean> => {
       // Idle half the time to leave disk bandwidth for the WAL, unless writes outpace reclamation.
@@ -156,6 +156,8 @@ export class SpaceReclaimer {
         if (!(await runStep(() => backend.defragment(span).then(() => true)))) return;
       }
     };
+    // A rewrite can fail for lack of the space that the engine's log takes.
+    if (disk.isLow) await backend.flush();
     while (await runStep(() => backend.rewriteBlobFile(CHEAP_GARBAGE_RATIO)));
     if (!(await hasExcess())) return;
     await backend.flush();

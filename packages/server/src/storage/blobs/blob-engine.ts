@@ -32,7 +32,7 @@ import { BlobAppender, type BlobFile } from "./blob-files.ts";
 import type { BlobHandle } from "./blob-index.ts";
 import { BlobIterator } from "./blob-iterator.ts";
 import { BlobReader } from "./blob-reader.ts";
-import { BlobRewriter, type SelectFiles, selectSparsest } from "./blob-rewriter.ts";
+import { BlobRewriter, type SelectFiles } from "./blob-rewriter.ts";
 import { BlobState, type BlobVersion } from "./blob-state.ts";
 import { splitBatch } from "./split-batch.ts";
 
@@ -237,7 +237,7 @@ class BlobEngine implements Engine {
   }
 
   rewriteBlobFile(garbageRatioMin: number): Promise<boolean> {
-    return this.#rewrite((files) => selectSparsest(files, garbageRatioMin));
+    return this.#rewrite((files) => this.#rewriter.selectSparsest(files, garbageRatioMin));
   }
 
   async snapshotsClosed(): Promise<void> {

@@ -33,15 +33,6 @@ export interface BlobRewriterOptions {
 
 export type SelectFiles = (files: readonly BlobFile[]) => BlobFile[];
 
-/** Selects the file that frees the most space per byte moved, if that exceeds `garbageRatioMin`. */
-export function selectSparsest(files: readonly BlobFile[], garbageRatioMin: number): BlobFile[] {
-  const ratio = ({ size, liveBytes }: BlobFile): number => (size - liveBytes) / liveBytes;
-  const candidates = files.filter(
-    (file) => file.liveBytes > 0 && file.garbageBytes > 0 && ratio(file) > garbageRatioMin,
-  );
-  return candidates.sort((a, b) => ratio(b) - ratio(a)).slice(0, 1);
-}
-
 export class BlobRewriter {
   readonly #options: BlobRewriterOptions;
   /** Blocks that have survived a compaction tend to survive the next, so they do not share files with new ones. */
@@ -75,10 +66,26 @@ export class BlobRewriter {
     return files.filter((file) => this.#shouldRewrite(file, range));
   }
 
+  /**
+   * Selects the file that frees the most space per byte moved, if that exceeds `garbageRatioMin`, or else the small
+   * files.
+   */
+  selectSparsest(files: readonly BlobFile[], garbageRatioMin: number): BlobFile[] {
+    const ratio = ({ size, liveBytes }: BlobFile): number => (size - liveBytes) / liveBytes;
+    const used = files.filter(({ liveBytes }) => liveBytes > 0);
+    const sparse = used.filter((file) => file.garbageBytes > 0 && ratio(file) > garbageRatioMin);
+    if (sparse.length === 0) return used.filter((file) => this.#isSmall(file));
+    return sparse.sort((a, b) => ratio(b) - ratio(a)).slice(0, 1);
+  }
+
+  #isSmall({ isSealed, size }: BlobFile): boolean {
+    return isSealed && size < this.#options.fileBytes * SMALL_FILE_FRACTION;
+  }
+
   #shouldRewrite(file: BlobFile, range: KeyBounds | undefined): boolean {
     const { firstKey, lastKey, liveBytes } = file;
     if (firstKey === undefined || lastKey === undefined) return false;
-    const isSmall = file.isSealed && file.size < this.#options.fileBytes * SMALL_FILE_FRACTION;
+    const isSmall = this.#isSmall(file);
     // This includes the padding, which outweighs the blocks in a file of many small appends.
     const isSparse = file.size - liveBytes > liveBytes * GARBAGE_RATIO_MIN;
     if (range === undefined) return isSmall || isSparse || file.garbageBytes > 0;

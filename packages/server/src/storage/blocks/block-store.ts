@@ -2,7 +2,9 @@
  * Manages the blocks that hold the key-value bucket's records in the engine (see `record-block.ts`). It
  * locates a record's block and computes the writes needed to delete records.
  */
+import type { Clock } from "../../env/env.ts";
 import { useNativeChecksums } from "../../env/native-checksums.ts";
+import { yieldToEventLoop } from "../../env/sleep.ts";
 import { bytesToKey, copyBytes, keyToBytes } from "../../lib/bytes.ts";
 import { SlabArena } from "../../lib/slab-arena.ts";
 import { SlabPool } from "../../lib/slab-pool.ts";
@@ -30,10 +32,9 @@ import {
 
 const { keyValue, keyValueBlocks } = buckets;
 const PAGES_PER_READ = 16;
-/** Blocks rewritten per event-loop iteration. This takes a fraction of a millisecond unless the records are large. */
 const BLOCKS_PER_READ = 16;
-/** Block lookups per event-loop iteration, about a millisecond of work. */
-const RANGES_PER_SLICE = 1024;
+/** Deleted ranges per event-loop iteration, about two milliseconds of work if each rewrites a block. */
+const RANGES_PER_SLICE = 256;
 
 const NO_BLOCK = Buffer.alloc(0);
 /** The shared view is closed after this many checkpoints, because it pins deleted data on disk. */
@@ -56,6 +57,7 @@ interface RewriteContext {
 
 export class BlockStore {
   readonly #engine: Engine;
+  readonly #clock: Clock | undefined;
   readonly #directory = new BlockDirectory();
   /** Holds the blocks that are being rewritten. */
   readonly #rewriteMemory = new SlabArena(new SlabPool(BLOCKS_PER_READ * BLOCK_BYTES, 4));
@@ -67,13 +69,14 @@ export class BlockStore {
   /** The number of running `withoutView` calls. */
   #unsharedCount = 0;
 
-  private constructor(engine: Engine) {
+  private constructor(engine: Engine, clock: Clock | undefined) {
+    this.#clock = clock;
     this.#engine = engine;
   }
 
   /** Loads the block directory and repairs any corrupt pages in it. Throws `CorruptionError`. */
-  static async open(engine: Engine): Promise<BlockStore> {
-    const store = new BlockStore(engine);
+  static async open(engine: Engine, clock?: Clock): Promise<BlockStore> {
+    const store = new BlockStore(engine, clock);
     const iterator = iterateBucket(engine, keyValueBlocks, { corruptAsEmpty: true });
     try {
       for (;;) {
@@ -84,7 +87,7 @@ export class BlockStore {
         }
         if (pages.some(([, page]) => page.length === 0)) {
           await repairDirectory(engine);
-          return await BlockStore.open(engine);
+          return await BlockStore.open(engine, clock);
         }
         for (const [key, page] of pages) {
           store.#directory.load(key, page);
@@ -240,10 +243,10 @@ export class BlockStore {
     return batch;
   }
 
-  /** Works in slices, so that the engine reads yield to the event loop. */
   async #rewriteAll(keys: DeletedRanges, ctx: RewriteContext): Promise<void> {
     let previous: string | undefined;
     for (let start = 0; start < keys.all.length; start += RANGES_PER_SLICE) {
+      if (start > 0 && this.#clock !== undefined) await yieldToEventLoop(this.#clock);
       const affected = this.#removeCovered(
         keys.all.slice(start, start + RANGES_PER_SLICE),
         previous,
