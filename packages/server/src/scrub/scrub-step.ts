@@ -30,13 +30,15 @@ export async function readScrubStep(
   const previous = await firstEntry(
     view.iterate(buckets.keyMeta, { lt: from, reverse: true, keysOnly: true }),
   );
-  const range = { gte: previous?.[0], lt: encodeRevision(last + 1, 0), corruptAsEmpty: true };
+  // With an upper bound, a corrupt key could end the pass unnoticed.
+  const range = { gte: previous?.[0], corruptAsEmpty: true };
   const step = { pages: new Map<PageSummary, Uint8Array>(), hasCorruptPage: false, bytes: 0 };
   for await (const entries of entryBatches(view.iterate(buckets.keyMeta, range))) {
     for (const [key, page] of entries) {
       step.hasCorruptPage ||= page.length === 0;
       if (page.length === 0) continue;
       const summary = PageSummary.of(key, page);
+      if (summary.main > last) return { ...step, next: undefined };
       const next = encodeRevision(summary.lastMain, summary.lastSub + 1);
       if (Buffer.compare(next, from) <= 0) continue;
       step.pages.set(summary, page);
@@ -55,8 +57,9 @@ export async function scrubRecords(
   { pages }: ScrubStep,
   slicer: Slicer,
 ): Promise<void> {
-  if (pages.size === 0) return;
-  const verifier = new RecordVerifier(state, view, [...pages.keys()]);
+  const [first] = pages.keys();
+  if (first === undefined) return;
+  const verifier = new RecordVerifier(state, view, first);
   try {
     for (const page of pages.values()) {
       await verifier.verify(page, slicer);

@@ -1,6 +1,7 @@
 /**
  * Tracks the size of the store's live data: the result of a scan after each compaction, plus the bytes appended since.
  */
+import { AlarmType } from "@kvorum/proto";
 import type { Log } from "../../env/env.ts";
 import {
   type LiveExtent,
@@ -128,7 +129,9 @@ export class LiveSize {
       const { appendedBytes, writtenBytes } = backend;
       const otherBytes = getOtherBytes(backend);
       const versions = await measureVersionExtents(pages, view, currentRevision, slicer);
-      let others = this.scan?.restoreId === restoreId ? this.scan.others : undefined;
+      // An alarm stops the writes that would lead to the next scan.
+      const isFull = this.#state.alarms.isActive(AlarmType.NOSPACE);
+      let others = !isFull && this.scan?.restoreId === restoreId ? this.scan.others : undefined;
       const uncertainBytes = writtenBytes - (others?.writtenBytes ?? 0);
       if (others === undefined || uncertainBytes > sumLiveBytes(versions) * UNCERTAIN_FRACTION) {
         others = { extents: await measureOtherExtents(view), writtenBytes, otherBytes };

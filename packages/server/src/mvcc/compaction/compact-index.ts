@@ -20,19 +20,24 @@ const SUB_STRIDE = 0x9e37_79b1;
 
 /** The versions that the index has dropped, in bounded memory. It can report one that was kept, but never misses one. */
 export class DroppedRevisions {
-  /** The pages that hold them. */
-  readonly pages: Set<PageSummary | undefined> = new Set();
+  readonly #revision: number;
   readonly #summaries: PageSummaries;
   readonly #bits = new Uint8Array(FILTER_BITS / 8);
 
-  constructor(summaries: PageSummaries) {
+  constructor(summaries: PageSummaries, revision: number) {
+    this.#revision = revision;
     this.#summaries = summaries;
   }
 
   add(main: number, sub: number): void {
     const bit = bitOf(main, sub);
     this.#bits[bit >>> 3]! |= 1 << (bit & 7);
-    this.pages.add(this.#summaries.all[this.#summaries.positionOf(main, sub)]);
+    const page = this.#summaries.all[this.#summaries.positionOf(main, sub)];
+    if (page !== undefined) page.droppedAt = this.#revision;
+  }
+
+  affects(page: PageSummary): boolean {
+    return page.droppedAt === this.#revision;
   }
 
   mayHave(main: number, sub: number): boolean {
@@ -133,7 +138,7 @@ class KeyCompactor implements IndexCompaction {
   constructor(state: StoreState, revision: number) {
     this.#state = state;
     this.#revision = revision;
-    this.dropped = state.lastRemoval > 0 ? new DroppedRevisions(state.pages) : undefined;
+    this.dropped = state.lastRemoval > 0 ? new DroppedRevisions(state.pages, revision) : undefined;
   }
 
   /** Removes from `keys` the keys that it has finished. */

@@ -40,7 +40,7 @@ interface PageCompaction {
   readonly hash: IncrementalHash | undefined;
 }
 
-/** The caller must have compacted the index to `revision`. */
+/** The caller must have compacted the index to `revision`. After an error, the summaries are stale until a repair. */
 export async function compactPages(
   state: StoreState,
   compaction: PageCompaction,
@@ -50,7 +50,7 @@ export async function compactPages(
   const slicer = new TimeSlicer(ctx.clock, ctx.scheduler);
   const merger = new PageMerger(state, compaction);
   const pages = await listPages(state, 0, revision, ctx);
-  const mayShrink = (page: PageSummary): boolean => dropped?.pages.has(page) ?? true;
+  const mayShrink = (page: PageSummary): boolean => dropped?.affects(page) ?? true;
   const mayMerge = (page: PageSummary | undefined): boolean =>
     page !== undefined && (isSmall(page) || mayShrink(page));
   const isNeeded = (page: PageSummary, position: number): boolean =>
@@ -73,6 +73,7 @@ export async function compactPages(
     while (next < group.length) merger.skip(group[next++]!);
   }
   merger.flush();
+  state.pages.replaceFirst(pages.length, merger.result);
 }
 
 function isSmall({ bytes }: PageSummary): boolean {
@@ -105,6 +106,8 @@ interface DroppedRun {
 
 /** Collects the entries of adjacent pages and writes them as one page. */
 class PageMerger {
+  /** The pages that remain, as of the last flush. */
+  readonly result: PageSummary[] = [];
   readonly #state: StoreState;
   readonly #compaction: PageCompaction;
   readonly #meta = new KeyMetaReader();
@@ -123,6 +126,7 @@ class PageMerger {
   /** Passes over a page that stays as it is. */
   skip(summary: PageSummary): void {
     this.flush();
+    this.result.push(summary);
     this.#run = undefined;
     this.#compaction.hash?.addPage(summary, summary);
   }
@@ -136,7 +140,7 @@ class PageMerger {
     const canSkip = bytes === summary.bytes && !isSmall(summary);
     const isFull = this.#bytes + bytes > PAGE_BYTES_MAX || this.#dropped > DROPPED_MAX;
     if (canSkip || isFull) this.flush();
-    if (canSkip) return;
+    if (canSkip) return void this.result.push(summary);
     this.#pages.push(filtered);
     this.#bytes += bytes;
     this.#dropped += summary.records - (filtered.kept?.records ?? 0);
@@ -146,6 +150,7 @@ class PageMerger {
     const pages = this.#pages;
     if (pages.length === 0) return;
     if (pages.length > 1 || pages[0]!.original.bytes !== this.#bytes) this.#write(pages);
+    else this.result.push(pages[0]!.original);
     this.#pages = [];
     this.#bytes = 0;
     this.#dropped = 0;
@@ -172,10 +177,10 @@ class PageMerger {
       }
       if (kept !== undefined) parts.push(kept);
     }
-    const summary = parts.length > 0 ? PageSummary.concat(parts) : undefined;
-    if (summary !== undefined) backend.put(buckets.keyMeta, summary.key, merged);
-    const originals = pages.map(({ original }) => original);
-    this.#state.pages.replace(originals, summary);
+    if (parts.length === 0) return;
+    const summary = PageSummary.concat(parts, merged);
+    backend.put(buckets.keyMeta, summary.key, merged);
+    this.result.push(summary);
   }
 
   #filter(original: PageSummary, page: Uint8Array, hash?: IncrementalHash): FilteredPage {

@@ -3,6 +3,8 @@ import { type TestContext, test } from "node:test";
 import { nodeClock } from "../../env/node-env.ts";
 import { Prng } from "../../lib/testing/prng.ts";
 import { buckets } from "../../storage/buckets.ts";
+import { engineKey } from "../../storage/bucket-iterator.ts";
+import { ListBatch } from "../../storage/engine.ts";
 import { entryBatches } from "../../storage/entry-batches.ts";
 import { caseCount } from "../../testing/cases.ts";
 import { hashForCompaction } from "../hash.ts";
@@ -138,9 +140,29 @@ for (const [which, position] of [
   });
 }
 
-test("a page that lookups do not find is still compacted", async ({ mock }) => {
+test("a compaction does not trust a lookup that returns an earlier version of a page, or none", async ({
+  mock,
+}) => {
   const t = await openCompacted(100);
-  mock.method(t.backend, "getMany", () => Promise.resolve([]));
+  const { key } = t.store.state.pages.all[2]!;
+  const stale = t.backend.get(buckets.keyMeta, key);
   await compactAndCheck(t, t.put(name(45), "new"));
+  assert.notDeepEqual(t.backend.get(buckets.keyMeta, key), stale);
+  mock.method(t.backend, "getMany", (_bucket: number, keys: Uint8Array[]) =>
+    Promise.resolve(keys.map((other) => (Buffer.compare(key, other) === 0 ? stale : undefined))),
+  );
+  await compactAndCheck(t, t.put(name(46), "new"));
+  await t.close();
+});
+
+test("a compaction rebuilds a page that the engine has lost", async () => {
+  const t = await openCompacted(100);
+  const batch = new ListBatch();
+  batch.delete(engineKey(buckets.keyMeta, t.store.state.pages.all[2]!.key));
+  await t.engine.write(batch);
+  await t.store.compact(t.put(name(45), "new"));
+  await compactAndCheck(t, t.put(name(46), "new"));
+  await t.killAndRestart();
+  assert.equal(t.store.keysTotal, 100);
   await t.close();
 });

@@ -9,7 +9,7 @@ import type { FrozenView } from "../../storage/backend.ts";
 import { type CompactionHash, emptyHash } from "../hash.ts";
 import { type JobContext, withView } from "../job-context.ts";
 import type { KeyMetaReader } from "../records/key-meta.ts";
-import { hashedBytesOf, PageSummary } from "../records/page-summaries.ts";
+import { hashedBytesOf, type PageSummary } from "../records/page-summaries.ts";
 import { listPages, readPages } from "../records/read-pages.ts";
 import { RecordVerifier } from "../records/record-verifier.ts";
 import { encodeRevision } from "../revision.ts";
@@ -18,6 +18,7 @@ import { TimeSlicer } from "../time-slicer.ts";
 
 /** The heap that a typed array takes besides its elements. */
 const ARRAY_BYTES = 200;
+const PAGES_PER_CHECK = 1024;
 
 /** Adds the missing checksums to the pages up to `revision`. Resolves to false if they do not fit, or a record is corrupt. */
 export async function loadChecksums(
@@ -26,18 +27,18 @@ export async function loadChecksums(
   ctx: JobContext,
 ): Promise<boolean> {
   const pages = await listPages(state, 0, revision, ctx);
-  const versions = pages.reduce((sum, { entries }) => sum + entries, 0);
-  if (
-    versions * Int32Array.BYTES_PER_ELEMENT + pages.length * ARRAY_BYTES >
-    state.checksumBytesMax
-  ) {
-    for (const page of pages) page.checksums = undefined;
-    return false;
-  }
+  const slicer = new TimeSlicer(ctx.clock, ctx.scheduler);
   const runs: PageSummary[][] = [[]];
-  for (const page of pages) {
+  let bytes = 0;
+  for (const [position, page] of pages.entries()) {
+    bytes += ARRAY_BYTES + page.entries * Int32Array.BYTES_PER_ELEMENT;
     if (page.checksums === undefined) runs.at(-1)!.push(page);
     else if (runs.at(-1)!.length > 0) runs.push([]);
+    if (position % PAGES_PER_CHECK === 0) await slicer.pause();
+  }
+  if (bytes > state.checksumBytesMax) {
+    for (const page of pages) page.checksums = undefined;
+    return false;
   }
   if (runs.at(-1)!.length === 0) runs.pop();
   if (runs.length === 0) return true;
@@ -54,12 +55,12 @@ async function loadRun(
   ctx: JobContext,
 ): Promise<boolean> {
   const slicer = new TimeSlicer(ctx.clock, ctx.scheduler);
-  const verifier = new RecordVerifier(state, view, run);
+  const verifier = new RecordVerifier(state, view, run[0]!);
   try {
     for await (const [summary, page] of readPages(state, run, ctx)) {
       const checksums = await verifier.verify(page, slicer);
       if (checksums === undefined || ctx.isCanceled()) return false;
-      state.pages.replace([summary], PageSummary.of(summary.key, page, checksums));
+      summary.setChecksums(page, checksums);
       await slicer.pause();
     }
     return true;

@@ -2,7 +2,7 @@
  * Summarizes each page of the key-meta bucket in memory. A compaction can then find the pages that it changes, hash the
  * store and measure the live data without reading the other pages or their records.
  */
-import { assert } from "../../lib/assert.ts";
+import { crc32c } from "../../lib/crc32c.ts";
 import { combineCrc32c } from "../../lib/crc32c-ranges.ts";
 import { searchLast } from "../../lib/partition-point.ts";
 import type { Slicer } from "../../lib/steps.ts";
@@ -33,6 +33,8 @@ export class PageSummary {
   lastMain: number;
   lastSub: number;
   bytes = 0;
+  /** Tells the page from its earlier versions, which have the same key. */
+  pageCrc = 0;
   entries = 0;
   records = 0;
   recordBytes = 0;
@@ -41,6 +43,8 @@ export class PageSummary {
   /** The CRC-32C of all versions, which is valid only with `checksums`, and the length that it covers. */
   crc = 0;
   hashedBytes = 0;
+  /** The last compaction that has dropped one of the versions from the index. */
+  droppedAt = 0;
 
   constructor(main: number, sub: number) {
     this.main = main;
@@ -49,18 +53,20 @@ export class PageSummary {
     this.lastSub = sub;
   }
 
-  static of(key: Uint8Array, page: Uint8Array, checksums?: Int32Array): PageSummary {
+  static of(key: Uint8Array, page: Uint8Array): PageSummary {
     const summary = new PageSummary(revisionMain(key), revisionSub(key));
     const meta = new KeyMetaReader();
-    for (meta.open(page); meta.next(); ) summary.add(meta, checksums?.[summary.entries]);
-    summary.checksums = checksums;
+    for (meta.open(page); meta.next(); ) summary.add(meta, undefined);
+    summary.pageCrc = crc32c(page) | 0;
     return summary;
   }
 
-  /** Summarizes the concatenation of one or more pages. */
-  static concat(parts: readonly PageSummary[]): PageSummary {
-    if (parts.length === 1) return parts[0]!;
-    const summary = new PageSummary(parts[0]!.main, parts[0]!.sub);
+  /** Summarizes the concatenation of one or more parts, which is `page`. */
+  static concat(parts: readonly PageSummary[], page: Uint8Array): PageSummary {
+    const first = parts[0]!;
+    const summary = parts.length === 1 ? first : new PageSummary(first.main, first.sub);
+    summary.pageCrc = crc32c(page) | 0;
+    if (summary === first) return summary;
     if (parts.every(({ checksums }) => checksums !== undefined)) {
       summary.checksums = new Int32Array(parts.reduce((sum, { entries }) => sum + entries, 0));
     }
@@ -82,6 +88,19 @@ export class PageSummary {
     return encodeRevision(this.main, this.sub);
   }
 
+  describes(page: Uint8Array | undefined): page is Uint8Array {
+    return page?.length === this.bytes && (crc32c(page) | 0) === this.pageCrc;
+  }
+
+  setChecksums(page: Uint8Array, checksums: Int32Array): void {
+    const meta = new KeyMetaReader();
+    this.checksums = checksums;
+    this.crc = 0;
+    this.hashedBytes = 0;
+    meta.open(page);
+    for (let i = 0; meta.next(); i++) this.#addChecksum(meta, checksums[i]!);
+  }
+
   /** Counts the next entry. The caller sets `checksums`. */
   add(meta: KeyMetaReader, checksum: number | undefined): void {
     this.lastMain = meta.main;
@@ -90,7 +109,10 @@ export class PageSummary {
     this.entries++;
     if (!meta.isTombstone) this.records++;
     this.recordBytes += meta.recordBytes;
-    if (checksum === undefined) return;
+    if (checksum !== undefined) this.#addChecksum(meta, checksum);
+  }
+
+  #addChecksum(meta: KeyMetaReader, checksum: number): void {
     const bytes = hashedBytesOf(meta);
     this.crc = combineCrc32c(this.crc, checksum, bytes) | 0;
     this.hashedBytes += bytes;
@@ -102,7 +124,9 @@ export class PageSummaries {
   revision = 0;
   /** Set if a page was left out. Even its key may be wrong, so only a repair makes the summaries complete. */
   hasCorrupt = false;
-  readonly #pages: PageSummary[] = [];
+  /** A page that the engine has lost, or has replaced with an earlier version. A repair rebuilds it. */
+  lost: PageSummary | undefined = undefined;
+  #pages: PageSummary[] = [];
   /** Pages from this key on have not been summarized, so no compaction has changed them. */
   #end: Uint8Array = encodeRevision(0, 0);
 
@@ -135,12 +159,9 @@ export class PageSummaries {
     return this.#pages.slice(start, this.positionOf(last, Infinity) + 1);
   }
 
-  /** Replaces adjacent pages with one, or with none. */
-  replace(pages: readonly PageSummary[], replacement: PageSummary | undefined): void {
-    const position = this.positionOf(pages[0]!.main, pages[0]!.sub);
-    assert(this.#pages[position + pages.length - 1] === pages.at(-1), "a page summary is stale");
-    if (replacement === undefined) this.#pages.splice(position, pages.length);
-    else this.#pages.splice(position, pages.length, replacement);
+  /** Replaces the first `count` pages with those that a compaction has left of them. */
+  replaceFirst(count: number, pages: readonly PageSummary[]): void {
+    this.#pages = pages.concat(this.#pages.slice(count));
   }
 
   #append(key: Uint8Array, page: Uint8Array): void {

@@ -29,27 +29,31 @@ export async function listPages(
 
 /** Includes the pending changes of earlier compactions, so it needs no checkpoint. */
 export async function* readPages(
-  { backend }: StoreState,
+  state: StoreState,
   summaries: readonly PageSummary[],
   ctx: JobContext,
 ): AsyncGenerator<readonly [PageSummary, Uint8Array]> {
   for (let start = 0; start < summaries.length; start += PAGES_PER_READ) {
     const batch = summaries.slice(start, start + PAGES_PER_READ);
     const keys = batch.map(({ key }) => key);
-    const pages = await backend.getMany(buckets.keyMeta, keys);
+    const pages = await state.backend.getMany(buckets.keyMeta, keys);
     for (const [i, summary] of batch.entries()) {
-      yield [summary, pages[i] ?? (await readWithIterator(summary, ctx))];
+      const page = pages[i];
+      yield [summary, summary.describes(page) ? page : await readWithIterator(state, summary, ctx)];
     }
   }
 }
 
-/** A bit flip in a Bloom filter hides a key from lookups, but not from iterators. */
+/** A bit flip in a Bloom filter hides the newest version of a key from lookups, but not from iterators. */
 async function readWithIterator(
-  { key, main, sub }: PageSummary,
+  state: StoreState,
+  summary: PageSummary,
   ctx: JobContext,
 ): Promise<Uint8Array> {
+  const { key, main, sub } = summary;
   const range = { gte: key, lt: encodeRevision(main, sub + 1) };
   const entry = await withView(ctx, (view) => firstEntry(view.iterate(buckets.keyMeta, range)));
-  if (entry !== undefined) return entry[1];
+  if (entry !== undefined && summary.describes(entry[1])) return entry[1];
+  state.pages.lost = summary;
   throw new CorruptionError("bucket keyMeta", `revision ${main}.${sub}`, "the page is missing");
 }

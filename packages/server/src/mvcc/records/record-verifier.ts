@@ -5,7 +5,6 @@ import type { Slicer } from "../../lib/steps.ts";
 import type { FrozenView } from "../../storage/backend.ts";
 import { extendCrcWithRecord } from "../../storage/blocks/record-block.ts";
 import { ScanMemory } from "../../storage/scan-memory.ts";
-import { encodeRevision } from "../revision.ts";
 import type { StoreState } from "../store-state.ts";
 import { OrderedRecords, tombstoneEntry } from "./etcd-records.ts";
 import { KeyMetaReader } from "./key-meta.ts";
@@ -19,14 +18,12 @@ export class RecordVerifier {
   #checksums: number[] = [];
   #isIntact = true;
 
-  /** `pages` must not be empty. */
-  constructor(state: StoreState, view: FrozenView, pages: readonly PageSummary[]) {
-    const { lastMain, lastSub } = pages.at(-1)!;
-    const gte = state.backend.findRecordBlock(pages[0]!.key);
-    const lt = encodeRevision(lastMain, lastSub + 1);
+  /** The scan has no upper bound, because a corrupt block key beyond it would hide the intact blocks that follow. */
+  constructor(state: StoreState, view: FrozenView, firstPage: PageSummary) {
+    const gte = state.backend.findRecordBlock(firstPage.key);
     this.#state = state;
     this.#memory = new ScanMemory(state.slabs);
-    this.#records = new OrderedRecords(view.scanRecords({ gte, lt }, this.#memory));
+    this.#records = new OrderedRecords(view.scanRecords({ gte }, this.#memory));
   }
 
   /** Returns the CRC-32C of each version of the next page in etcd's format, or undefined if a record is corrupt. */

@@ -82,6 +82,13 @@ export async function repairPages(state: StoreState, ctx: JobContext): Promise<b
       const isRevisionUnchanged = currentRevision === state.currentRevision;
       const corruptPages = await findCorruptPages(view, slicer);
       if (ctx.isCanceled()) return false;
+      const { lost } = state.pages;
+      if (corruptPages.length === 0 && lost !== undefined) {
+        corruptPages.push({
+          key: lost.key,
+          endKey: encodeRevision(lost.lastMain, lost.lastSub + 1),
+        });
+      }
       if (corruptPages.length === 0) {
         // The summaries lack a page whose corruption was transient.
         const { hasCorrupt } = state.pages;
