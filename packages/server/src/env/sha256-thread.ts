@@ -1,7 +1,8 @@
 /** The worker thread of `sha256.ts`. It answers each buffer with null, and null with the digest. */
-import { createHash } from "node:crypto";
 import { parentPort } from "node:worker_threads";
 
+// An import would also load the module's lazy exports, such as Web Crypto.
+const { createHash } = process.getBuiltinModule("node:crypto");
 const port = parentPort!;
 const hash = createHash("sha256");
 

@@ -64,7 +64,11 @@ export function putUint64(bytes: Uint8Array, offset: number, value: number): voi
 
 /** The inverse of `putUint64`. Returns `undefined` for a value above 2^53 - 1, which only corruption can cause. */
 export function tryGetUint64(bytes: Uint8Array, offset: number): number | undefined {
-  const value = getUint32(bytes, offset) * TWO_32 + getUint32(bytes, offset + 4);
+  const high = getUint32(bytes, offset);
+  const low = getUint32(bytes, offset + 4);
+  // The multiplication would make even a small result a floating-point number.
+  if (high === 0) return low;
+  const value = high * TWO_32 + low;
   return value <= Number.MAX_SAFE_INTEGER ? value : undefined;
 }
 
@@ -73,9 +77,13 @@ export function getUint64(bytes: Uint8Array, offset: number): number {
   return tryGetUint64(bytes, offset) ?? fail(`not a safe integer at offset ${offset}`);
 }
 
+/** Splits a bigint without allocating others. */
+const uint64 = new DataView(new ArrayBuffer(8));
+
 export function putBigUint64(bytes: Uint8Array, offset: number, value: bigint): void {
-  putUint32(bytes, offset, Number((value >> 32n) & 0xffff_ffffn));
-  putUint32(bytes, offset + 4, Number(value & 0xffff_ffffn));
+  uint64.setBigUint64(0, value);
+  putUint32(bytes, offset, uint64.getInt32(0));
+  putUint32(bytes, offset + 4, uint64.getInt32(4));
 }
 
 export function getBigUint64(bytes: Uint8Array, offset: number): bigint {

@@ -18,6 +18,7 @@ const DATA_VIEW_BYTES_MIN = 192;
 const CACHED_VIEW_BYTES_MAX = 1024 * 1024;
 
 const table: Int32Array = buildTable();
+const updateWords = bindUpdateWords(table);
 let native: NativeCrc32c | undefined = undefined;
 
 const EMPTY: Uint8Array = new Uint8Array(0);
@@ -29,6 +30,7 @@ let lastBytes: Uint8Array = EMPTY;
 let lastView: DataView = new DataView(EMPTY.buffer);
 /** The offset of `lastBytes` in `lastView`. */
 let lastOffset = 0;
+let isLastViewLarge = false;
 
 function buildTable(): Int32Array {
   const result = new Int32Array(SLICES * 256);
@@ -70,11 +72,10 @@ export function crc32c(
   if (native !== undefined && end - start >= NATIVE_BYTES_MIN) {
     return native(bytes.subarray(start, end), seed);
   }
-  const wordsEnd = end - ((end - start) % 16);
   if (lastBytes !== bytes) cacheView(bytes);
-  const crc = updateWords(lastView, seed, lastOffset + start, lastOffset + wordsEnd);
-  if (lastView.byteLength > CACHED_VIEW_BYTES_MAX) cacheView(EMPTY);
-  return updateBytes(bytes, crc, wordsEnd, end);
+  const crc = updateWords(lastView, ~seed, lastOffset + start, lastOffset + end);
+  if (isLastViewLarge) cacheView(EMPTY);
+  return ~crc >>> 0;
 }
 
 function cacheView(bytes: Uint8Array): void {
@@ -82,36 +83,52 @@ function cacheView(bytes: Uint8Array): void {
   if (lastView.buffer !== memory) lastView = new DataView(memory);
   lastOffset = bytes.byteOffset;
   lastBytes = bytes;
+  isLastViewLarge = memory.byteLength > CACHED_VIEW_BYTES_MAX;
 }
 
-/** The length must be a multiple of sixteen bytes. */
-function updateWords(view: DataView, seed: number, start: number, end: number): number {
-  const t = table;
-  let crc = ~seed;
-  for (let offset = start; offset < end; offset += 16) {
-    const a = crc ^ view.getInt32(offset, true);
-    const b = view.getInt32(offset + 4, true);
-    const c = view.getInt32(offset + 8, true);
-    const d = view.getInt32(offset + 12, true);
-    crc =
-      t[3840 + (a & 255)]! ^
-      t[3584 + ((a >>> 8) & 255)]! ^
-      t[3328 + ((a >>> 16) & 255)]! ^
-      t[3072 + (a >>> 24)]! ^
-      t[2816 + (b & 255)]! ^
-      t[2560 + ((b >>> 8) & 255)]! ^
-      t[2304 + ((b >>> 16) & 255)]! ^
-      t[2048 + (b >>> 24)]! ^
-      t[1792 + (c & 255)]! ^
-      t[1536 + ((c >>> 8) & 255)]! ^
-      t[1280 + ((c >>> 16) & 255)]! ^
-      t[1024 + (c >>> 24)]! ^
-      t[768 + (d & 255)]! ^
-      t[512 + ((d >>> 8) & 255)]! ^
-      t[256 + ((d >>> 16) & 255)]! ^
-      t[d >>> 24]!;
-  }
-  return ~crc >>> 0;
+/**
+ * V8 omits the bounds checks of a constant table. A bundler turns a module's constants into variables, so a closure holds
+ * the table. The function takes and returns the inverted checksum as a signed integer, which needs no allocation.
+ */
+function bindUpdateWords(t: Int32Array) {
+  return (view: DataView, inverted: number, start: number, end: number): number => {
+    let crc = inverted;
+    let offset = start;
+    for (; offset + 16 <= end; offset += 16) {
+      const a = crc ^ view.getInt32(offset, true);
+      const b = view.getInt32(offset + 4, true);
+      const c = view.getInt32(offset + 8, true);
+      const d = view.getInt32(offset + 12, true);
+      // Only `a` depends on the previous step, so its lookups come last.
+      crc =
+        t[768 + (d & 255)]! ^
+        t[512 + ((d >>> 8) & 255)]! ^
+        t[256 + ((d >>> 16) & 255)]! ^
+        t[d >>> 24]! ^
+        t[1792 + (c & 255)]! ^
+        t[1536 + ((c >>> 8) & 255)]! ^
+        t[1280 + ((c >>> 16) & 255)]! ^
+        t[1024 + (c >>> 24)]! ^
+        t[2816 + (b & 255)]! ^
+        t[2560 + ((b >>> 8) & 255)]! ^
+        t[2304 + ((b >>> 16) & 255)]! ^
+        t[2048 + (b >>> 24)]! ^
+        t[3840 + (a & 255)]! ^
+        t[3584 + ((a >>> 8) & 255)]! ^
+        t[3328 + ((a >>> 16) & 255)]! ^
+        t[3072 + (a >>> 24)]!;
+    }
+    for (; offset + 4 <= end; offset += 4) {
+      const a = crc ^ view.getInt32(offset, true);
+      crc =
+        t[768 + (a & 255)]! ^
+        t[512 + ((a >>> 8) & 255)]! ^
+        t[256 + ((a >>> 16) & 255)]! ^
+        t[a >>> 24]!;
+    }
+    for (; offset < end; offset++) crc = (crc >>> 8) ^ t[(crc ^ view.getUint8(offset)) & 255]!;
+    return crc;
+  };
 }
 
 function updateBytes(bytes: Uint8Array, seed: number, start: number, end: number): number {

@@ -3,11 +3,12 @@
  * hashed, allocating a buffer object for each key and value would cost more than the work itself.
  */
 export class EntrySlice {
-  readonly bytes: Buffer;
+  // Without `declare`, each field would first be set to undefined, and V8 could not store offsets as integers.
+  declare readonly bytes: Buffer;
   /** The offset of the key in `bytes`. */
-  readonly start: number;
-  readonly valueStart: number;
-  readonly end: number;
+  declare readonly start: number;
+  declare readonly valueStart: number;
+  declare readonly end: number;
 
   constructor(bytes: Buffer, start: number, valueStart: number, end: number) {
     this.bytes = bytes;

@@ -5,7 +5,6 @@
  */
 import { createHash } from "node:crypto";
 import { createSha256, type Sha256 } from "../env/sha256.ts";
-import { putUint32 } from "../lib/bytes.ts";
 import { type EntrySlice, forEachRun } from "../lib/entry-slice.ts";
 import { Mutex } from "../lib/mutex.ts";
 import type { RandomAccessSource } from "../env/random-access-source.ts";
@@ -155,11 +154,12 @@ export class ContentDigest {
     // Keys are never empty, so a zero length marks the start of a bucket.
     if (bucket !== this.#bucket) this.#framing.update(`\0\0\0\0${bucket}\0`);
     this.#bucket = bucket;
-    const lengths = Buffer.allocUnsafe(8 * entries.length);
-    entries.forEach((entry, index) => {
-      putUint32(lengths, 8 * index, entry.keyLength);
-      putUint32(lengths, 8 * index + 4, entry.valueLength);
-    });
+    const lengths = new DataView(new ArrayBuffer(8 * entries.length));
+    for (let index = 0; index < entries.length; index++) {
+      const { keyLength, valueLength } = entries[index]!;
+      lengths.setUint32(8 * index, keyLength);
+      lengths.setUint32(8 * index + 4, valueLength);
+    }
     this.#framing.update(lengths);
     forEachRun(entries, (bytes, start, end) => this.#data.update(bytes.subarray(start, end)));
   }

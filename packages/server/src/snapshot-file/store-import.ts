@@ -25,7 +25,7 @@ import { recordSourceMembers } from "../state/source-cluster.ts";
 import type { Backend } from "../storage/backend.ts";
 import { META_KEY } from "./buckets/meta-bucket.ts";
 
-/** The bytes buffered before each write to the engine, sized to fit in the CPU cache. */
+/** The bytes buffered before each write of all buckets to the engine. */
 const BATCH_BYTES = 1024 * 1024;
 
 /** Buckets that are copied without changes. */
@@ -46,6 +46,8 @@ const CLUSTER_KEYS = [clusterSettingsKey, backupOriginKey, restoredPointKey];
 /** The store that an import fills. The bytes passed to it are valid only during the call. */
 export interface ImportTarget extends HistoryTarget {
   put(bucket: Bucket, key: Uint8Array, value: Uint8Array): void;
+  /** May write some of the buffered entries, between two flushes. */
+  drain?(): Promise<void>;
   /** Writes the buffered entries. */
   flush(): Promise<void>;
   /** Resolves when everything that was flushed is durable. */
@@ -107,6 +109,7 @@ export class StoreImport implements BucketImport {
       this.#importBucket(bucket, entries);
     }
     if (this.#bufferedBytes >= BATCH_BYTES) await this.#flush();
+    else await this.#store.drain?.();
   }
 
   async finish(): Promise<ImportResult> {
@@ -151,6 +154,7 @@ export class StoreImport implements BucketImport {
   }
 
   #importBucket(name: string, entries: readonly EntrySlice[]): void {
+    const imported: EntrySlice[] = [];
     for (const entry of entries) {
       const { key, value } = entry;
       if (name === BUCKET_NAME.meta && Buffer.from(key).toString() === META_KEY.storageVersion) {
@@ -161,8 +165,9 @@ export class StoreImport implements BucketImport {
       if (bucket === buckets.meta) checkRevisionKey(value);
       this.#bufferedBytes += key.length + value.length;
       this.#store.put(bucket, key, value);
-      this.#digest?.add(name, [entry]);
+      imported.push(entry);
     }
+    this.#digest?.add(name, imported);
   }
 }
 

@@ -47,6 +47,33 @@ test("a large file restores every record, with the cluster id that release 0.5.0
   assert.equal(log.metadata.clusterId, 0xff646a850575131en);
 });
 
+test("small records with leases are restored, with the cluster id that release 0.6.0 computes", async () => {
+  const small = Array.from({ length: 8000 }, (_, i) => {
+    const fields = {
+      key: Buffer.from(`k${i}`),
+      createRevision: i + 2,
+      modRevision: i + 2,
+      version: 1,
+    };
+    const [value, lease] = [Buffer.alloc(i % 400, i), BigInt(i % 3) << 61n];
+    return {
+      key: encodeRevision(i + 2, 0),
+      value: KeyValue.encode(KeyValue.create({ ...fields, value, lease })),
+    };
+  });
+  const leases = ["20", "40"].map((high) => ({
+    key: Buffer.from(high.padEnd(16, "0"), "hex"),
+    value: Buffer.from(`08${"80".repeat(8)}${high}103c`, "hex"),
+  }));
+  const built = await buildImage([memoryBucket("key", small), memoryBucket("lease", leases)]);
+  const host = await RestoreHost.withSnapshot(built);
+  await host.restore({ skipHashCheck: true });
+  const { backend, log } = await host.load();
+  for (const { key, value } of small)
+    assert.equal(Buffer.compare(backend.get(buckets.keyValue, key)!, value), 0);
+  assert.equal(log.metadata.clusterId, 0xcc8037601c9c127cn);
+});
+
 const offsets = {
   "a page header": 8192,
   "a value": 12 * MIB,

@@ -9,6 +9,9 @@ import { type Bucket, buckets } from "./buckets.ts";
 import { sealValue } from "./checked-value.ts";
 import { type EngineBulkLoader, ConcatBatch, ListBatch } from "./engine.ts";
 
+/** Draining ends the last block early, so it waits for this many. */
+const DRAINED_BLOCKS_MIN = 32;
+
 /**
  * Bulk-loads the initial contents of a new store into an engine, in the backend's format. Keys must increase
  * within each bucket. The store has no checkpoint yet.
@@ -44,6 +47,13 @@ export class StoreBulkLoader {
   /** Appends an entry to the `keyMeta` bucket, starting a new page if necessary. */
   packMeta(key: Uint8Array, entry: Uint8Array): void {
     this.#pending.meta.pack(key, entry);
+  }
+
+  /** Passes the record blocks to the engine while they are in the CPU cache. The pages keep filling. */
+  async drain(): Promise<void> {
+    if (this.#records.size < DRAINED_BLOCKS_MIN) return;
+    await this.#engine.write(this.#records);
+    this.#records.clear();
   }
 
   /** Passes all buffered entries to the engine, including partial pages. Rejects if an earlier write failed. */

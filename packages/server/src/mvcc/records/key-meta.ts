@@ -144,8 +144,9 @@ export interface PutMeta {
 }
 
 let scratch: Buffer = Buffer.allocUnsafe(4096);
-/** A view of the last entry. The next entry usually has the same length and reuses the view. */
-let encoded: Buffer = scratch;
+const CACHED_VIEWS = 256;
+/** Views of `scratch` by length, because creating one takes as long as encoding an entry. */
+const views: (Buffer | undefined)[] = Array.from({ length: CACHED_VIEWS });
 
 /** Encodes a put entry for the key `key[keyStart, keyEnd)`. The result is valid until the next encode call. */
 export function encodePutMeta(
@@ -163,7 +164,7 @@ export function encodePutMeta(
   offset = writeVarint(scratch, offset, version);
   offset = writeVarint(scratch, offset, recordBytes * 2 + (lease === 0n ? 0 : 1));
   if (lease !== 0n) {
-    putBigUint64(scratch, offset, BigInt.asUintN(64, lease));
+    putBigUint64(scratch, offset, lease);
     offset += LEASE_BYTES;
   }
   return appendKey(offset, key, keyStart, keyEnd);
@@ -180,13 +181,13 @@ function appendKey(start: number, key: Uint8Array, keyStart: number, keyEnd: num
   assert(keyEnd > keyStart, "a key is empty");
   const keyOffset = writeVarint(scratch, start, keyEnd - keyStart);
   const offset = copyRange(key, keyStart, keyEnd, scratch, keyOffset);
-  if (encoded.length !== offset) encoded = scratch.subarray(0, offset);
-  return encoded;
+  if (offset >= CACHED_VIEWS) return scratch.subarray(0, offset);
+  return (views[offset] ??= scratch.subarray(0, offset));
 }
 
 function reserve(keyBytes: number): void {
   if (scratch.length < HEADER_BYTES_MAX + keyBytes) {
     scratch = Buffer.allocUnsafe(HEADER_BYTES_MAX + keyBytes);
-    encoded = scratch;
+    views.fill(undefined);
   }
 }

@@ -11,7 +11,7 @@ const record = fc.record({
   modRevision: fc.nat(Number.MAX_SAFE_INTEGER),
   version: fc.nat(),
   value: fc.uint8Array({ maxLength: 300 }),
-  lease: fc.constantFrom(0n, 0n, 7n, -1n),
+  lease: fc.oneof(fc.constantFrom(0n, 0n, 7n, -1n), fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n)),
 });
 
 /** Parses the record from the middle of a larger buffer. */
@@ -23,18 +23,14 @@ function readHeader(record: Uint8Array): (PutMeta & { key: Uint8Array }) | undef
   return { key: Uint8Array.from(bytes.subarray(keyStart, keyEnd)), createRevision, version, lease };
 }
 
-test("parsing either matches a full decode or is rejected", () => {
-  let parsedCount = 0;
+test("a record in etcd's encoding is parsed, with or without a lease", () => {
   fc.assert(
     fc.property(record, (fields) => {
       const header = readHeader(KeyValue.encode(KeyValue.create(fields)));
-      if (header === undefined) return;
-      parsedCount++;
       const { key, createRevision, version, lease } = fields;
       assert.deepEqual(header, { key, createRevision, version, lease });
     }),
   );
-  assert.ok(parsedCount > 10);
 });
 
 test("truncated records and fields out of etcd's order are rejected", () => {
@@ -47,6 +43,8 @@ test("truncated records and fields out of etcd's order are rejected", () => {
     if (header !== undefined) KeyValue.decode(encoded.subarray(0, length));
   }
   assert.equal(readHeader(Buffer.concat([encoded, encoded])), undefined);
-  assert.equal(readHeader(Buffer.concat([encoded, Buffer.from([0x30, 7])])), undefined);
+  for (const tail of ["30072a00", "3807", "3087", `30${"ff".repeat(9)}02`]) {
+    assert.equal(readHeader(Buffer.concat([encoded, Buffer.from(tail, "hex")])), undefined, tail);
+  }
   assert.equal(readHeader(Buffer.concat([encoded, Buffer.from([0x30])])), undefined);
 });

@@ -2,7 +2,7 @@
  * Decodes and validates a page. Throws `CorruptionError` for an element array longer than the page, a key or value
  * outside the page, an empty key, out-of-order keys or unknown flags. Keys and values are views into the page.
  */
-import { asBuffer, compareBytes } from "../../lib/bytes.ts";
+import { asBuffer } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { EntrySlice } from "../../lib/entry-slice.ts";
 import {
@@ -35,10 +35,10 @@ interface ElementExtent {
 
 /** An element of a leaf page. `bytes` is the page's buffer. */
 export class LeafElement extends EntrySlice {
-  readonly isBucket: boolean;
+  declare readonly isBucket: boolean;
   /** The file offset of the 16-byte element header. */
-  readonly offset: number;
-  readonly offsetOfValue: number;
+  declare readonly offset: number;
+  declare readonly offsetOfValue: number;
 
   constructor(page: Page, { pos, keyStart, valueStart, end }: ElementExtent, isBucket: boolean) {
     super(page.bytes, keyStart, valueStart, end);
@@ -49,7 +49,8 @@ export class LeafElement extends EntrySlice {
 }
 
 export interface BranchElement {
-  readonly key: Buffer;
+  /** The lowest key that the child may hold, without a value. */
+  readonly from: EntrySlice;
   readonly child: number;
   readonly offset: number;
 }
@@ -58,31 +59,49 @@ export function isLeaf(page: Page): boolean {
   return page.header.flags === PAGE_FLAG.leaf;
 }
 
-export function decodeLeaf(page: Page): LeafElement[] {
+/** Appends the page's elements to `elements`, and returns that array. */
+export function decodeLeaf(page: Page, elements: LeafElement[] = []): LeafElement[] {
   assertFlags(page, PAGE_FLAG.leaf);
   assertCount(page);
   const { bytes, header } = page;
-  const elements: LeafElement[] = [];
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   let last: LeafElement | undefined = undefined;
   for (let index = 0; index < header.count; index++) {
     const pos = PAGE_HEADER_BYTES + ELEMENT_BYTES * index;
-    const flags = readUint32(bytes, pos);
+    const flags = view.getUint32(pos, true);
     if (flags > BUCKET_ELEMENT_FLAG) {
       throw corruptPageError(page, pos, `leaf element ${index} has unknown flags ${flags}`);
     }
-    const keyStart = pos + readUint32(bytes, pos + 4);
-    const valueStart = keyStart + readUint32(bytes, pos + 8);
-    const end = valueStart + readUint32(bytes, pos + 12);
+    const keyStart = pos + view.getUint32(pos + 4, true);
+    const valueStart = keyStart + view.getUint32(pos + 8, true);
+    const end = valueStart + view.getUint32(pos + 12, true);
     const extent = { index, pos, keyStart, valueStart, end };
     assertInside(page, extent);
     const element = new LeafElement(page, extent, flags !== 0);
-    if (last !== undefined && last.compare(element) >= 0) {
+    if (last !== undefined && compareKeys(view, last, element) >= 0) {
       throw keyOrderError(page, pos, last.key, element.key);
     }
     elements.push(element);
     last = element;
   }
   return elements;
+}
+
+/** Skips the common prefix four bytes at a time, because adjacent revisions differ only in their last bytes. */
+function compareKeys(page: DataView, a: EntrySlice, b: EntrySlice): number {
+  const common = Math.min(a.keyLength, b.keyLength);
+  let offset = 0;
+  while (
+    offset + 4 <= common &&
+    page.getInt32(a.start + offset) === page.getInt32(b.start + offset)
+  ) {
+    offset += 4;
+  }
+  for (; offset < common; offset++) {
+    const difference = page.getUint8(a.start + offset) - page.getUint8(b.start + offset);
+    if (difference !== 0) return difference;
+  }
+  return a.keyLength - b.keyLength;
 }
 
 export function decodeBranch(page: Page): BranchElement[] {
@@ -93,16 +112,15 @@ export function decodeBranch(page: Page): BranchElement[] {
   const elements: BranchElement[] = [];
   for (let index = 0; index < header.count; index++) {
     const pos = PAGE_HEADER_BYTES + ELEMENT_BYTES * index;
-    const keyStart = pos + bytes.readUInt32LE(pos);
-    const end = keyStart + bytes.readUInt32LE(pos + 4);
+    const keyStart = pos + readUint32(bytes, pos);
+    const end = keyStart + readUint32(bytes, pos + 4);
     assertInside(page, { index, pos, keyStart, valueStart: end, end });
-    const key = bytes.subarray(keyStart, end);
-    const last = elements.at(-1)?.key;
-    // Keys are short, so comparing them in JavaScript is cheaper than a native call.
-    if (last !== undefined && compareBytes(last, key) >= 0) {
-      throw keyOrderError(page, pos, last, key);
+    const from = new EntrySlice(bytes, keyStart, end, end);
+    const last = elements.at(-1)?.from;
+    if (last !== undefined && last.compare(from) >= 0) {
+      throw keyOrderError(page, pos, last.key, from.key);
     }
-    elements.push({ key, child: readUint64(bytes, pos + 8), offset: page.offset + pos });
+    elements.push({ from, child: readUint64(bytes, pos + 8), offset: page.offset + pos });
   }
   return elements;
 }

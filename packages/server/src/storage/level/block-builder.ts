@@ -8,11 +8,12 @@
  * A LevelDB internal key is the user key followed by u8 1 (a value) · u56 sequence number.
  */
 import { maskedCrc32c } from "../lsm/masked-crc.ts";
+import { copyRange } from "../../lib/bytes.ts";
 import { VARINT_BYTES_MAX, writeVarint } from "../../lib/varint.ts";
 
 /** The sequence number of all entries, as if a single write had added them. */
 export const SEQUENCE = 1;
-const KEY_TRAILER: Uint8Array = Uint8Array.of(1, SEQUENCE, 0, 0, 0, 0, 0, 0);
+const KEY_TRAILER: Uint8Array = Buffer.from([1, SEQUENCE, 0, 0, 0, 0, 0, 0]);
 
 const RESTART_BYTES = 4;
 const TRAILER_BYTES = 5;
@@ -53,19 +54,25 @@ export class BlockBuilder {
     return this.#end + restartBytes + BlockBuilder.maxBytes(1, key.length + value.length);
   }
 
-  /** Copies an entry whose key must be greater than all others. */
-  add(key: Uint8Array, value: Uint8Array): void {
+  /** Copies an entry whose key must be greater than all others. Returns the offset of the key. */
+  add(key: Uint8Array, value: Uint8Array): number {
+    const valueStart = this.addKey(key, 0, key.length, value.length);
+    this.#buffer.set(value, valueStart);
+    return valueStart - KEY_TRAILER.length - key.length;
+  }
+
+  /** Adds an entry with the key `source[start, end)`. Returns the offset at which the caller must write its value. */
+  addKey(source: Uint8Array, start: number, end: number, valueBytes: number): number {
     const buffer = this.#buffer;
     this.#restarts.push(this.bytes);
     let offset = this.#end;
     buffer[offset++] = 0;
-    offset = writeVarint(buffer, offset, key.length + KEY_TRAILER.length);
-    offset = writeVarint(buffer, offset, value.length);
-    buffer.set(key, offset);
-    buffer.set(KEY_TRAILER, offset + key.length);
-    offset += key.length + KEY_TRAILER.length;
-    buffer.set(value, offset);
-    this.#end = offset + value.length;
+    offset = writeVarint(buffer, offset, end - start + KEY_TRAILER.length);
+    offset = writeVarint(buffer, offset, valueBytes);
+    offset = copyRange(source, start, end, buffer, offset);
+    offset = copyRange(KEY_TRAILER, 0, KEY_TRAILER.length, buffer, offset);
+    this.#end = offset + valueBytes;
+    return offset;
   }
 
   /** Finishes the block and returns the offset of its trailer. */

@@ -85,7 +85,7 @@ export class LevelBulkLoader implements EngineBulkLoader {
     if (this.#writes.length === WRITES_MAX) await this.#writes.shift();
     const number = ++this.#lastNumber;
     const parts = table.finish();
-    // The table's keys are views into Node's buffer pool, and each would retain a whole slab until the load ends.
+    // The table's keys are views into larger buffers, which must not be retained until the load ends.
     const [firstKey, lastKey] = [new Uint8Array(table.firstKey), new Uint8Array(table.lastKey)];
     const bytes = parts[0].length + parts[1].length;
     this.#written.push({ number, bytes, firstKey, lastKey });

@@ -6,8 +6,8 @@
  *     handle   varint offset · varint size without the trailer
  */
 import { assert } from "../../lib/assert.ts";
-import { compareBytes, copyBytes } from "../../lib/bytes.ts";
-import { encodeVarints, VARINT_BYTES_MAX } from "../../lib/varint.ts";
+import { compareAt, copyBytes } from "../../lib/bytes.ts";
+import { encodeVarints, VARINT_BYTES_MAX, varintLength, writeVarint } from "../../lib/varint.ts";
 import { BlockBuilder } from "./block-builder.ts";
 
 /** A block is finished once it reaches this size. */
@@ -17,8 +17,11 @@ const HANDLE_BYTES_MAX = 2 * VARINT_BYTES_MAX;
 export const MAGIC: Buffer = Buffer.from("57fb808b247547db", "hex");
 
 interface BlockHandle {
-  readonly lastKey: Uint8Array;
-  readonly handle: Uint8Array;
+  readonly start: number;
+  readonly size: number;
+  /** The position of the block's last key in the table. */
+  readonly keyStart: number;
+  readonly keyEnd: number;
 }
 
 export class TableBuilder {
@@ -26,7 +29,8 @@ export class TableBuilder {
   readonly #blocks: BlockHandle[] = [];
   #block: BlockBuilder;
   #firstKey: Uint8Array | undefined = undefined;
-  #lastKey: Uint8Array = new Uint8Array(0);
+  #lastKeyStart = 0;
+  #lastKeyEnd = 0;
 
   /** Builds the table in `content`, which must not be reused until the table has been written. */
   constructor(content: Buffer) {
@@ -45,16 +49,18 @@ export class TableBuilder {
   }
 
   get lastKey(): Uint8Array {
-    return this.#lastKey;
+    return this.#content.subarray(this.#lastKeyStart, this.#lastKeyEnd);
   }
 
   /** Copies an entry into the table. Returns false if it does not fit. */
   tryAdd(key: Uint8Array, value: Uint8Array): boolean {
     if (this.#block.maxEndAfter(key, value) > this.#content.length) return false;
-    assert(compareBytes(this.#lastKey, key) < 0, "the keys of a table must increase");
-    this.#block.add(key, value);
-    this.#lastKey = copyBytes(key);
-    this.#firstKey ??= this.#lastKey;
+    const lastKeyBytes = this.#lastKeyEnd - this.#lastKeyStart;
+    const order = compareAt(this.#content, this.#lastKeyStart, lastKeyBytes, key, 0);
+    assert(order < 0, "the keys of a table must increase");
+    this.#lastKeyStart = this.#block.add(key, value);
+    this.#lastKeyEnd = this.#lastKeyStart + key.length;
+    this.#firstKey ??= copyBytes(key);
     if (this.#block.bytes >= BLOCK_BYTES) {
       this.#block = new BlockBuilder(this.#content, this.#finishBlock());
     }
@@ -71,7 +77,12 @@ export class TableBuilder {
   #finishBlock(): number {
     const { start } = this.#block;
     const trailer = this.#block.finish();
-    this.#blocks.push({ lastKey: this.#lastKey, handle: encodeVarints(start, trailer - start) });
+    this.#blocks.push({
+      start,
+      size: trailer - start,
+      keyStart: this.#lastKeyStart,
+      keyEnd: this.#lastKeyEnd,
+    });
     return BlockBuilder.blockEnd(trailer);
   }
 
@@ -79,15 +90,17 @@ export class TableBuilder {
   #buildTail(offset: number): Buffer {
     const blocks = this.#blocks;
     const indexBytes = blocks.reduce(
-      (sum, { lastKey }) => sum + lastKey.length + HANDLE_BYTES_MAX,
+      (sum, { keyStart, keyEnd }) => sum + keyEnd - keyStart + HANDLE_BYTES_MAX,
       0,
     );
     const bytes = BlockBuilder.maxBytes(0, 0) + BlockBuilder.maxBytes(blocks.length, indexBytes);
     const tail = Buffer.alloc(bytes + FOOTER_BYTES);
     const filtersTrailer = new BlockBuilder(tail, 0).finish();
     const index = new BlockBuilder(tail, BlockBuilder.blockEnd(filtersTrailer));
-    for (const { lastKey, handle } of blocks) {
-      index.add(lastKey, handle);
+    for (const { start, size, keyStart, keyEnd } of blocks) {
+      const handleBytes = varintLength(start) + varintLength(size);
+      const handle = index.addKey(this.#content, keyStart, keyEnd, handleBytes);
+      writeVarint(tail, writeVarint(tail, handle, start), size);
     }
     const indexTrailer = index.finish();
     const footer = BlockBuilder.blockEnd(indexTrailer);
