@@ -2,8 +2,10 @@
 import { execFileSync } from "node:child_process";
 import { cpSync, rmSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
+import { freePorts } from "../test/harness/free-ports.ts";
 import { goTools } from "../test/harness/go-tools.ts";
 import type { Member } from "../test/harness/member.ts";
+import { waitFor } from "../test/harness/wait-for.ts";
 import type { Sample } from "./benchmark.ts";
 import { LoadProcess } from "./load-process.ts";
 import { listHistoryFiles, settle, waitForHistoryCopy } from "./measure.ts";
@@ -15,7 +17,16 @@ const FILL_CLIENTS = 8;
 const UPDATE_CLIENTS = 64;
 /** Timers start a checkpoint and space reclamation within this time after a write. */
 const DEFERRED_SECONDS = 3;
+const SCRUB_INTERVAL = "3s";
+const SCRUB_POLL_MS = 200;
+const SCRUB_TIMEOUT_MS = 600_000;
 const PROBE_FLAGS = ["--rate=200", "--total=2000"];
+
+/** The CPU seconds of all threads, and of the main thread. */
+interface Usage {
+  readonly all: number;
+  readonly main: number;
+}
 
 export class UpdatedStore {
   readonly #target: Target;
@@ -88,9 +99,40 @@ export class UpdatedStore {
     return { value: Number(await puts.readLine()) * 1000 };
   }
 
-  async restart(): Promise<void> {
+  /**
+   * Measures one pass of the background verification, at a short interval. It subtracts the CPU time that the member needs
+   * without verification, for as long and with as many requests for its metrics.
+   */
+  async scrub(): Promise<Sample> {
+    const url = `http://127.0.0.1:${(await freePorts(1))[0]}`;
+    let polls = 0;
+    const poll = async (): Promise<number> => {
+      polls++;
+      await pause(SCRUB_POLL_MS);
+      return readScrubPasses(url);
+    };
+    const finishPass = async (): Promise<void> => {
+      const passes = await poll();
+      const options = { timeoutMs: SCRUB_TIMEOUT_MS, intervalMs: 0 };
+      await waitFor(async () => (await poll()) > passes, "a pass of the verification", options);
+    };
     await this.#member.stop();
-    await this.#start({});
+    await this.#start({ "listen-metrics-urls": url, "scrub-interval": SCRUB_INTERVAL });
+    await finishPass();
+    polls = 0;
+    const busy = await this.#readUsage(finishPass);
+    await this.restart({ "listen-metrics-urls": url, "scrub-interval": "0" });
+    await readScrubPasses(url);
+    const idle = await this.#readUsage(async () => {
+      for (let left = polls; left > 0; left--) await poll();
+    });
+    return this.#toSample({ all: busy.all - idle.all, main: busy.main - idle.main });
+  }
+
+  async restart(flags: Readonly<Record<string, string>> = {}): Promise<void> {
+    await this.#member.stop();
+    await this.#start(flags);
+    await settle(this.#target.cluster);
   }
 
   removeCopy(): void {
@@ -102,6 +144,7 @@ export class UpdatedStore {
     this.#member.wipe();
     copyDurably(this.#copyDir, this.#member.dataDir);
     await this.#start(flags);
+    await settle(this.#target.cluster);
   }
 
   /** The flags apply to this start only. */
@@ -109,7 +152,6 @@ export class UpdatedStore {
     Object.assign(this.#member.flags, flags);
     await this.#member.start();
     for (const flag of Object.keys(flags)) delete this.#member.flags[flag];
-    await settle(this.#target.cluster);
   }
 
   async #compact(): Promise<void> {
@@ -123,15 +165,32 @@ export class UpdatedStore {
   }
 
   async #measure(idleSeconds: number, step: () => Promise<void>): Promise<Sample> {
-    const { pid } = this.#member;
-    const [before, mainBefore] = [cpuSeconds([pid]), mainThreadSeconds(pid)];
-    await step();
-    await settle(this.#target.cluster, idleSeconds);
-    const value = cpuSeconds([pid]) - before;
-    // The kernel rounds the time of a process to 10 ms, but not that of a thread.
-    const share = Math.min(1, (mainThreadSeconds(pid) - mainBefore) / value);
-    return { value, mainThreadPercent: this.#isKvorum ? 100 * share : undefined };
+    const usage = await this.#readUsage(async () => {
+      await step();
+      await settle(this.#target.cluster, idleSeconds);
+    });
+    return this.#toSample(usage);
   }
+
+  async #readUsage(step: () => Promise<void>): Promise<Usage> {
+    const { pid } = this.#member;
+    const [all, main] = [cpuSeconds([pid]), mainThreadSeconds(pid)];
+    await step();
+    return { all: cpuSeconds([pid]) - all, main: mainThreadSeconds(pid) - main };
+  }
+
+  #toSample({ all, main }: Usage): Sample {
+    if (!this.#isKvorum || all <= 0) return { value: all };
+    // The kernel rounds the time of a process to 10 ms, but not that of a thread.
+    return { value: all, mainThreadPercent: 100 * Math.min(1, main / all) };
+  }
+}
+
+async function readScrubPasses(url: string): Promise<number> {
+  const metrics = await (await fetch(`${url}/metrics`)).text();
+  const passes = /^kvorum_scrub_passes_total (\d+)/m.exec(metrics)?.[1];
+  if (passes === undefined) throw new Error("the member lacks kvorum_scrub_passes_total");
+  return Number(passes);
 }
 
 /** Syncs the copy, because the server's next sync would otherwise have to write it. */

@@ -73,6 +73,7 @@ async function measureSteps({
         catchUp: await store.catchUp(behind),
         compaction: await store.compact(),
         lists: await store.list(LISTS),
+        scrub: server[0] === "kvorum" ? await store.scrub() : undefined,
         withoutHistory: await store.compactCopyWithoutHistory(),
         slowestPut: await store.compactCopyUnderPuts(),
       };
@@ -99,6 +100,7 @@ async function measureSteps({
       onBothEngines(1),
       "ms",
     ),
+    toMetric("… background verification, CPU time per hour", (run) => run.scrub),
   ];
 }
 
