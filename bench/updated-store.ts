@@ -31,7 +31,8 @@ interface Usage {
 export class UpdatedStore {
   readonly #target: Target;
   readonly #member: Member;
-  readonly #sizeFlags: readonly string[];
+  readonly #keys: number;
+  readonly #valueFlags: readonly string[];
   readonly #copyDir: string;
   /** With `--against`, Kvorum also runs in etcd's place. */
   readonly #isKvorum: boolean;
@@ -39,19 +40,21 @@ export class UpdatedStore {
   constructor(target: Target, keys: number, valueBytes: number) {
     this.#target = target;
     this.#member = target.cluster.member(0);
-    this.#sizeFlags = [`--keys=${keys}`, `--value-bytes=${valueBytes}`, "--values=json"];
+    this.#keys = keys;
+    this.#valueFlags = [`--value-bytes=${valueBytes}`, "--values=json"];
     this.#copyDir = `${this.#member.dataDir}.copy`;
     this.#isKvorum = this.#member.command[0] === process.execPath;
   }
 
   async fill(): Promise<void> {
-    await this.#load(FILL_CLIENTS, "fill", "--txn-ops=100");
+    await this.#load(FILL_CLIENTS, "fill", `--keys=${this.#keys}`, "--txn-ops=100");
     await settle(this.#target.cluster);
   }
 
-  update(total: number): Promise<Sample> {
+  /** Updates random keys among the first `keys` that were filled. */
+  update(total: number, keys: number = this.#keys): Promise<Sample> {
     return this.#measure(DEFERRED_SECONDS, () =>
-      this.#load(UPDATE_CLIENTS, "update", `--total=${total}`),
+      this.#load(UPDATE_CLIENTS, "update", `--total=${total}`, `--keys=${keys}`),
     );
   }
 
@@ -60,7 +63,9 @@ export class UpdatedStore {
   }
 
   list(total: number): Promise<Sample> {
-    return this.#measure(1, () => this.#load(1, "list", `--total=${total}`));
+    return this.#measure(1, () =>
+      this.#load(1, "list", `--keys=${this.#keys}`, `--total=${total}`),
+    );
   }
 
   compact(): Promise<Sample> {
@@ -160,7 +165,7 @@ export class UpdatedStore {
   }
 
   async #load(clients: number, ...command: string[]): Promise<void> {
-    const args = () => [...command, ...this.#sizeFlags];
+    const args = () => [...command, ...this.#valueFlags];
     await runLoadOn(this.#target, { tool: "load", conns: 1, clients, args }, 0);
   }
 

@@ -106,24 +106,30 @@ async function measureSteps({
 
 async function measureScaling({
   runs,
-  keys = 20_000,
+  keys = 100_000,
   valueBytes = 500,
 }: RunConfig): Promise<Metric[]> {
   const updates = Math.min(keys, SCALING_UPDATES);
   const measure = async (store: UpdatedStore) => {
-    await store.update(updates);
+    await store.update(updates, keys);
     // Kvorum would otherwise serve these few events from memory.
     await store.restart();
     const [catchUp, first] = [await store.catchUp(updates), await store.compact()];
+    await store.update(updates, keys);
+    const repeated = await store.compact();
     await store.update(updates);
-    return { catchUp, first, repeated: await store.compact() };
+    return { catchUp, first, repeated, spread: await store.compact() };
   };
   const toMetric = await measureServers(runs, async (server) => ({
     small: await withStore(server, keys, valueBytes, measure),
     large: await withStore(server, SCALE * keys, valueBytes, measure),
   }));
   const size = `${formatCount(updates)} updates in ${formatCount(keys)} keys × ${valueBytes} B`;
-  const describe = (step: "catchUp" | "first" | "repeated", title: string, goals: Goal[]) => [
+  const describe = (
+    step: "catchUp" | "first" | "repeated" | "spread",
+    title: string,
+    goals: Goal[],
+  ) => [
     toMetric(`${title}, ${size}`, ({ small }) => small[step]),
     toMetric(`… in ${formatCount(SCALE * keys)} keys`, ({ large }) => large[step]),
     toMetric(
@@ -137,6 +143,7 @@ async function measureScaling({
     ...describe("catchUp", "watch catch-up", onBothEngines(2, "unit")),
     ...describe("first", "first compaction", []),
     ...describe("repeated", "repeated compaction", onBothEngines(2, "unit")),
+    ...describe("spread", "repeated compaction of updates spread over all keys", []),
   ];
 }
 
