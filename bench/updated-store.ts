@@ -121,22 +121,28 @@ export class UpdatedStore {
       const options = { timeoutMs: SCRUB_TIMEOUT_MS, intervalMs: 0 };
       await waitFor(async () => (await poll()) > passes, "a pass of the verification", options);
     };
-    await this.#member.stop();
-    await this.#start({ "listen-metrics-urls": url, "scrub-interval": SCRUB_INTERVAL });
+    const restart = async (interval: string): Promise<void> => {
+      await this.#member.stop();
+      await this.#start({ "listen-metrics-urls": url, "scrub-interval": interval });
+      polls = 0;
+    };
+    const pollUpTo = async (total: number): Promise<void> => {
+      for (let left = total - polls; left > 0; left--) await poll();
+    };
+    await restart(SCRUB_INTERVAL);
     await finishPass();
-    polls = 0;
+    const warmUpPolls = polls;
     const busy = await this.#readUsage(finishPass);
-    await this.restart({ "listen-metrics-urls": url, "scrub-interval": "0" });
-    await readScrubPasses(url);
-    const idle = await this.#readUsage(async () => {
-      for (let left = polls; left > 0; left--) await poll();
-    });
+    const allPolls = polls;
+    await restart("0");
+    await pollUpTo(warmUpPolls);
+    const idle = await this.#readUsage(() => pollUpTo(allPolls));
     return this.#toSample({ all: busy.all - idle.all, main: busy.main - idle.main });
   }
 
-  async restart(flags: Readonly<Record<string, string>> = {}): Promise<void> {
+  async restart(): Promise<void> {
     await this.#member.stop();
-    await this.#start(flags);
+    await this.#start({});
     await settle(this.#target.cluster);
   }
 
