@@ -6,6 +6,7 @@ import { runEventLoop } from "../../env/testing/manual-clock.ts";
 import { runToEnd, type Slicer } from "../../lib/steps.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { EngineError } from "../../storage/engine.ts";
+import { KeyIndex } from "../index/key-index.ts";
 import { prefixInterval } from "../key-interval.ts";
 import { StoreReplacedError } from "../replaceable-backend.ts";
 import { encodeRevision } from "../revision.ts";
@@ -226,4 +227,18 @@ test("responses keep their events while later batches reuse the memory of the re
   );
   const slabs = acquire.mock.calls.map(({ result }) => result);
   assert.ok(slabs.length > 10 && new Set(slabs).size <= 3);
+});
+
+test("a slow client does not repeat the search of all its remaining revisions", async (context) => {
+  const w = await TestWatch.open({ windowBytesMax: 0, budgetBytes: 2 ** 20 });
+  for (let i = 0; i < 300; i++) w.t.put("k", "v".repeat(6000));
+  const found = context.mock.method(KeyIndex.prototype, "versionAt");
+  const client = w.client(1);
+  client.watch("k", "", { startRevision: 2 });
+  while (w.watchable.counts.slowWatchers > 0) {
+    await w.settle();
+    client.drain(1);
+  }
+  assert.equal(client.events().length, 300);
+  assert.ok(client.responses.length >= 30 && found.mock.callCount() <= 3 * 300);
 });
