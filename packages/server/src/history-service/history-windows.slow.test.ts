@@ -117,3 +117,27 @@ test("values are copied on a file system without hard links", async (context) =>
   assert.ok(!(await hasLinks(fixture)));
   assert.ok((await checkStates(fixture, states)) <= 1);
 });
+
+test("a record that has become corrupt is not linked, so the rewrite keeps the others", async ({
+  mock,
+}) => {
+  const fixture = await Fixture.open({ usesBlobFiles: true });
+  const corrupt = await fixture.put("key0", noise);
+  await fixture.compact();
+  await fixture.put("key0", "intact");
+  const states = await churn(fixture, 120, 500 * KIB);
+  const { state } = fixture.replica.state.store;
+  const readRecords = state.readRecords.bind(state);
+  mock.method(state, "readRecords", async (...args: Parameters<typeof readRecords>) =>
+    (await readRecords(...args)).map((record, i) => (args[0][i] === corrupt ? undefined : record)),
+  );
+  await fixture.compact();
+  assert.ok(await hasLinks(fixture));
+  await fixture.replica.tick();
+  assert.ok((await checkStates(fixture, states)) <= 1);
+  const gaps = await fixture.replica.state.history!.readers().at(-1)!.gaps();
+  assert.deepEqual(
+    gaps.map(({ from }) => from),
+    [corrupt],
+  );
+});

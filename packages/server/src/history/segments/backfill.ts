@@ -49,7 +49,7 @@ export async function fetchSegment(
   overlapped: readonly Segment[],
   transfer: Transfer,
 ): Promise<Segment> {
-  const { files, slicer, signal } = transfer;
+  const { files, clock, slicer, signal } = transfer;
   const { previous, revision, timeMs, bytes } = offered;
   const fetched = { previous, revision, timeMs, bytes, path: files.downloadPath };
   try {
@@ -60,7 +60,7 @@ export async function fetchSegment(
     });
     return overlapped.length === 0
       ? await files.install(fetched)
-      : await mergeSegments(files, [fetched, ...overlapped], slicer);
+      : await mergeSegments(files, [fetched, ...overlapped], clock, slicer);
   } finally {
     await files.fs.remove(fetched.path);
   }

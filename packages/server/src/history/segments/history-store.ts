@@ -395,7 +395,7 @@ export class HistoryStore implements VersionRecorder {
   /** Runs concurrently with readers and compactions. Never rejects. */
   async #merge(small: readonly Segment[], slicer: TimeSlicer): Promise<void> {
     try {
-      const merged = await mergeSegments(this.#files, small, slicer);
+      const merged = await mergeSegments(this.#files, small, this.#options.clock, slicer);
       await this.#lock.write(() => this.#segments.replace(small, merged));
     } catch (error) {
       const isRemoved = small.some((segment) => !this.#segments.all.includes(segment));

@@ -1,8 +1,9 @@
-import type { File } from "../../env/file-system.ts";
+import type { Clock } from "../../env/env.ts";
 import type { TimeSlicer } from "../../mvcc/time-slicer.ts";
 import { RevisionMetaPage } from "../revision-meta/revision-meta-page.ts";
 import { type Gap, extendGap } from "./gaps.ts";
 import { hasKey, type KeyInterval } from "./key-ranges.ts";
+import { LinkedFiles } from "./linked-files.ts";
 import { mergeVersions } from "./merge-versions.ts";
 import type { SegmentFiles } from "./segment-files.ts";
 import {
@@ -59,12 +60,13 @@ export async function purgeSegment(
 export async function mergeSegments(
   files: SegmentFiles,
   segments: readonly Segment[],
+  clock: Clock,
   slicer: TimeSlicer,
 ): Promise<Segment> {
   const { previous } = segments[0]!;
   const { revision, timeMs } = segments.at(-1)!;
-  const openLinks = new Map<string, File>();
-  const readers = segments.map((segment) => new SegmentReader(files.fs, segment, openLinks));
+  const links = new LinkedFiles(files.fs, clock);
+  const readers = segments.map((segment) => new SegmentReader(files.fs, segment, links));
   try {
     const merged = await files.write({ previous, revision, timeMs }, Infinity, async (writer) => {
       await copyVersions(readers, writer, () => false, slicer);
@@ -73,7 +75,7 @@ export async function mergeSegments(
     });
     return merged!;
   } finally {
-    for (const file of openLinks.values()) await file.close();
+    await links.close();
   }
 }
 

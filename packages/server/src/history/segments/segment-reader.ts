@@ -2,8 +2,8 @@
  * Reads a segment. The file is open only while a part is read, because one request may need hundreds of
  * segments. All methods reject with `CorruptionError` or a file system error if the segment is unreadable.
  */
-import { readFully, withFile } from "../../env/file-io.ts";
-import type { File, FileSystem } from "../../env/file-system.ts";
+import { withFile } from "../../env/file-io.ts";
+import type { FileSystem } from "../../env/file-system.ts";
 import { copyBytes } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { searchLast } from "../../lib/partition-point.ts";
@@ -17,6 +17,7 @@ import {
 } from "../revision-meta/revision-meta-page.ts";
 import type { Gap } from "./gaps.ts";
 import { isSingleKey, type KeyInterval } from "./key-ranges.ts";
+import { type LinkedFiles, readExtent } from "./linked-files.ts";
 import {
   decodeDirectory,
   decodeFooter,
@@ -61,7 +62,7 @@ const READ_AHEAD_BYTES = 128 * 1024;
 export class SegmentReader {
   readonly segment: Segment;
   readonly #fs: FileSystem;
-  readonly #openLinks: Map<string, File> | undefined;
+  readonly #links: LinkedFiles | undefined;
   #directory: SegmentDirectory | undefined = undefined;
   /** The most recently read record block, revision metadata page and version page. */
   #block: { readonly pos: number; readonly bytes: Buffer } | undefined = undefined;
@@ -74,9 +75,9 @@ export class SegmentReader {
   };
   #isUnreadable = false;
 
-  /** With `openLinks`, linked blob files stay open in that map, and the caller closes them. */
-  constructor(fs: FileSystem, segment: Segment, openLinks?: Map<string, File>) {
-    this.#openLinks = openLinks;
+  /** With `links`, which the caller closes, a linked record is valid only until the next one is read. */
+  constructor(fs: FileSystem, segment: Segment, links?: LinkedFiles) {
+    this.#links = links;
     this.#fs = fs;
     this.segment = segment;
   }
@@ -108,7 +109,7 @@ export class SegmentReader {
   /** Reads the encoded `mvccpb.KeyValue` of a version. The caller owns the returned buffer. */
   async readRecord(version: HistoryVersion): Promise<Uint8Array> {
     const { recordStart, recordBytes } = version;
-    const { records } = await this.#open();
+    const { records } = this.#directory ?? (await this.#open());
     const pos = searchLast(records, ({ start }) => start <= recordStart);
     const block = records[pos];
     if (block === undefined) throw this.#corrupt(recordStart, "no such record");
@@ -230,20 +231,15 @@ export class SegmentReader {
     { main, sub }: HistoryVersion,
   ): Promise<Uint8Array> {
     const path = `${this.segment.links?.directory}/${name}`;
-    let file = this.#openLinks?.get(path);
     try {
-      file ??= await this.#fs.open(path);
-      this.#openLinks?.set(path, file);
-      const block = Buffer.allocUnsafe(length);
-      const read = block.subarray(0, await readFully(file, block, offset));
-      const record = findInBlock(read, encodeRevision(main, sub));
+      const block = await (this.#links?.read(path, offset, length) ??
+        withFile(this.#fs, path, {}, (file) => readExtent(file, offset, length)));
+      const record = findInBlock(block, encodeRevision(main, sub));
       if (record === undefined) throw new CorruptionError(path, offset, "checksum mismatch");
       return record;
     } catch (error) {
       this.#isUnreadable = true;
       throw error;
-    } finally {
-      if (this.#openLinks === undefined) await file?.close();
     }
   }
 
@@ -256,8 +252,11 @@ export class SegmentReader {
     }
     return withFile(this.#fs, this.segment.path, {}, async (file) => {
       const isNear = start > 0 && start < 2 * READ_AHEAD_BYTES;
-      const bytes = Buffer.allocUnsafe(isNear ? Math.max(length, READ_AHEAD_BYTES) : length);
-      const read = bytes.subarray(0, await readFully(file, bytes, offset));
+      const read = await readExtent(
+        file,
+        offset,
+        isNear ? Math.max(length, READ_AHEAD_BYTES) : length,
+      );
       if (length <= READ_AHEAD_BYTES) this.#readAhead = { offset, bytes: read };
       return read.subarray(0, length);
     });
