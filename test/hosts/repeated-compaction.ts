@@ -14,7 +14,7 @@ export async function compactRepeatedly({ cluster, random }: Round): Promise<Act
   const write = async ({ kv }: Client, first: number, step: number): Promise<number> => {
     const success = Array.from({ length: PUTS_PER_TXN }, (_none, i) => {
       const key = `${PREFIX}${(first + i * step) % KEYS}`;
-      return putOp({ key, value: key.padEnd(i % 10 === 0 ? 5000 : 300) });
+      return putOp(key, key.padEnd(i % 10 === 0 ? 5000 : 300));
     });
     return (await kv.txn({ success })).header!.revision;
   };

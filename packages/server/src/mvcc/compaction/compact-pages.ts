@@ -36,6 +36,8 @@ interface PageCompaction {
   readonly revision: number;
   /** If undefined, every entry is looked up in the index. */
   readonly dropped: DroppedRevisions | undefined;
+  /** False if the index has dropped nothing. Pages are then not rewritten just to merge them. */
+  readonly mergesPages: boolean;
   /** Requires the checksums of all pages. */
   readonly hash: IncrementalHash | undefined;
 }
@@ -46,13 +48,13 @@ export async function compactPages(
   compaction: PageCompaction,
   ctx: JobContext,
 ): Promise<void> {
-  const { revision, dropped, hash } = compaction;
+  const { revision, dropped, mergesPages, hash } = compaction;
   const slicer = new TimeSlicer(ctx.clock, ctx.scheduler);
   const merger = new PageMerger(state, compaction);
   const pages = await listPages(state, 0, revision, ctx);
   const mayShrink = (page: PageSummary): boolean => dropped?.affects(page) ?? true;
   const mayMerge = (page: PageSummary | undefined): boolean =>
-    page !== undefined && (isSmall(page) || mayShrink(page));
+    mergesPages && page !== undefined && (isSmall(page) || mayShrink(page));
   const isNeeded = (page: PageSummary, position: number): boolean =>
     mayShrink(page) ||
     hash?.needsEntries(page) === true ||
@@ -132,12 +134,12 @@ class PageMerger {
   }
 
   add(summary: PageSummary, page: Uint8Array): void {
-    const { hash } = this.#compaction;
+    const { mergesPages, hash } = this.#compaction;
     const needsEntries = hash?.needsEntries(summary) === true;
     const filtered = this.#filter(summary, page, needsEntries ? hash : undefined);
     if (!needsEntries) hash?.addPage(summary, filtered.kept);
     const bytes = filtered.kept?.bytes ?? 0;
-    const canSkip = bytes === summary.bytes && !isSmall(summary);
+    const canSkip = bytes === summary.bytes && !(mergesPages && isSmall(summary));
     const isFull = this.#bytes + bytes > PAGE_BYTES_MAX || this.#dropped > DROPPED_MAX;
     if (canSkip || isFull) this.flush();
     if (canSkip) return void this.result.push(summary);

@@ -93,6 +93,7 @@ export async function runCompaction(
       const compaction = {
         revision: job.revision,
         dropped: isRepaired ? undefined : dropped,
+        mergesPages: removed > 0,
         hash: hash instanceof IncrementalHash ? hash : undefined,
       };
       return compactPages(state, compaction, ctx);

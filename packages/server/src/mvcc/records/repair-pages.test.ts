@@ -70,8 +70,8 @@ test("a compaction gives the same result with corrupt and intact metadata", asyn
 test("startup rebuilds compacted metadata from the records, and fails if tombstones may be missing", async () => {
   const t = await openStore();
   await t.store.compact(9);
-  // Compaction merges pages. Write a page too large for that, so that the merged one is known to end below the compact revision.
-  t.put("e".repeat(5000), "e1");
+  // Compaction merges pages. Write a later page, so that the merged one is known to end below the compact revision.
+  t.put("e", "e1");
   t.put("f", "f1");
   await t.checkpoint();
   await t.store.compact(11);
