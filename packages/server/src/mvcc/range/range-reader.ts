@@ -30,7 +30,7 @@ const MAX_BATCH_BYTES = 2 * 1024 * 1024;
 /** The first batch is small if the record size is unknown. */
 const INITIAL_BATCH_RECORDS = 2;
 const BATCH_GROWTH = 16;
-const SAMPLED_RECORDS = 8;
+const SAMPLED_RECORDS = 32;
 /** Larger results are not cached, because a single scan would flush the cache. */
 const CACHED_RECORDS_MAX = 16;
 

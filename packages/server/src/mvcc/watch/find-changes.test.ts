@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { WatchCreateRequest, type WatchResponse } from "@kvorum/proto";
+import {
+  WatchCreateRequest,
+  WatchCreateRequest_FilterType,
+  type WatchResponse,
+} from "@kvorum/proto";
 import fc from "fast-check";
 import { runEventLoop } from "../../env/testing/manual-clock.ts";
 import { runToEnd, type Slicer } from "../../lib/steps.ts";
@@ -241,4 +245,33 @@ test("a slow client does not repeat the search of all its remaining revisions", 
   }
   assert.equal(client.events().length, 300);
   assert.ok(client.responses.length >= 30 && found.mock.callCount() <= 3 * 300);
+});
+
+test("a filtered watcher does not keep the others of its slow stream waiting", async () => {
+  const w = await TestWatch.open({ windowBytesMax: 0 });
+  w.t.put("b/1", "v");
+  for (let i = 0; i < 4000; i++) w.t.put(`a/${i % 50}`, "v");
+  const client = w.client(1);
+  client.watch("a/", "a0", { startRevision: 2, filters: [WatchCreateRequest_FilterType.NODELETE] });
+  client.watch("b/", "b0", { startRevision: 2 });
+  while (w.watchable.counts.slowWatchers > 0) {
+    await w.settle();
+    client.drain(1);
+  }
+  assert.deepEqual([client.responses[1]!.watchId, client.events().length], [1, 4001]);
+});
+
+test("a watcher does not wait for another stream that has queued the same range", async (context) => {
+  const w = await TestWatch.open({ windowBytesMax: 0 });
+  for (const key of ["a/1", "b/1", "c"]) w.t.put(key, "v");
+  const { state } = w.t.store;
+  const readRecords = state.readRecords.bind(state);
+  context.mock.method(state, "readRecords", (...args: Parameters<typeof readRecords>) =>
+    args[0].includes(2) ? new Promise(() => undefined) : readRecords(...args),
+  );
+  const [busy, other] = [w.client(), w.client()];
+  for (const prefix of ["a", "b"]) busy.watch(`${prefix}/`, `${prefix}0`, { startRevision: 2 });
+  other.watch("b/", "b0", { startRevision: 2 });
+  await w.settle();
+  assert.deepEqual([busy.formatEvents(0), other.formatEvents()], [[], ["PUT b/1=v@3"]]);
 });

@@ -268,3 +268,28 @@ function writeInt64(bytes: Uint8Array, start: number, value: number): number {
   bytes[offset++] = Number(rest);
   return offset;
 }
+
+/** A response that spans several revisions ends when it reaches either limit. */
+const RESPONSE_REVISIONS_MAX = 1000;
+const RESPONSE_BYTES_MAX = 1024 * 1024;
+
+/** Returns the end of the response that starts at `start`. A response has one or more whole revisions. */
+export function findResponseEnd(
+  changes: readonly Change[],
+  start: number,
+  withPrevious: boolean,
+): number {
+  let revisions = 0;
+  let bytes = 0;
+  let end = start;
+  while (end < changes.length) {
+    const isNewRevision = end === start || changes[end]!.main !== changes[end - 1]!.main;
+    if (isNewRevision) {
+      if (revisions === RESPONSE_REVISIONS_MAX || bytes >= RESPONSE_BYTES_MAX) break;
+      revisions++;
+    }
+    bytes += eventBytes(changes[end]!, withPrevious);
+    end++;
+  }
+  return end;
+}

@@ -5,7 +5,7 @@
  */
 import type { Clock, Log } from "../../env/env.ts";
 import { yieldToEventLoop } from "../../env/sleep.ts";
-import { getShare } from "../../lib/client-share.ts";
+import { getShare, type Requester } from "../../lib/client-share.ts";
 import { toError } from "../../lib/error-code.ts";
 import { FairLimiter } from "../../lib/fair-limiter.ts";
 import { FairQueue } from "../../lib/fair-queue.ts";
@@ -29,7 +29,7 @@ import {
   HISTORY_READS_MAX,
   type WatchLimits,
 } from "./watch-limits.ts";
-import { eventBytes, RESPONSE_OVERHEAD_BYTES } from "./watch-response.ts";
+import { findResponseEnd, RESPONSE_OVERHEAD_BYTES } from "./watch-response.ts";
 import type { WatchThrottle } from "./watch-throttle.ts";
 import type { Watcher, WatcherStream } from "./watcher.ts";
 
@@ -38,9 +38,6 @@ const WATCHERS_PER_ROUND = 256;
 const WATCHERS_PER_TURN = 32;
 const CHUNK_LOADS_MAX = 4;
 const SPAN_MARGIN = 2;
-/** A response that spans several revisions ends when it reaches either limit. */
-const RESPONSE_REVISIONS_MAX = 1000;
-const RESPONSE_BYTES_MAX = 1024 * 1024;
 /** Changes read from the window between clock checks. */
 const WINDOW_STEP = 64;
 /** Maximum changes collected from the window per event-loop iteration, across all cohorts. */
@@ -62,13 +59,20 @@ export interface WatchSyncOptions {
   readonly onSynced: (watcher: Watcher) => void;
 }
 
+/** A read of the history for watchers of one range. */
+interface SharedRead {
+  readonly readers: Watcher[];
+  /** Only the first call starts the read, so that it waits for the least busy of the streams. */
+  readonly run: () => Promise<void>;
+}
+
 export class WatchSync {
   readonly cache: ChunkCache;
   oversizedTotal = 0;
   readonly #options: WatchSyncOptions;
   readonly #unsynced = new FairQueue<Watcher>(0);
   /** Watchers that will share a read of the history that has not started yet, by user and range. */
-  readonly #waitingReaders = new Map<string, Watcher[]>();
+  readonly #waitingReaders = new Map<string, SharedRead>();
   readonly #historyReads = new FairLimiter(HISTORY_READS_MAX, Infinity);
   /** The ranges of a stream are read one at a time, because one batch can fill it, and the others would be discarded. */
   readonly #rangeReads = new WeakMap<WatcherStream, Mutex>();
@@ -128,18 +132,27 @@ export class WatchSync {
 
   #queueForHistory(watcher: Watcher): void {
     const { requester } = watcher.stream;
-    const share = getShare(requester);
-    const key = JSON.stringify([share.user, watcher.start, watcher.isPoint, watcher.end]);
+    const key = JSON.stringify([
+      getShare(requester).user,
+      watcher.start,
+      watcher.isPoint,
+      watcher.end,
+    ]);
     const waiting = this.#waitingReaders.get(key);
-    const readers = waiting !== undefined && waiting.length < WATCHERS_PER_ROUND ? waiting : [];
-    readers.push(watcher);
-    watcher.readers = readers;
-    if (readers === waiting) return;
-    this.#waitingReaders.set(key, readers);
+    const hasRoom = waiting !== undefined && waiting.readers.length < WATCHERS_PER_ROUND;
+    const shared = hasRoom ? waiting : this.#createRead(key, requester);
+    this.#waitingReaders.set(key, shared);
+    shared.readers.push(watcher);
+    watcher.readers = shared.readers;
+    void (watcher.isPoint ? shared.run() : this.#getRangeReads(watcher.stream).run(shared.run));
+  }
+
+  #createRead(key: string, requester: Requester): SharedRead {
+    const readers: Watcher[] = [];
     const read = async (): Promise<void> => {
       // The rest of the round may add watchers.
       await Promise.resolve();
-      if (this.#waitingReaders.get(key) === readers) this.#waitingReaders.delete(key);
+      if (this.#waitingReaders.get(key)?.readers === readers) this.#waitingReaders.delete(key);
       try {
         await this.#catchUpFromHistory(readers, this.#options.scheduler.slicerFor(requester));
       } catch (error) {
@@ -151,9 +164,12 @@ export class WatchSync {
       for (const reader of readers) if (isReading(reader, readers)) this.add(reader);
     };
     this.#pendingReads++;
-    const run = (): Promise<void> => this.#historyReads.run(share, read);
-    const reading = watcher.isPoint ? run() : this.#getRangeReads(watcher.stream).run(run);
-    reading.catch((error: unknown) => this.#fail(error));
+    let reading: Promise<void> | undefined;
+    const start = (): Promise<void> =>
+      this.#historyReads
+        .run(getShare(requester), read)
+        .catch((error: unknown) => this.#fail(error));
+    return { readers, run: () => (reading ??= start()) };
   }
 
   #getRangeReads(stream: WatcherStream): Mutex {
@@ -374,11 +390,11 @@ export class WatchSync {
     }
   }
 
-  /** Returns false, and blocks the watcher, if its stream is full. */
+  /** Returns false, and requeues the watcher, if its stream is full. */
   #advanceToLarge(watcher: Watcher, revision: number): boolean {
     watcher.advanceTo(revision);
-    if (watcher.stream.isPaused) this.#block(watcher);
-    return watcher.isUnsynced;
+    if (watcher.stream.isPaused) this.add(watcher);
+    return !watcher.stream.isPaused;
   }
 
   #deliverLarge(watcher: Watcher, large: LargeRevision, revision: number): void {
@@ -456,7 +472,9 @@ export class WatchSync {
     if (!watcher.isUnsynced || watcher.nextRevision < sentBelow) return;
     if (watcher.stream.isPaused) {
       watcher.advanceTo(changes[0]!.main);
-      this.#block(watcher);
+      // A reader of the history must follow the watchers of its stream that have waited for its read.
+      if (watcher.readers === undefined) this.#block(watcher);
+      else this.add(watcher);
       return;
     }
     watcher.advanceTo(changes.at(-1)!.main + 1);
@@ -479,21 +497,4 @@ export class WatchSync {
 /** False once the watcher has changed state, after which another read may be serving it. */
 function isReading(watcher: Watcher, readers: readonly Watcher[]): boolean {
   return watcher.readers === readers && watcher.isUnsynced;
-}
-
-/** Returns the end of the response that starts at `start`. A response has one or more whole revisions. */
-function findResponseEnd(changes: readonly Change[], start: number, withPrevious: boolean): number {
-  let revisions = 0;
-  let bytes = 0;
-  let end = start;
-  while (end < changes.length) {
-    const isNewRevision = end === start || changes[end]!.main !== changes[end - 1]!.main;
-    if (isNewRevision) {
-      if (revisions === RESPONSE_REVISIONS_MAX || bytes >= RESPONSE_BYTES_MAX) break;
-      revisions++;
-    }
-    bytes += eventBytes(changes[end]!, withPrevious);
-    end++;
-  }
-  return end;
 }
