@@ -1,6 +1,6 @@
 import { KeyValue } from "@kvorum/proto";
 import type { Deflate } from "../../env/env.ts";
-import { writeFully } from "../../env/file-io.ts";
+import { writevFully } from "../../env/file-io.ts";
 import type { File, FileSystem } from "../../env/file-system.ts";
 import { keyToBytes } from "../../lib/bytes.ts";
 import { crc32c } from "../../lib/crc32c.ts";
@@ -28,12 +28,15 @@ import {
 const PAGE_BYTES = 16 * 1024;
 /** A reader decompresses a whole block for one record. */
 const BLOCK_BYTES = 64 * 1024;
-/** Parts are buffered and written in batches of this size. */
-const WRITE_BYTES = 256 * 1024;
+/** Parts are queued, and then compressed and written in batches of this size. */
+const WRITE_BYTES = 1024 * 1024;
 /** The file is synced each time this many bytes have been written, because one large fsync would stall WAL writes. */
 const SYNC_BYTES = 1024 * 1024;
 /** More concurrent compressions would take the threads that the WAL needs. */
 const COMPRESSIONS_MAX = 2;
+
+/** All writers share this memory, because buffers that outlive a write cause full garbage collections. */
+const slabs = new SlabPool(4 * BLOCK_BYTES, 24);
 
 /** Thrown if the file would exceed its size limit. */
 export class SegmentTooLargeError extends Error {
@@ -69,10 +72,11 @@ export class SegmentWriter {
   /** Total bytes of the records added so far. */
   #recordBytes = 0;
   readonly #queued: QueuedPart[] = [];
-  readonly #queuedMemory = new SlabArena(new SlabPool(WRITE_BYTES, Infinity));
+  readonly #queuedMemory = new SlabArena(slabs);
   #queuedBytes = 0;
-  /** Compressed parts that have not been written yet. */
-  readonly #buffered = new PartBuffer();
+  /** Compressed parts that have not been written yet. Stored ones are views of `#queuedMemory`. */
+  #buffered: Uint8Array[] = [];
+  #bufferedBytes = 0;
   #written = 0;
   #synced = 0;
 
@@ -139,8 +143,9 @@ export class SegmentWriter {
 
   /** Writes the buffered parts if there are enough. Rejects with `SegmentTooLargeError` above the size limit. */
   async maybeFlush(): Promise<void> {
-    if (this.needsFlush) await this.#compressQueued();
-    if (this.#buffered.bytes >= WRITE_BYTES) await this.#flush();
+    if (!this.needsFlush) return;
+    await this.#compressQueued();
+    await this.#flush();
   }
 
   /** Completes and syncs the file and resolves to its size. The caller must sync the directory entry. */
@@ -166,7 +171,7 @@ export class SegmentWriter {
   }
 
   async #writeDirectory(directory: SegmentDirectory): Promise<PartHandle> {
-    const offset = this.#written + this.#buffered.bytes;
+    const offset = this.#written + this.#bufferedBytes;
     let length = 0;
     let crc = 0;
     for (const part of directoryParts(directory)) {
@@ -234,25 +239,28 @@ export class SegmentWriter {
         Object.assign(place, this.#append(compressed[i]!));
       }
     }
-    this.#queuedMemory.release();
     this.#queuedBytes = 0;
   }
 
   #append(chunks: readonly Uint8Array[]): PartHandle {
-    const start = this.#buffered.bytes;
+    const start = this.#bufferedBytes;
     let crc = 0;
     for (const chunk of chunks) {
-      this.#buffered.add(chunk);
+      this.#buffered.push(chunk);
+      this.#bufferedBytes += chunk.length;
       crc = crc32c(chunk, crc);
     }
-    return [this.#written + start, this.#buffered.bytes - start, crc];
+    return [this.#written + start, this.#bufferedBytes - start, crc];
   }
 
+  /** No part may be queued. */
   async #flush(): Promise<void> {
-    if (this.#written + this.#buffered.bytes > this.#bytesMax) throw new SegmentTooLargeError();
-    const bytes = this.#buffered.take();
-    await writeFully(this.#file, bytes, this.#written);
-    this.#written += bytes.length;
+    if (this.#written + this.#bufferedBytes > this.#bytesMax) throw new SegmentTooLargeError();
+    await writevFully(this.#file, this.#buffered, this.#written);
+    this.#written += this.#bufferedBytes;
+    this.#buffered = [];
+    this.#bufferedBytes = 0;
+    this.#queuedMemory.release();
     if (this.#written - this.#synced < SYNC_BYTES) return;
     await this.#file.datasync();
     this.#synced = this.#written;
