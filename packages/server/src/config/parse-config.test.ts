@@ -316,6 +316,7 @@ const rotationErrors: [string[], string][] = [
   [rotationFlags('{"MaxAge": 1.5}'), `${MISMATCH} number 1.5 ${FIELD}.maxage of type int`],
   [rotationFlags('{"compress": 1}'), `${MISMATCH} number ${FIELD}.compress of type bool`],
   [rotationFlags("[1]"), `${MISMATCH} array into Go value of type embed.logRotationConfig`],
+  [["--scrub-interval=-5s"], "--scrub-interval must be >=0 (set to -5s)"],
   [rotationFlags('{"maxsize": -1}'), "invalid log rotation config: maxsize is negative"],
   [
     rotationFlags('{"maxsize": true'),

@@ -178,7 +178,7 @@ function checkRanges(flags: FlagValues): void {
       `--compact-hash-check-time must be >0 (set to ${formatDurationMs(intervalMs)})`,
     );
   }
-  for (const name of ["history-retention", "join-timeout"] as const) {
+  for (const name of ["history-retention", "join-timeout", "scrub-interval"] as const) {
     const value = flags[name];
     if (value >= 0) continue;
     throw new ValueError(`--${name} must be >=0 (set to ${formatDurationMs(value)})`);
