@@ -44,6 +44,7 @@ const SLICE_BYTES = 384 * 1024;
 const MANIFEST_BYTES_MAX = 2 * 1024 * 1024;
 /** RocksDB's blob files can only be rewritten all at once, which pays off above this fraction of garbage. */
 const BLOB_GARBAGE_FRACTION = 1 / 6;
+const CHECK_ATTEMPTS_MAX = 8;
 const ANY_KEY = Buffer.of(0);
 
 /** Opens databases whose files have been verified, or that another thread has open. `onClosed` is called once. */
@@ -313,12 +314,19 @@ export class RocksEngine implements Engine {
   async #explain(thrown: unknown): Promise<EngineError> {
     const error = toEngineError(thrown, this.#directory);
     if (error.code !== "engine/corrupt") return error;
+    const { fs } = this.#parts.host;
+    const list = (): Promise<string> => fs.readdir(this.#directory).then(String, () => "");
     let detail = "";
-    try {
-      const files = await checkRocksFiles(this.#parts.host.fs, this.#directory);
-      rejectIfPatched(this.#directory, files);
-    } catch (found) {
-      if (found instanceof CorruptionError) detail = ` (${found.message})`;
+    for (let attempt = 0; attempt < CHECK_ATTEMPTS_MAX; attempt++) {
+      const names = await list();
+      try {
+        rejectIfPatched(this.#directory, await checkRocksFiles(fs, this.#directory));
+      } catch (found) {
+        // A background compaction removes tables, which the check would blame.
+        if (names !== (await list())) continue;
+        if (found instanceof CorruptionError) detail = ` (${found.message})`;
+      }
+      break;
     }
     return this.#corruption.note(withRestartRemedy(error, detail));
   }
