@@ -14,8 +14,9 @@ import { KeyIndex } from "../index/key-index.ts";
 import { prefixInterval } from "../key-interval.ts";
 import { StoreReplacedError } from "../replaceable-backend.ts";
 import { encodeRevision } from "../revision.ts";
+import { Scheduler } from "../scheduler.ts";
 import { TestStore } from "../testing/test-store.ts";
-import { formatEvent, TestWatch } from "../testing/test-watch.ts";
+import { formatEvent, type TestClient, TestWatch } from "../testing/test-watch.ts";
 import { listRun } from "./change-runs.ts";
 import { type HistoryOptions, readHistory } from "./history.ts";
 
@@ -190,6 +191,14 @@ test("the index of a replaced store is no substitute for its pages", async (cont
   await assert.rejects(catchUp(t, "k", 2, { source: "keyMeta" }), StoreReplacedError);
 });
 
+/** Accepts the next response only when all watchers wait for the stream. */
+async function readSlowly(w: TestWatch, client: TestClient): Promise<void> {
+  while (w.watchable.counts.slowWatchers > 0) {
+    await w.settle();
+    if (client.stream.blocked.size === w.watchable.counts.slowWatchers) client.drain(1);
+  }
+}
+
 for (const changeSource of ["index", "keyMeta"] as const) {
   test(`the watchers of a slow stream take turns and read each record once, from ${changeSource}`, async (context) => {
     const w = await TestWatch.open({ windowBytesMax: 0, changeSource });
@@ -197,10 +206,7 @@ for (const changeSource of ["index", "keyMeta"] as const) {
     const read = context.mock.method(w.t.store.state, "readRecords");
     const client = w.client(1);
     for (let i = 0; i < 3; i++) client.watch(`${i}/`, `${i}0`, { startRevision: 2 + i });
-    while (w.watchable.counts.slowWatchers > 0) {
-      await w.settle();
-      client.drain(1);
-    }
+    await readSlowly(w, client);
     assert.equal(client.events().length, 4500);
     assert.deepEqual(
       client.responses.slice(0, 3).map(({ watchId }) => watchId),
@@ -239,27 +245,28 @@ test("a slow client does not repeat the search of all its remaining revisions", 
   const found = context.mock.method(KeyIndex.prototype, "versionAt");
   const client = w.client(1);
   client.watch("k", "", { startRevision: 2 });
-  while (w.watchable.counts.slowWatchers > 0) {
-    await w.settle();
-    client.drain(1);
-  }
+  await readSlowly(w, client);
   assert.equal(client.events().length, 300);
   assert.ok(client.responses.length >= 30 && found.mock.callCount() <= 3 * 300);
 });
 
-test("a filtered watcher does not keep the others of its slow stream waiting", async () => {
-  const w = await TestWatch.open({ windowBytesMax: 0 });
-  w.t.put("b/1", "v");
-  for (let i = 0; i < 4000; i++) w.t.put(`a/${i % 50}`, "v");
-  const client = w.client(1);
-  client.watch("a/", "a0", { startRevision: 2, filters: [WatchCreateRequest_FilterType.NODELETE] });
-  client.watch("b/", "b0", { startRevision: 2 });
-  while (w.watchable.counts.slowWatchers > 0) {
-    await w.settle();
-    client.drain(1);
+for (const filters of [[], [WatchCreateRequest_FilterType.NODELETE]]) {
+  for (const turns of [0, 2]) {
+    test(`a watcher with ${filters.length} filters lets the others of its slow stream go next, if a pause takes ${turns} turns`, async (context) => {
+      context.mock.method(Scheduler.prototype, "slicerFor", () =>
+        Object.assign(new CountingSlicer(), { pause: () => runEventLoop(turns) }),
+      );
+      const w = await TestWatch.open({ windowBytesMax: 0 });
+      w.t.put("b/1", "v");
+      for (let i = 0; i < 4000; i++) w.t.put(`a/${i % 50}`, "v");
+      const client = w.client(1);
+      client.watch("a/", "a0", { startRevision: 2, filters });
+      client.watch("b/", "b0", { startRevision: 2 });
+      await readSlowly(w, client);
+      assert.deepEqual([client.responses[1]!.watchId, client.events().length], [1, 4001]);
+    });
   }
-  assert.deepEqual([client.responses[1]!.watchId, client.events().length], [1, 4001]);
-});
+}
 
 test("a watcher does not wait for another stream that has queued the same range", async (context) => {
   const w = await TestWatch.open({ windowBytesMax: 0 });

@@ -5,33 +5,27 @@
  */
 import type { Clock, Log } from "../../env/env.ts";
 import { yieldToEventLoop } from "../../env/sleep.ts";
-import { getShare, type Requester } from "../../lib/client-share.ts";
+import { getShare } from "../../lib/client-share.ts";
 import { toError } from "../../lib/error-code.ts";
 import { FairLimiter } from "../../lib/fair-limiter.ts";
 import { FairQueue } from "../../lib/fair-queue.ts";
-import { Mutex } from "../../lib/mutex.ts";
 import type { Change } from "../change.ts";
-import { StoreReplacedError } from "../replaceable-backend.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { Store } from "../store.ts";
 import type { Slicer } from "../../lib/steps.ts";
 import { TimeSlicer } from "../time-slicer.ts";
 import type { ChangeWindow } from "./change-window.ts";
 import { type HistoryBatch, type HistoryOptions, readHistory } from "./history.ts";
+import { HistoryReads, isReading } from "./history-reads.ts";
 import { ChunkCache } from "./chunk-cache.ts";
 import { type Cohort, Cohorts } from "./cohorts.ts";
 import type { ChangeSource } from "./find-changes.ts";
 import { LargeRevision } from "./large-revision.ts";
 import { PreviousVersions } from "./previous-versions.ts";
-import {
-  getFanOutShare,
-  getScanShare,
-  HISTORY_READS_MAX,
-  type WatchLimits,
-} from "./watch-limits.ts";
+import { getFanOutShare, getScanShare, type WatchLimits } from "./watch-limits.ts";
 import { findResponseEnd, RESPONSE_OVERHEAD_BYTES } from "./watch-response.ts";
 import type { WatchThrottle } from "./watch-throttle.ts";
-import type { Watcher, WatcherStream } from "./watcher.ts";
+import type { Watcher } from "./watcher.ts";
 
 const WATCHERS_PER_ROUND = 256;
 /** The responses to one connection in a round share a write, which costs more than all the rest of a small response. */
@@ -59,25 +53,18 @@ export interface WatchSyncOptions {
   readonly onSynced: (watcher: Watcher) => void;
 }
 
-/** A read of the history for watchers of one range. */
-interface SharedRead {
-  readonly readers: Watcher[];
-  /** Only the first call starts the read, so that it waits for the least busy of the streams. */
-  readonly run: () => Promise<void>;
-}
-
 export class WatchSync {
   readonly cache: ChunkCache;
   oversizedTotal = 0;
   readonly #options: WatchSyncOptions;
   readonly #unsynced = new FairQueue<Watcher>(0);
-  /** Watchers that will share a read of the history that has not started yet, by user and range. */
-  readonly #waitingReaders = new Map<string, SharedRead>();
-  readonly #historyReads = new FairLimiter(HISTORY_READS_MAX, Infinity);
-  /** The ranges of a stream are read one at a time, because one batch can fill it, and the others would be discarded. */
-  readonly #rangeReads = new WeakMap<WatcherStream, Mutex>();
+  readonly #historyReads = new HistoryReads({
+    read: (readers, requester) =>
+      this.#catchUpFromHistory(readers, this.#options.scheduler.slicerFor(requester)),
+    requeue: (watcher) => this.add(watcher),
+    onError: (error) => this.#fail(error),
+  });
   readonly #chunkLoads = new FairLimiter(CHUNK_LOADS_MAX, Infinity);
-  #pendingReads = 0;
   #isRunning = false;
 
   constructor(options: WatchSyncOptions) {
@@ -122,60 +109,12 @@ export class WatchSync {
       watcher.isQueued = false;
       if (!this.#prepareCatchUp(watcher)) continue;
       if (watcher.nextRevision >= this.#options.window.firstRevision) inWindow.push(watcher);
-      else this.#queueForHistory(watcher);
+      else this.#historyReads.add(watcher);
     }
     if (inWindow.length > 0) this.#catchUpFromWindow(inWindow);
     for (const watcher of inWindow) {
       if (watcher.isUnsynced && watcher.readers === undefined) this.add(watcher);
     }
-  }
-
-  #queueForHistory(watcher: Watcher): void {
-    const { requester } = watcher.stream;
-    const key = JSON.stringify([
-      getShare(requester).user,
-      watcher.start,
-      watcher.isPoint,
-      watcher.end,
-    ]);
-    const waiting = this.#waitingReaders.get(key);
-    const hasRoom = waiting !== undefined && waiting.readers.length < WATCHERS_PER_ROUND;
-    const shared = hasRoom ? waiting : this.#createRead(key, requester);
-    this.#waitingReaders.set(key, shared);
-    shared.readers.push(watcher);
-    watcher.readers = shared.readers;
-    void (watcher.isPoint ? shared.run() : this.#getRangeReads(watcher.stream).run(shared.run));
-  }
-
-  #createRead(key: string, requester: Requester): SharedRead {
-    const readers: Watcher[] = [];
-    const read = async (): Promise<void> => {
-      // The rest of the round may add watchers.
-      await Promise.resolve();
-      if (this.#waitingReaders.get(key)?.readers === readers) this.#waitingReaders.delete(key);
-      try {
-        await this.#catchUpFromHistory(readers, this.#options.scheduler.slicerFor(requester));
-      } catch (error) {
-        // The watchers have kept their positions, from which the next round reads the new store.
-        if (!(error instanceof StoreReplacedError)) throw error;
-      } finally {
-        this.#pendingReads--;
-      }
-      for (const reader of readers) if (isReading(reader, readers)) this.add(reader);
-    };
-    this.#pendingReads++;
-    let reading: Promise<void> | undefined;
-    const start = (): Promise<void> =>
-      this.#historyReads
-        .run(getShare(requester), read)
-        .catch((error: unknown) => this.#fail(error));
-    return { readers, run: () => (reading ??= start()) };
-  }
-
-  #getRangeReads(stream: WatcherStream): Mutex {
-    const reads = this.#rangeReads.get(stream) ?? new Mutex();
-    this.#rangeReads.set(stream, reads);
-    return reads;
   }
 
   /** Returns true if there is history to send. Otherwise blocks the watcher, cancels it or marks it as synced. */
@@ -212,7 +151,7 @@ export class WatchSync {
       const changes = this.#selectSendable(cohort, { previous, bytesMax, slicer });
       const next = cohort.changes[changes.length];
       if (next !== undefined && changes.length === 0) {
-        for (const watcher of cohort.watchers) this.#queueForHistory(watcher);
+        for (const watcher of cohort.watchers) this.#historyReads.add(watcher);
       } else {
         this.#deliver(cohort.watchers, changes, next ? next.main - 1 : throughRevision, slicer);
       }
@@ -292,7 +231,7 @@ export class WatchSync {
     const options = {
       slicer,
       previousAbove: withPrevious ? this.#getCompactRevision(remaining) : Infinity,
-      scanBytes: getScanShare(limits, this.#pendingReads),
+      scanBytes: getScanShare(limits, this.#historyReads.pending),
       batchBytes: Math.min(limits.batchBytes, getFanOutShare(limits, remaining.length)),
       // A search beyond the revisions that fill the streams would be repeated when they resume.
       span: Math.max(...remaining.map(({ lastSpan }) => lastSpan || Infinity)) * SPAN_MARGIN,
@@ -324,7 +263,7 @@ export class WatchSync {
 
   /**
    * Requeues the watchers whose next change is at `revision` and whose streams are full, before its records are read in
-   * vain. They then follow the other watchers of their streams. Returns true if any watcher is left.
+   * vain. Returns true if any watcher is left.
    */
   #requeueFull(
     watchers: readonly Watcher[],
@@ -335,7 +274,7 @@ export class WatchSync {
       const isDue = watcher.filters === undefined && watcher.nextRevision <= revision;
       if (!isDue || !watcher.stream.isPaused || !isReading(watcher, readers)) continue;
       watcher.advanceTo(revision);
-      this.add(watcher);
+      this.#historyReads.leave(watcher);
     }
     return watchers.some((watcher) => isReading(watcher, readers));
   }
@@ -393,7 +332,7 @@ export class WatchSync {
   /** Returns false, and requeues the watcher, if its stream is full. */
   #advanceToLarge(watcher: Watcher, revision: number): boolean {
     watcher.advanceTo(revision);
-    if (watcher.stream.isPaused) this.add(watcher);
+    if (watcher.stream.isPaused) this.#historyReads.leave(watcher);
     return !watcher.stream.isPaused;
   }
 
@@ -472,9 +411,8 @@ export class WatchSync {
     if (!watcher.isUnsynced || watcher.nextRevision < sentBelow) return;
     if (watcher.stream.isPaused) {
       watcher.advanceTo(changes[0]!.main);
-      // A reader of the history must follow the watchers of its stream that have waited for its read.
       if (watcher.readers === undefined) this.#block(watcher);
-      else this.add(watcher);
+      else this.#historyReads.leave(watcher);
       return;
     }
     watcher.advanceTo(changes.at(-1)!.main + 1);
@@ -492,9 +430,4 @@ export class WatchSync {
     watcher.setState("blocked");
     watcher.stream.blocked.push(watcher);
   }
-}
-
-/** False once the watcher has changed state, after which another read may be serving it. */
-function isReading(watcher: Watcher, readers: readonly Watcher[]): boolean {
-  return watcher.readers === readers && watcher.isUnsynced;
 }
