@@ -15,6 +15,7 @@ import {
   type History,
 } from "./history.ts";
 import type { TimeSpec } from "@kvorum/proto/time";
+import { FASTEST_POLL_MS } from "../io/pause.ts";
 import { hasPrematureProgress, cancelWhenIdle } from "./premature-progress.ts";
 
 const NO_TIMESTAMPS_MESSAGE =
@@ -126,8 +127,6 @@ export class EtcdHistory implements History {
   }
 }
 
-const PROGRESS_INTERVAL_MS = 100;
-
 /**
  * Streams the events of a key range between two revisions. A watch never ends, so progress requests detect completion.
  * Throws WatchCompactedError if `from` is compacted.
@@ -147,7 +146,7 @@ async function* eventsBetween(
   idleCancellation?.catch(() => undefined); // It is awaited below, unless the watch fails first.
   const requestProgress = (): void => void (isProgressUnreliable || watcher.requestProgress());
   requestProgress();
-  const timer = setInterval(requestProgress, PROGRESS_INTERVAL_MS);
+  const timer = setInterval(requestProgress, FASTEST_POLL_MS);
   try {
     for await (const { created, events, header } of watcher) {
       for (const event of events) {

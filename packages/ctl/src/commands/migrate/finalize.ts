@@ -6,12 +6,11 @@ import { CtlError } from "../../ctl-error.ts";
 import { isMigrating, responsiveMembers } from "../../diagnosis/observations.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { promptYesNo, requireInteractive } from "../../io/confirm.ts";
-import { pause } from "../../io/pause.ts";
+import { FAST_POLL_MS, pause } from "../../io/pause.ts";
 import { resultReport } from "../shared/result.ts";
 import { observeCluster, type ObservedCluster, requireSafe } from "./observe.ts";
 
 const HASH_ATTEMPTS = 9;
-const RETRY_MS = 200;
 /** Hashing reads the whole store, which can take longer than `--command-timeout`. */
 const HASH_TIMEOUT_MS = 600_000;
 
@@ -66,7 +65,7 @@ async function checkHashes(cluster: ObservedCluster): Promise<void> {
   for (let attempt = 0; attempt < HASH_ATTEMPTS; attempt++) {
     // For the revision of a compaction, a member that has not restarted since returns the hash from before it.
     const hashes = await readHashes(cluster, attempt % 2 === 1);
-    if (hashes === undefined) await pause(RETRY_MS);
+    if (hashes === undefined) await pause(FAST_POLL_MS);
     else if (new Set(hashes).size === 1) return;
     else throw refuse(`the members hold different data: run ${kvorumctl("doctor")}`);
   }
