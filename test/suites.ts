@@ -10,7 +10,7 @@ import type { Suite } from "./harness/suite-process.ts";
 export const TIERS = ["core", "extended", "long"] as const;
 type Tier = (typeof TIERS)[number];
 
-/** On RocksDB, on every supported Node.js release, or on the newest one, where deprecations appear first. */
+/** On RocksDB, or on the other Node.js releases. Only the long tier and the release tests repeat `newest-node`. */
 const REPEATS = ["rocksdb", "every-node", "newest-node"] as const;
 export type Repeat = (typeof REPEATS)[number];
 
