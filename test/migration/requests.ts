@@ -1,6 +1,6 @@
 /** Sends the differential suite's random requests to the members of a mixed cluster, and compares their states. */
 import assert from "node:assert/strict";
-import { AuthenticateResponse, LeaseGrantResponse } from "@kvorum/proto";
+import { AuthenticateResponse, CompactionRequest, LeaseGrantResponse } from "@kvorum/proto";
 import { disarm } from "../diff/generate/cluster.ts";
 import { call } from "../diff/generate/kv.ts";
 import { keyRange } from "../diff/generate/parts.ts";
@@ -87,18 +87,27 @@ class Requests {
     );
   }
 
-  async #exchange(member: Member, { path, request }: CallStep, token?: string): Promise<Result> {
-    const { requestType, responseType } = findMethod(path)!;
+  #encode({ path, request }: CallStep): Buffer {
+    const fields = fieldsOf(request);
+    return fields
+      ? encodeTree(findMethod(path)!.requestType, fields, this.#bindings)
+      : Buffer.from((request as Fields)["$bytes"] as string, "hex");
+  }
+
+  /** Once a member has finished a compaction to revision 0, HashKV returns that revision's hash in place of the latest. */
+  #hidesLatestHash(step: CallStep): boolean {
+    if (step.path !== methodPath("Compact") || !fieldsOf(step.request)) return false;
+    return CompactionRequest.decode(this.#encode(step)).revision === 0;
+  }
+
+  async #exchange(member: Member, step: CallStep, token?: string): Promise<Result> {
+    const { path } = step;
+    const { responseType } = findMethod(path)!;
     let body: Buffer = Buffer.alloc(0);
     const stream = this.#channels
       .get(member)!
       .open(path, token === undefined ? {} : { token }, (message) => (body = message));
-    const fields = fieldsOf(request);
-    stream.send(
-      fields
-        ? encodeTree(requestType, fields, this.#bindings)
-        : Buffer.from((request as Fields)["$bytes"] as string, "hex"),
-    );
+    stream.send(this.#encode(step));
     stream.halfClose();
     const timer = setTimeout(() => stream.cancel(), 15_000);
     const status = await stream.finished.finally(() => clearTimeout(timer));
@@ -154,6 +163,7 @@ class Requests {
 
   /** Sends the request to Kvorum, and then perhaps to etcd, unless etcd alone would crash or diverge on it. */
   async sendToBoth(step: CallStep, user: string | undefined): Promise<void> {
+    if (this.#hidesLatestHash(step)) return;
     const mixed = this.#mixed;
     const pick = (kind: string): Member =>
       this.#random.pick(mixed.members.filter((member) => mixed.kindOf(member) === kind));
