@@ -3,7 +3,7 @@
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { VERSION } from "@kvorum/proto/version";
 import { packClient } from "../../scripts/package/tarballs.ts";
@@ -199,9 +199,11 @@ export async function checkLibrary(binDir: string, client?: string): Promise<voi
   const dir = join(dirname(binDir), "..");
   // Do this first: the standalone client package would hide a dependency on its types.
   await compile(dir, 'export * as server from "kvorum"; export * from "kvorum/client";');
-  await mustRun("npm", ["install", client ?? (await packClient(makeTempDir("tarball")))], {
-    cwd: dir,
-  });
+  const source = client ?? (await packClient(makeTempDir("tarball")));
+  // npm cannot add to the node_modules of pnpm.
+  if (existsSync(join(dir, "pnpm-lock.yaml"))) {
+    await mustRun("npx", ["-y", "pnpm@10", "add", source], { cwd: dir });
+  } else await mustRun("npm", ["install", source], { cwd: dir });
   await compile(dir, LIBRARY);
   const { stdout } = await mustRun("node", ["library.mjs"], { cwd: dir });
   assert.equal(stdout, "b\nb\n");
