@@ -66,8 +66,11 @@ jobs:
             vm) packages=(debian-archive-keyring debootstrap qemu-system-x86 qemu-user) ;;
           esac
           sudo apt-get update
-          sudo apt-get install --yes --no-install-recommends age cpio fish haproxy libfaketime nftables nghttp2-client \
+          sudo apt-get install --yes --no-install-recommends cpio fish haproxy libfaketime nftables nghttp2-client \
             nginx prometheus python3-venv rpm rpm2cpio strace zsh "${packages[@]}"
+          # Ubuntu's age has no post-quantum keys.
+          GOBIN="$RUNNER_TEMP/age" go install filippo.io/age/cmd/...@v1.3.1
+          echo "$RUNNER_TEMP/age" >>"$GITHUB_PATH"
       # The tests run the checkout's programs as other users, who cannot enter the runner's home directory by default.
       - run: chmod o+x "$HOME" && sudo git config --system safe.directory '*'
       - run: sudo --preserve-env env "PATH=$PATH" pnpm test release ${{ env.SCOPE }} "$PART"
