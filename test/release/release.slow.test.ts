@@ -14,6 +14,7 @@ import type { Counts } from "../harness/suite-process.ts";
 import { allSuites } from "../suites.ts";
 import { listParts, selectParts } from "./parts.ts";
 import { readsProse } from "./reads-prose.ts";
+import { forEachStep } from "./schedule.ts";
 import { findObstacle, formatReport, formatVerdict } from "./report.ts";
 import { findProblems, Results } from "./results.ts";
 import { defaultSeed, readSource, type Source } from "./source.ts";
@@ -161,6 +162,22 @@ test("a resumed run repeats a step that was skipped, or that passed with other a
   const results = open(mergeJobs([CODE, PASSED], [MANUAL, SKIPPED]));
   const pending = [CODE, LONGER, MANUAL].filter((step) => results.needsRun(step, false));
   assert.deepEqual(pending, [LONGER, MANUAL]);
+});
+
+test("every step runs once, serial ones not beside each other, and exclusive ones alone", async () => {
+  const parts = listParts({ seed: 1 });
+  const serial = parts.flatMap(({ steps, isConcurrent }) => (isConcurrent ? [] : steps));
+  const [running, finished] = [new Set<Step>(), [] as string[]];
+  await forEachStep(parts, async (step) => {
+    running.add(step);
+    assert.ok(serial.filter((other) => running.has(other)).length <= 1, step.name);
+    assert.ok(running.size === 1 || [...running].every(({ isExclusive }) => !isExclusive));
+    await new Promise((resolve) => setImmediate(resolve));
+    running.delete(step);
+    finished.push(step.name);
+  });
+  const names = parts.flatMap(({ steps }) => steps.map(({ name }) => name));
+  assert.deepEqual(finished.toSorted(), names.toSorted());
 });
 
 test("other code voids every result, and other prose only those of the manual", () => {

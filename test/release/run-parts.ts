@@ -4,12 +4,13 @@ import { basename, join } from "node:path";
 import { runTool } from "../../scripts/archive/run-tool.ts";
 import { fetchNodeRelease } from "../harness/node-releases.ts";
 import { prebuildTools } from "../harness/prebuild-tools.ts";
-import { forEachSuite, type Outcome, runSuite } from "../harness/suite-process.ts";
+import { type Outcome, runSuite } from "../harness/suite-process.ts";
 import { transpileSources } from "../harness/transpiled-sources.ts";
 import { unpackArchive, type UnpackedArchive } from "../harness/unpacked-archive.ts";
 import { buildArchive, buildPackage } from "../package/artifacts.ts";
 import { readsProse } from "./reads-prose.ts";
 import { findProblems, formatCommand, type Results } from "./results.ts";
+import { forEachStep } from "./schedule.ts";
 import { readSource } from "./source.ts";
 import { stepCounts } from "./step-counts.ts";
 import type { Part, Step } from "./step.ts";
@@ -68,10 +69,9 @@ export async function runParts(
       problems.length === 0 ? `ok     ${line}` : `not ok ${line}: ${problems[0]}; see ${log}`,
     );
   };
-  for (const { name, steps, isConcurrent } of parts) {
-    console.log(`${name}:`);
+  for (const { name, steps } of parts) {
     await prebuildTools(steps, ["extended", "long", "differential"].includes(name));
     if (name === "vm") await buildVmArtifacts(archive);
-    await forEachSuite(steps, run, isConcurrent ? undefined : 1);
   }
+  await forEachStep(parts, run);
 }

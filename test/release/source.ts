@@ -7,13 +7,14 @@ import { join } from "node:path";
 export interface Source {
   readonly commit: string;
   readonly isCommitted: boolean;
-  /** A hash of the Markdown files and of docs/. */
+  /** A hash of the Markdown files, of docs/, and of the benchmark results from which pages are rendered. */
   readonly prose: string;
   /** A hash of all other files, including the tests. */
   readonly code: string;
 }
 
-const isProse = (file: string): boolean => file.endsWith(".md") || file.startsWith("docs/");
+const isProse = (file: string): boolean =>
+  file.endsWith(".md") || file.startsWith("docs/") || file === "bench/published.json";
 
 function hashFiles(root: string, files: readonly string[]): string {
   const hash = createHash("sha256");

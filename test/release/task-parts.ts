@@ -2,6 +2,7 @@
 import { SCRIPTS } from "../../scripts/tasks.ts";
 import { listChecks } from "../deploy/checks.ts";
 import { INTERRUPTIONS } from "../deploy/migrate-interruptions.ts";
+import { SCENARIOS as GOLDEN_SCENARIOS } from "../golden/all-scenarios.ts";
 import { ETCD_VERSIONS } from "../migration/mixed-cluster.ts";
 import { MUTATIONS } from "../sim/mutations/mutations.ts";
 import { onRocksdb } from "../suites.ts";
@@ -22,6 +23,10 @@ function task(name: string, flags = "", ...operands: string[]): Step {
 
 function seeded({ seed }: Scope, name: string, flags = ""): Step {
   return task(name, `--seed ${seed} ${flags}`);
+}
+
+function exclusive(step: Step): Step {
+  return { ...step, isExclusive: true };
 }
 
 function size({ isFull, scale = 1 }: Scope, sampled: number, full: number): number {
@@ -50,7 +55,7 @@ function simulators(scope: Scope): Step[] {
 function differential(scope: Scope): Step[] {
   const diff = (name: string): Step => seeded(scope, name, `--seeds ${size(scope, 3, 3)}`);
   return [
-    task("golden"),
+    task("golden", "", ...draw(scope, GOLDEN_SCENARIOS, 4).map(({ name }) => name)),
     ...onEngines(scope, diff("diff")),
     ...["diff --json", "diff --transport", "diff --api v2"].map(diff),
   ];
@@ -70,7 +75,7 @@ function storage(scope: Scope): Step[] {
 function hosts(scope: Scope): Step[] {
   const distant = task("distant", `--mib ${Math.min(size(scope, 32, 256), 1024)}`);
   return [
-    task("hosts lifecycle"),
+    exclusive(task("hosts lifecycle")),
     seeded(scope, "hosts failover", `--rounds ${Math.min(size(scope, 10, 100), 100)}`),
     ...onEngines(scope, seeded(scope, "hosts faults", `--minutes ${size(scope, 2, 6)}`)),
     ...draw(scope, [seeded(scope, "hosts progress"), distant]),
@@ -96,9 +101,9 @@ function etcd(scope: Scope): Step[] {
   const traffic = ["EtcdHigh", "EtcdTrafficDeleteLeases", "KubernetesHigh", "KubernetesLow"];
   const scenario = `--run Exploratory/${draw(scope, traffic)[0]}/ClusterOfSize3`;
   const sample = `--seed ${scope.seed} --one-in 10`;
-  return Object.entries({ common: sample, e2e: sample, robustness: scenario }).map(
-    ([suite, flags]) => task(`etcd --suite ${suite}`, scope.isFull ? "" : flags),
-  );
+  const suite = (name: string, flags: string): Step =>
+    task(`etcd --suite ${name}`, scope.isFull ? "" : flags);
+  return [suite("common", sample), suite("e2e", sample), exclusive(suite("robustness", scenario))];
 }
 
 function deploy(scope: Scope): Step[] {
@@ -145,13 +150,13 @@ export function taskParts(scope: Scope): Part[] {
     etcd: etcd(scope),
     install: isFull ? [task("package"), task("platform")] : [task("package", "tarball")],
     deploy: deploy(scope),
-    soak: soak(scope),
+    soak: soak(scope).map(exclusive),
     growth: onEngines(scope, growth(512), ...(isFull ? [growth(2048)] : [])),
     safeguards: [
       seeded(scope, "safeguards"),
       ...(isFull ? [seeded(scope, "safeguards --filled")] : []),
-    ],
-    ...(isFull && { vm }),
+    ].map(exclusive),
+    ...(isFull && { vm: vm.map(exclusive) }),
   };
   return [
     { name: "simulators", steps: simulators(scope), isConcurrent: true },

@@ -1,0 +1,18 @@
+/** Decides which steps run at the same time. */
+import { forEachSuite } from "../harness/suite-process.ts";
+import type { Part, Step } from "./step.ts";
+
+/**
+ * The steps of all concurrent parts share one pool. The other steps run beside it, one at a time, because they spend
+ * much of their time waiting. The exclusive ones come last.
+ */
+export async function forEachStep(
+  parts: readonly Part[],
+  run: (step: Step) => Promise<void>,
+): Promise<void> {
+  const pooled = parts.flatMap(({ steps, isConcurrent }) => (isConcurrent ? steps : []));
+  const serial = parts.flatMap(({ steps, isConcurrent }) => (isConcurrent ? [] : steps));
+  const shared = serial.filter(({ isExclusive }) => !isExclusive);
+  await Promise.all([forEachSuite(pooled, run), forEachSuite(shared, run, 1)]);
+  for (const step of serial) if (step.isExclusive) await run(step);
+}
