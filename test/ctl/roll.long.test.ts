@@ -1,50 +1,10 @@
-/** Failures, interruptions and downtime in `cluster roll`. */
+/** Failures, consent and the lock in `cluster roll`. */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { test, type TestContext } from "node:test";
-import { makeTempDir } from "../harness/cleanup.ts";
-import { Cluster } from "../harness/cluster.ts";
-import { Ctl, kvorumctl } from "../harness/ctl.ts";
-import type { Member } from "../harness/member.ts";
-import { startRestartService } from "../harness/restart-service.ts";
-import { waitFor } from "../harness/wait-for.ts";
-import { runInBackground } from "./background.ts";
+import { test } from "node:test";
+import { kvorumctl } from "../harness/ctl.ts";
+import { OPTIONS, ROLL, setUp, WAIT } from "./roll-setup.ts";
 
-const OPTIONS = { timeout: 600_000 };
-const WAIT = { timeoutMs: 120_000 };
-const ROLL = ["cluster", "roll", "--settle=0"];
 const LOCK_ID = "6b76726d726f6c6c";
-
-async function setUp(t: TestContext, size: number) {
-  const cluster = await Cluster.create({ size });
-  t.after(() => cluster.dispose());
-  await cluster.startAll();
-  const { name, command, endpoints } = kvorumctl(cluster.members.map((m) => m.endpoint).join());
-  const ctl = new Ctl(
-    name,
-    ["env", `XDG_STATE_HOME=${makeTempDir("state")}`, ...command],
-    endpoints,
-  );
-  const restarted: string[] = [];
-  const hooks = {
-    endpoints,
-    beforeStop: (_member: Member): unknown => undefined,
-    afterStop: (_member: Member): unknown => undefined,
-  };
-  const service = await startRestartService(async (wanted) => {
-    const member = cluster.members.find((candidate) => candidate.name === wanted)!;
-    await hooks.beforeStop(member);
-    if (member.running) await member.stop();
-    restarted.push(wanted);
-    await hooks.afterStop(member);
-    member.spawn();
-  });
-  t.after(service.close);
-  const roll = (...flags: string[]) =>
-    new Ctl(name, ctl.command, hooks.endpoints).run([...ROLL, ...flags, ...service.command], WAIT);
-  return { cluster, ctl, restarted, hooks, roll };
-}
 
 test("a roll stops at a failure, and resumes with the member that is down", OPTIONS, async (t) => {
   const { ctl, restarted, hooks, roll } = await setUp(t, 3);
@@ -104,64 +64,6 @@ test("one member needs consent, and a command that restarts nothing fails", OPTI
   const confirmed = await roll("-y");
   assert.deepEqual([confirmed.code, restarted], [0, ["m0", "m0"]], confirmed.stderr);
 });
-
-for (const signal of ["SIGTERM", "SIGKILL"] as const) {
-  test(
-    `rolls do not overlap, and ${signal} ends the command and frees the lock`,
-    OPTIONS,
-    async (t) => {
-      const { ctl, restarted, roll } = await setUp(t, 1);
-      const file = join(makeTempDir("signal"), "received");
-      const script = `trap 'echo TERM >"$0"; exit' TERM; echo started; sleep 600 & wait`;
-      const holder = runInBackground(
-        ctl,
-        ...ROLL,
-        "--allow-downtime",
-        "--",
-        "sh",
-        "-c",
-        script,
-        file,
-      );
-      await waitFor(() => holder.output().includes("started"), "the command", WAIT);
-      assert.match((await roll("--allow-downtime")).stderr, /another roll is running/);
-      assert.equal(await holder.interrupt(signal), signal === "SIGTERM" ? 5 : null);
-      await waitFor(() => readFileSync(file, "utf8") === "TERM\n", "the signal", WAIT);
-      const { code, stderr } = await roll("--allow-downtime");
-      assert.deepEqual([code, restarted], [0, ["m0"]], stderr);
-    },
-  );
-}
-
-test(
-  "a roll resumes, with a password, although its only endpoint is the failed member",
-  OPTIONS,
-  async (t) => {
-    const { cluster, ctl, restarted, hooks, roll } = await setUp(t, 3);
-    await ctl.out("user", "add", "root:secret");
-    await ctl.out("auth", "enable");
-    hooks.endpoints = cluster.members[0]!.endpoint;
-    hooks.afterStop = ({ name }) => assert.notEqual(name, "m0");
-    assert.match((await roll("--user=root:secret")).stdout, /Failed: m0/);
-    hooks.afterStop = () => undefined;
-    const { code, stderr } = await roll("--user=root:secret");
-    assert.deepEqual([code, restarted.toSorted()], [0, ["m0", "m0", "m1", "m2"]], stderr);
-  },
-);
-
-for (const size of [1, 2]) {
-  test(
-    `a roll resumes although its failure has left a cluster of ${size} without a leader`,
-    OPTIONS,
-    async (t) => {
-      const { restarted, hooks, roll } = await setUp(t, size);
-      hooks.afterStop = () => assert.notEqual(restarted.length, 1);
-      assert.equal((await roll("--allow-downtime")).code, 1);
-      const { code, stderr } = await roll("--allow-downtime");
-      assert.deepEqual([code, restarted.length], [0, size + 1], stderr);
-    },
-  );
-}
 
 test(
   "during a roll, ok-to-stop agrees only for the member whose turn it is, and for a hook",
