@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { Balancer } from "./balancer.ts";
+import { setImmediate as nextIteration } from "node:timers/promises";
+import { Balancer, BATCH_WRITES_MAX } from "./balancer.ts";
 
 function take(balancer: Balancer): string {
   const name = balancer.order()[0] ?? "";
@@ -12,9 +13,40 @@ function takeMany(balancer: Balancer, count: number): string {
   return Array.from({ length: count }, () => take(balancer)).join("");
 }
 
+function takeForWrites(balancer: Balancer, count: number): string {
+  return Array.from({ length: count }, () => {
+    const name = balancer.order()[0] ?? "";
+    balancer.markUsedForWrite(name);
+    return name;
+  }).join("");
+}
+
 describe("Balancer", () => {
   test("round robin cycles through the endpoints", () => {
     assert.equal(takeMany(new Balancer(["a", "b", "c"], "roundRobin", 1), 7), "bcabcab");
+  });
+
+  for (const [balancing, expected] of [
+    ["roundRobin", "aaabcaa"],
+    ["pinned", "aaaaaaa"],
+  ] as const) {
+    test(`${balancing} gives the writes of one iteration to one endpoint`, async () => {
+      const balancer = new Balancer(["a", "b", "c"], balancing, 0);
+      let names = "";
+      for (const count of [3, 1, 1, 2]) {
+        names += takeForWrites(balancer, count);
+        await nextIteration();
+      }
+      assert.equal(names, expected);
+    });
+  }
+
+  test("a full batch or a read moves round robin on, and no endpoint is skipped", async () => {
+    const balancer = new Balancer(["a", "b", "c"], "roundRobin", 0);
+    assert.equal(takeForWrites(balancer, BATCH_WRITES_MAX + 1), `${"a".repeat(BATCH_WRITES_MAX)}b`);
+    assert.equal(take(balancer), "b");
+    await nextIteration();
+    assert.equal(take(balancer), "c");
   });
 
   test("pinned stays with the endpoint that was used last", () => {

@@ -1,10 +1,15 @@
 import type { Balancing } from "../transport/options.ts";
 
+/** Larger batches save the members little more, and would spread a burst of writes less evenly. */
+export const BATCH_WRITES_MAX = 64;
+
 /** Orders endpoints for load balancing. The caller takes the first usable one in `order`, and reports it with `markUsed`. */
 export class Balancer {
   readonly #balancing: Balancing;
   #endpoints: readonly string[];
   #next: number;
+  #batchedWrites = 0;
+  #isBatchEndScheduled = false;
 
   /** `start` is the index of the first endpoint. It should be random, so that many clients spread over a cluster. */
   constructor(endpoints: readonly string[], balancing: Balancing, start: number) {
@@ -23,10 +28,27 @@ export class Balancer {
   }
 
   markUsed(name: string): void {
+    this.#batchedWrites = 0;
     const index = this.#endpoints.indexOf(name);
     if (index >= 0) {
       this.#next = this.#balancing === "roundRobin" ? (index + 1) % this.#endpoints.length : index;
     }
+  }
+
+  /**
+   * Like `markUsed`, but round robin moves on only in the next event-loop iteration. The writes of one iteration then
+   * reach one member together, which proposes them in one Raft message.
+   */
+  markUsedForWrite(name: string): void {
+    const isFull = ++this.#batchedWrites >= BATCH_WRITES_MAX;
+    if (this.#balancing !== "roundRobin" || isFull) return this.markUsed(name);
+    this.#next = Math.max(0, this.#endpoints.indexOf(name));
+    if (this.#isBatchEndScheduled) return;
+    this.#isBatchEndScheduled = true;
+    setImmediate(() => {
+      this.#isBatchEndScheduled = false;
+      if (this.#batchedWrites > 0) this.markUsed(this.#endpoints[this.#next]!);
+    });
   }
 
   /** Replaces the endpoints, of which there must be at least one. */

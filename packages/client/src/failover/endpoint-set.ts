@@ -125,9 +125,11 @@ export class EndpointSet {
     for (const slot of this.slots) slot.redial();
   }
 
-  markUsed(health: EndpointHealth, now: number): void {
+  markUsed(health: EndpointHealth, now: number, isWrite = false): void {
     health.usedAt = now;
-    this.#balancer.markUsed(health.connection.endpoint.text);
+    const name = health.connection.endpoint.text;
+    if (isWrite) this.#balancer.markUsedForWrite(name);
+    else this.#balancer.markUsed(name);
   }
 
   /** Calls `listener` after each probe and each change of a connection. Returns a function that removes it. */

@@ -174,7 +174,7 @@ export class Router {
     const pick = (): EndpointHealth | undefined => {
       const now = performance.now();
       const health = this.#pick(demand, now - startedAt, connectWaitMs);
-      if (health !== undefined) endpoints.markUsed(health, now);
+      if (health !== undefined) endpoints.markUsed(health, now, demand.isWrite);
       return health;
     };
     const health =
