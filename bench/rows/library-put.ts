@@ -65,13 +65,14 @@ async function readRecordedBytes(target: Target | SecureTarget): Promise<number>
   return Number(/^kvorum_write_results_bytes (\S+)/m.exec(await text(response))?.[1] ?? 0);
 }
 
-/** Throws if this build's puts have no IDs, because the result would then omit their cost. */
-async function warmUp(targets: readonly Target[], loads: readonly LoadProcess[]): Promise<void> {
-  const current = targets.find(({ cluster }) => cluster.kind === "kvorum")!;
-  for (let slice = 0; slice < WARM_UP_SLICES; slice++) await runSlice(loads, CONCURRENT);
-  const [bytes, puts] = [await readRecordedBytes(current), WARM_UP_SLICES * CONCURRENT.puts];
-  if (bytes < puts * RECORD_BYTES) {
-    throw new Error(`some of ${puts} puts had no write ID: kvorum_write_results_bytes is ${bytes}`);
+/**
+ * Throws if this build's puts had no IDs, because the result would then omit their cost. Call it after measuring: a
+ * server's first HTTP/1 request deoptimizes its socket code, and the other server gets no such request.
+ */
+async function checkWriteIds(targets: readonly Target[]): Promise<void> {
+  const bytes = await readRecordedBytes(targets.find(({ cluster }) => cluster.kind === "kvorum")!);
+  if (bytes < WARM_UP_SLICES * CONCURRENT.puts * RECORD_BYTES) {
+    throw new Error(`some puts had no write ID: kvorum_write_results_bytes is ${bytes}`);
   }
 }
 
@@ -113,13 +114,14 @@ async function run(config: RunConfig): Promise<Metric[]> {
   ] as const) {
     await withTargets(start, async (targets) => {
       const loads = targets.map(startPuts);
-      await warmUp(targets, loads);
+      for (let slice = 0; slice < WARM_UP_SLICES; slice++) await runSlice(loads, CONCURRENT);
       for (const slice of slices) {
         const samples = await measure(targets, loads, slice, config);
         const pooled = { etcd: mean(samples.etcd), kvorum: mean(samples.kvorum) };
         const title = `server CPU per put from the library, ${setup}, ${slice.inFlight} in flight`;
         metrics.push({ title, unit: "µs", goals: [], samples, pooled });
       }
+      await checkWriteIds(targets);
       for (const load of loads) await load.stop();
     });
   }
