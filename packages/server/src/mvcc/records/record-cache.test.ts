@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { KeyIndex } from "../index/key-index.ts";
+import { TestWatch } from "../testing/test-watch.ts";
 import { RecordCache } from "./record-cache.ts";
 
 const createRecord = (main: number, bytes: number): Buffer => Buffer.alloc(bytes, main);
@@ -104,4 +105,27 @@ test("a limited cache frees its pages at once, and grows again when the limit en
   assert.ok(cache.bytes <= 5 * mib && fill() <= 5 * mib);
   cache.limitTo(1);
   assert.ok(fill() > 15 * mib);
+});
+
+test("writes bypass a cache that nobody uses, until the next read or watch", async (context) => {
+  const w = await TestWatch.open({ cacheBytesMax: 64 * 1024 });
+  const put = context.mock.method(w.t.store.state.cache, "put");
+  const isCached = (value: string): boolean => {
+    put.mock.resetCalls();
+    w.t.put("k", value);
+    return put.mock.callCount() > 0;
+  };
+  const load = (): void => {
+    for (let i = 0; i < 1000; i++) w.t.put(`k${i}`, "v".repeat(100));
+  };
+  assert.ok(isCached("1"));
+  load();
+  assert.ok(!isCached("2"));
+  assert.equal(Buffer.from(w.t.range("k").kvs[0]!.value).toString(), "2");
+  assert.ok(isCached("3"));
+  load();
+  const client = w.client();
+  client.watch("k", "");
+  assert.ok(isCached("4"));
+  assert.deepEqual(client.formatEvents(), [`PUT k=4@${w.t.store.currentRevision}`]);
 });

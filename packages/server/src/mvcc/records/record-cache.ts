@@ -34,6 +34,7 @@ export class RecordCache {
   /** Nominal size of all pages, including released ones, so that releasing memory does not delay eviction. */
   #bytes = 0;
   #allocatedBytes = 0;
+  #bytesSinceLookup = 0;
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
@@ -47,8 +48,14 @@ export class RecordCache {
     return this.#allocatedBytes;
   }
 
+  /** True if writes have replaced all of the content since the last lookup, as in a bulk load or on a member without clients. */
+  get isUnused(): boolean {
+    return this.#bytesSinceLookup > this.#limitBytes;
+  }
+
   /** Returns the newest version's record if it is cached. The bytes are immutable, so callers may retain them. */
   get({ cacheHandle, main, sub }: KeyIndex): Uint8Array | undefined {
+    this.#bytesSinceLookup = 0;
     return this.#findPage(cacheHandle)?.get(cacheHandle % SLOTS_PER_PAGE, main, sub);
   }
 
@@ -112,6 +119,7 @@ export class RecordCache {
     const page = new RecordPage(bytes);
     this.#pages.push(page);
     this.#bytes += bytes;
+    this.#bytesSinceLookup += bytes;
     this.#allocatedBytes += bytes;
     return page;
   }

@@ -222,9 +222,11 @@ export class WriteTxn {
 
   /**
    * Caching a large value costs about as much as reading it back, so one is cached only if a read is likely: the
-   * version that it replaces is cached, or watchers will need it as a previous version.
+   * version that it replaces is cached, or watchers will need it as a previous version. No value is cached while
+   * nobody reads or watches.
    */
   #shouldCache(keyIndex: KeyIndex, value: Uint8Array): boolean {
+    if (this.#state.cache.isUnused && !this.#owner.capturesRecords) return false;
     if (value.length < LARGE_VALUE_BYTES) return true;
     if (this.#isLarge) return false;
     if (this.#owner.capturesPrevious) return true;
