@@ -16,14 +16,15 @@ const NONCE_BYTES = 12;
 /** A write whose IDs have expired this often is sent without one. */
 const EXPIRIES_MAX = 3;
 
-const pool = Buffer.alloc(NONCE_BYTES * 256);
-let poolOffset = 0;
+const nonce = Buffer.alloc(NONCE_BYTES);
+let counter = 0;
 
+/** The last byte counts, because a member parses an ID faster if only its end differs from the previous one. */
 function createNonce(): string {
-  if (poolOffset === 0) randomFillSync(pool);
-  const nonce = pool.toString("base64url", poolOffset, poolOffset + NONCE_BYTES);
-  poolOffset = (poolOffset + NONCE_BYTES) % pool.length;
-  return nonce;
+  if (counter === 0) randomFillSync(nonce);
+  nonce[NONCE_BYTES - 1] = counter;
+  counter = (counter + 1) % 256;
+  return nonce.toString("base64url");
 }
 
 export class WriteAttempts {

@@ -22,31 +22,50 @@ export interface WriteAttempt {
 }
 
 const FORMAT = /^[0-9a-f]{16}\.[0-9a-f]{1,12}\.[\w-]{16,64}$/;
+const NONCE_END = /[\w-]+$/y;
 const EPOCH_DIGITS = 16;
+const COUNTER_CHARS = 2;
 
 export function formatPosition(epoch: bigint, index: number): string {
   return `${epoch.toString(16).padStart(EPOCH_DIGITS, "0")}.${index.toString(16)}`;
 }
 
+/** The last ID without its last few characters, in which alone a client's consecutive IDs usually differ. */
+let last: { readonly idLength: number; readonly prefix: string; readonly id: WriteId } | undefined;
+
 /** Throws an `EtcdError` if the ID is malformed. */
 export function parseWriteId(text: string): WriteId {
+  const prefixLength = (text.length - COUNTER_CHARS) & ~3;
+  NONCE_END.lastIndex = prefixLength;
+  if (last?.idLength !== text.length || !text.startsWith(last.prefix) || !NONCE_END.test(text)) {
+    const id = extendHash(parsePosition(text), text, 0, prefixLength);
+    last = { idLength: text.length, prefix: text.slice(0, prefixLength), id };
+  }
+  return extendHash(last.id, text, prefixLength, text.length);
+}
+
+function parsePosition(text: string): WriteId {
   if (!FORMAT.test(text)) {
     throw new EtcdError(
       GrpcCode.InvalidArgument,
       `kvorum: malformed ${WRITE_ID_METADATA}: send the log position, a dot, and 16 to 64 letters, digits, "-" or "_"`,
     );
   }
-  let hash0 = 0;
-  let hash1 = 0;
-  let hash2 = 0;
-  for (let offset = 0; offset < text.length; offset += 4) {
+  const epochHigh = parseHex(text, 0, EPOCH_DIGITS / 2) | 0;
+  const epochLow = parseHex(text, EPOCH_DIGITS / 2, EPOCH_DIGITS) | 0;
+  const index = parseHex(text, EPOCH_DIGITS + 1, text.indexOf(".", EPOCH_DIGITS + 1));
+  return { epochHigh, epochLow, index, hash0: 0, hash1: 0, hash2: 0 };
+}
+
+/** `start` must be a multiple of four. */
+function extendHash(id: WriteId, text: string, start: number, end: number): WriteId {
+  const { epochHigh, epochLow, index } = id;
+  let { hash0, hash1, hash2 } = id;
+  for (let offset = start; offset < end; offset += 4) {
     hash0 = mix32(hash0 + hash2, readWord(text, offset));
     hash1 = mix32(hash1, hash0);
     hash2 = mix32(hash2, hash1);
   }
-  const epochHigh = parseHex(text, 0, EPOCH_DIGITS / 2) | 0;
-  const epochLow = parseHex(text, EPOCH_DIGITS / 2, EPOCH_DIGITS) | 0;
-  const index = parseHex(text, EPOCH_DIGITS + 1, text.indexOf(".", EPOCH_DIGITS + 1));
   return { epochHigh, epochLow, index, hash0, hash1, hash2 };
 }
 

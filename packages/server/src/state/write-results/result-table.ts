@@ -52,7 +52,7 @@ const USER_OFFSET = 16;
 const REVISION_OFFSET = 20;
 const LENGTH_OFFSET = 28;
 export const RECORD_BYTES = 30;
-const BUCKET_BITS = 16;
+const BUCKET_BITS = 15;
 const TABLE_KEY = Buffer.from("writeResults");
 
 function pageKey(number: number): Buffer {
@@ -71,7 +71,10 @@ export class ResultTable {
   /** Numbers `#pages[0]`. A record's address is its page's number times `PAGE_BYTES`, plus its offset. */
   #firstPage = 1;
   #bytes = 0;
-  /** The address of each bucket's latest record. It is allocated on first use. */
+  /**
+   * For each bucket, the address of its latest record and an upper bound on that record's index. The bound ends most
+   * searches before they read a page. It is allocated on first use.
+   */
   #heads: Float64Array | undefined;
   #stored: StoredTable | undefined;
   #firstUnsavedPage = Infinity;
@@ -133,8 +136,10 @@ export class ResultTable {
     const key1 = readKeyWord(data, 1);
     const key2 = readKeyWord(data, 2);
     const index = readMarkIndex(data);
-    const head = this.#heads?.[this.#bucketOf(key0, key1, key2)] ?? 0;
-    for (let offset = head - this.#firstPage * PAGE_BYTES; offset > 0; ) {
+    const heads = this.#heads;
+    const bucket = this.#bucketOf(key0, key1, key2);
+    if (heads === undefined || heads[2 * bucket + 1]! < index) return undefined;
+    for (let offset = heads[2 * bucket]! - this.#firstPage * PAGE_BYTES; offset > 0; ) {
       const { view, bytes, lastIndex } = this.#pages[Math.floor(offset / PAGE_BYTES)]!;
       // Every attempt follows its position, and each older record would cost a miss in the CPU's cache.
       if (lastIndex < index) break;
@@ -236,11 +241,12 @@ export class ResultTable {
   /** Extends the last page by the record that follows its end. */
   #linkNext(page: Page): void {
     const { view, length: at } = page;
-    const heads = (this.#heads ??= new Float64Array(2 ** BUCKET_BITS));
+    const heads = (this.#heads ??= new Float64Array(2 * 2 ** BUCKET_BITS));
     const bucket = this.#bucketOf(view.getInt32(at), view.getInt32(at + 4), view.getInt32(at + 8));
     const address = (this.#endPage - 1) * PAGE_BYTES + at;
-    view.setUint32(at + LINK_OFFSET, Math.min(address - heads[bucket]!, 2 ** 30));
-    heads[bucket] = address;
+    view.setUint32(at + LINK_OFFSET, Math.min(address - heads[2 * bucket]!, 2 ** 30));
+    heads[2 * bucket] = address;
+    heads[2 * bucket + 1] = page.lastIndex;
     const size = RECORD_BYTES + view.getUint16(at + LENGTH_OFFSET);
     page.length += size;
     this.#bytes += size;
