@@ -139,9 +139,9 @@ export class BinaryWriter {
     this.reserve(length + VARINT64_BYTES_MAX);
     this.#uint32(length);
     if (length <= LOOP_COPY_BYTES_MAX) {
-      for (let i = 0; i < length; i++) {
-        this.#buffer[this.pos + i] = value[i] as number;
-      }
+      const buffer = this.#buffer;
+      const { pos } = this;
+      for (let i = 0; i < length; i++) buffer[pos + i] = value[i] as number;
     } else {
       this.#buffer.set(value, this.pos);
     }

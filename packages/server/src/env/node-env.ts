@@ -33,8 +33,11 @@ class NodeTimer implements Timer {
   }
 }
 
+/** The global is a getter, which costs as much as reading the clock. */
+const timeSource = performance;
+
 export const nodeClock: Clock = {
-  monotonicMs: () => performance.now(),
+  monotonicMs: () => timeSource.now(),
   wallMs: () => Date.now(),
   setTimer: (delayMs, callback) => new NodeTimer(delayMs, callback),
   defer: (callback) => {

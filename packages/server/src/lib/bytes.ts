@@ -59,7 +59,7 @@ export function setUint32(bytes: Uint8Array, offset: number, value: number): voi
 export function putUint64(bytes: Uint8Array, offset: number, value: number): void {
   if (!Number.isSafeInteger(value) || value < 0) fail(`not an unsigned safe integer: ${value}`);
   putUint32(bytes, offset, Math.floor(value / TWO_32));
-  putUint32(bytes, offset + 4, value % TWO_32);
+  putUint32(bytes, offset + 4, value | 0);
 }
 
 /** The inverse of `putUint64`. Returns `undefined` for a value above 2^53 - 1, which only corruption can cause. */

@@ -27,7 +27,8 @@ const EMPTY: Uint8Array = new Uint8Array(0);
  * a short record, and consecutive records usually share a buffer.
  */
 let lastBytes: Uint8Array = EMPTY;
-let lastView: DataView = new DataView(EMPTY.buffer);
+let lastMemory: ArrayBufferLike = EMPTY.buffer;
+let lastView: DataView = new DataView(lastMemory);
 /** The offset of `lastBytes` in `lastView`. */
 let lastOffset = 0;
 let isLastViewLarge = false;
@@ -80,9 +81,11 @@ export function crc32c(
 
 function cacheView(bytes: Uint8Array): void {
   const memory = bytes.buffer;
-  if (lastView.buffer !== memory) lastView = new DataView(memory);
   lastOffset = bytes.byteOffset;
   lastBytes = bytes;
+  if (lastMemory === memory) return;
+  lastMemory = memory;
+  lastView = new DataView(memory);
   isLastViewLarge = memory.byteLength > CACHED_VIEW_BYTES_MAX;
 }
 

@@ -59,7 +59,8 @@ export function trailersOnly(error: RpcError, httpStatus = 200): OutgoingField[]
 }
 
 export function isBinary(name: string): boolean {
-  return name.endsWith("-bin");
+  // V8 does not inline `endsWith`, and each request looks up several names.
+  return name[name.length - 4] === "-" && name.endsWith("-bin");
 }
 
 const NOT_BASE64 = /[^A-Za-z0-9+/]/;

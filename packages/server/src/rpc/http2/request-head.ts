@@ -55,7 +55,10 @@ export class RequestHead {
   /** The first value of a field; `undefined` when absent. */
   get(name: string): string | undefined {
     if (name === WRITE_ID_METADATA) return this.#writeId;
-    for (const field of this.#parts.fields) if (field.name === name) return field.value;
+    for (const field of this.#parts.fields) {
+      // V8 compares lengths inline, but calls a builtin for strings that are not interned.
+      if (field.name.length === name.length && field.name === name) return field.value;
+    }
     return undefined;
   }
 }
