@@ -129,3 +129,17 @@ test("writes bypass a cache that nobody uses, until the next read or watch", asy
   assert.ok(isCached("4"));
   assert.deepEqual(client.formatEvents(), [`PUT k=4@${w.t.store.currentRevision}`]);
 });
+
+for (const bytes of [10, 10_000]) {
+  test(`the first watch gets an uncached value of ${bytes} bytes from a transaction in progress`, async () => {
+    const w = await TestWatch.open({ cacheBytesMax: 64 * 1024 });
+    for (let i = 0; i < 1000; i++) w.t.put(`k${i}`, "v".repeat(100));
+    const txn = w.t.store.beginIncrementalWrite();
+    txn.put(Buffer.from("k"), Buffer.alloc(bytes, "v"), 0n);
+    const client = w.client();
+    client.watch("k", "");
+    txn.end();
+    await w.settle();
+    assert.deepEqual(client.formatEvents(), [`PUT k=${"v".repeat(bytes)}@1002`]);
+  });
+}

@@ -235,7 +235,9 @@ export class WriteTxn {
 
   /** The copy outlives minor collections. From Node's shared pool, it would keep short-lived buffers alive as well. */
   #copyForWatchers(record: Uint8Array): Uint8Array {
-    if (!this.#owner.capturesRecords || this.#isLarge) return EMPTY;
+    // The first watch stream may open before an incremental transaction ends.
+    const mayBeWatched = this.#owner.capturesRecords || this.isIncremental;
+    if (!mayBeWatched || this.#isLarge) return EMPTY;
     const copy = Buffer.allocUnsafeSlow(record.length);
     copy.set(record);
     return copy;
