@@ -10,9 +10,9 @@ export async function forEachStep(
   parts: readonly Part[],
   run: (step: Step) => Promise<void>,
 ): Promise<void> {
-  const pooled = parts.flatMap(({ steps, isConcurrent }) => (isConcurrent ? steps : []));
-  const serial = parts.flatMap(({ steps, isConcurrent }) => (isConcurrent ? [] : steps));
-  const shared = serial.filter(({ isExclusive }) => !isExclusive);
-  await Promise.all([forEachSuite(pooled, run), forEachSuite(shared, run, 1)]);
-  for (const step of serial) if (step.isExclusive) await run(step);
+  const sharedSteps = ({ steps }: Part): Step[] => steps.filter(({ isExclusive }) => !isExclusive);
+  const pooled = parts.filter(({ isConcurrent }) => isConcurrent).flatMap(sharedSteps);
+  const serial = parts.filter(({ isConcurrent }) => !isConcurrent).flatMap(sharedSteps);
+  await Promise.all([forEachSuite(pooled, run), forEachSuite(serial, run, 1)]);
+  for (const step of parts.flatMap(({ steps }) => steps)) if (step.isExclusive) await run(step);
 }

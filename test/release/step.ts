@@ -6,7 +6,7 @@ import type { Suite } from "../harness/suite-process.ts";
 export interface Step extends Suite {
   /** The Node.js release, if it is not the archive's. */
   readonly nodeMajor?: number;
-  /** Set if it needs a fixed request rate or compares two servers, so that no other step may run beside it. */
+  /** Set if no other step may run beside it, such as because it needs a fixed request rate. */
   readonly isExclusive?: true;
 }
 

@@ -22,6 +22,8 @@ export const LONG_PERIOD = 8;
 const FAILOVER_MATRIX = "test/failover/matrix.long.test.ts";
 const ETCD_FAILOVER_MATRIX = "test/failover/etcd.long.test.ts";
 const BACKUP_MODEL = "test/backup/model.long.test.ts";
+/** It rebuilds dist/, which the steps of `install` and `deploy` pack. */
+const INSTALL_SUITE = "test/package/install.long.test.ts";
 /** These test the files that a release publishes, so they always run. */
 const ARTIFACT_SUITES = /^test\/package\/(archive|publish|system-package)\./;
 /** These run on RocksDB in addition to the suites that CI repeats on it. */
@@ -46,6 +48,9 @@ function longSteps(suites: readonly Step[], scope: Scope): Step[] {
     { ...backups, env: { SEED: String(scope.seed) } },
     ...suites
       .filter((suite) => suite !== matrix && suite !== backups && isDrawn(suite))
+      .map(
+        (suite): Step => (suite.name === INSTALL_SUITE ? { ...suite, isExclusive: true } : suite),
+      )
       .map((suite) =>
         suite.name === ETCD_FAILOVER_MATRIX
           ? { ...suite, env: { SEED: String(scope.seed) } }
