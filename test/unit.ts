@@ -19,8 +19,8 @@ const [, shard = 1, shards = 1] = /--shard=(\d+)\/(\d+)/.exec(args.join(" ")) ??
 /** Property tests draw the same cases in every run, unless another seed is given. */
 const [, seed = 1] = /--seed=(-?\d+)/.exec(args.join(" ")) ?? [];
 const filters = args.filter((arg) => !arg.startsWith("--"));
-/** The longest test takes ten seconds on a busy machine. */
-const TEST_TIMEOUT_MS = 60_000;
+/** The longest test takes ten seconds on a busy machine, and a minute with the cases of the long tier. */
+const TEST_TIMEOUT_MS = process.env["KVORUM_TEST_LONG"] === undefined ? 60_000 : 300_000;
 
 function testFiles(dir: string): string[] {
   return readdirSync(join(root, dir), { recursive: true, withFileTypes: true })

@@ -48,7 +48,8 @@ async function serve(t: TestContext, ...script: ((stream: ServerHttp2Stream) => 
     pool.close();
     invoker.close();
     for (const socket of sockets) socket.destroy();
-    await once(server.close(), "close");
+    server.close();
+    await once(server, "close");
   });
   const put = async () =>
     (await pool.connect(endpoint, scope)).unary(
