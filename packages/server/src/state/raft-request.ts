@@ -96,6 +96,12 @@ export function encodeRaftRequest(id: bigint, request: RaftRequest, prefix?: Uin
     : withEtcdMark({ timeMs: 0, etcdMinor }, writer.finish());
 }
 
+/** Returns the size of the entry without the marks, the timestamp and the client's identity, which etcd does not log. */
+export function sizeInEtcd(id: bigint, { kind, message, caller }: RaftRequest): number {
+  const plain = { kind, message, caller: { user: caller.user, authRevision: caller.authRevision } };
+  return encodeRaftRequest(id, plain as RaftRequest).length;
+}
+
 function writeHeader(id: bigint, { caller, timeMs: time = 0 }: RaftRequest): void {
   const { user: username, authRevision, client } = caller;
   const clientAddress = client?.address ?? "";

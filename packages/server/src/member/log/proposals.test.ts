@@ -6,6 +6,7 @@ import {
   type EtcdStatus,
   InternalRaftRequest,
   PutRequest,
+  RequestHeader,
 } from "@kvorum/proto";
 import { ANONYMOUS, MEMBER } from "../../auth/caller.ts";
 import type { Reply } from "../../lib/reply.ts";
@@ -143,6 +144,19 @@ test("leader-only proposals are dropped on loss of leadership, and client propos
   proposals.rejectLeaderOnly();
   proposals.settle(taken!, undefined, undefined);
   assert.equal(await proposed, undefined);
+});
+
+test("the size limit applies to the fields that etcd logs", async () => {
+  const header = RequestHeader.create({ ID: new RequestIds(7n, 1).next() });
+  const entry = InternalRaftRequest.create({ header, put: put("fits") });
+  const { proposals } = setUp(InternalRaftRequest.encode(entry).length);
+  const caller = { ...ANONYMOUS, client: { address: "10.0.0.1", name: "app" } };
+  proposals.submit("put", put("fits"), caller).catch(() => undefined);
+  await assert.rejects(
+    asPromise(proposals.submit("put", put("large"), caller)),
+    hasStatus(EtcdErrors.requestTooLarge),
+  );
+  assert.deepEqual(decodeKeys(proposals.takeQueued()), ["fits"]);
 });
 
 test("proposals that are too large, over the limit or after stop are rejected and not retained", async () => {

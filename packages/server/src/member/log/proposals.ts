@@ -23,9 +23,10 @@ import {
   type RaftRequest,
   type RaftRequestKind,
   type RaftRequestKinds,
+  sizeInEtcd,
 } from "../../state/raft-request.ts";
 import { encodeMarkedRequest } from "../../state/write-results/marked-request.ts";
-import { clearEpoch, isSameWrite, WRITE_MARK_BYTES } from "../../state/write-results/write-mark.ts";
+import { clearEpoch, isSameWrite } from "../../state/write-results/write-mark.ts";
 import type { LinearizableReads } from "./linearizable-reads.ts";
 import { isUrgent, ProposalGate, Ticket } from "./proposal-gate.ts";
 import type { RequestIds } from "./request-ids.ts";
@@ -53,7 +54,7 @@ export interface ProposalsOptions {
   readonly scheduler: Scheduler;
   readonly ids: RequestIds;
   readonly timeoutMs: number;
-  /** Larger encoded requests are rejected. */
+  /** Larger encoded requests are rejected. Kvorum's own fields do not count, so that every request that etcd accepts fits. */
   readonly requestBytesMax: number;
   readonly onQueued: () => void;
   /**
@@ -139,8 +140,8 @@ export class Proposals {
       ? encodeMarkedRequest(id, request, write.id)
       : encodeRaftRequest(id, request);
     if (write && options.isRepeat === true) clearEpoch(data);
-    const bytes = data.length - (write ? WRITE_MARK_BYTES : 0);
-    const rejection = bytes > requestBytesMax ? EtcdErrors.requestTooLarge : this.#stopReason;
+    const isTooLarge = data.length > requestBytesMax && sizeInEtcd(id, request) > requestBytesMax;
+    const rejection = isTooLarge ? EtcdErrors.requestTooLarge : this.#stopReason;
     if (rejection !== undefined) return Reply.rejected(EtcdError.from(rejection));
     let reply: Reply<ApplyResponse | undefined>;
     try {
