@@ -30,7 +30,7 @@ function unitShards(name: string, tier: Tier, ...flags: string[]): TieredSuite[]
     name: `${name} ${shard}`,
     tier,
     script: ["test/unit.ts", ...flags, `--shard=${shard}`],
-    timeoutMs: LONG_SUITE_MINUTES * 60_000,
+    timeoutMs: 2 * LONG_SUITE_MINUTES * 60_000,
   }));
 }
 

@@ -112,7 +112,8 @@ test("after the flags have changed the scheme, the advised move restores the quo
       );
       member.spawn();
     }
-    const output = await waitForFinding(ctl, /member move (?:m\d=\S+:\d+ ){3}/);
+    // A member appears by its ID if the kill came before the commit of its name was durable.
+    const output = await waitForFinding(ctl, /member move (?:\w+=\S+:\d+ ){3}/);
     const [, ...args] = await findCommand(output, "kvorumctl member move");
     for (const { dataDir } of cluster.members)
       await ctl.out(...args.map((word) => (word === "DIR" ? dataDir : word)));

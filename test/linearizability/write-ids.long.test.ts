@@ -9,7 +9,7 @@ import type { Client } from "@kvorum/client";
 import { connect } from "../client/connect.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
-import { launcher } from "../harness/server-kind.ts";
+import { launcher, testEngine } from "../harness/server-kind.ts";
 import { waitFor, waitForMore } from "../harness/wait-for.ts";
 import { releasedBuild } from "../upgrade/released-build.ts";
 import { RELEASES } from "../upgrade/releases.ts";
@@ -145,7 +145,10 @@ test(`writes apply once across evictions, rollbacks and restores, seed ${SEED}`,
   const build = await releasedBuild(RELEASES.find(({ version }) => version === "0.6.0")!);
   if (build.skip !== false) return t.skip(build.skip);
   const flags = { "quota-backend-bytes": String(QUOTA_BYTES) };
-  const scene = await startScene(t, { command: build.command, flags });
+  const scene = await startScene(t, {
+    command: build.command,
+    flags: { ...flags, "storage-engine": testEngine() ?? "leveldb" },
+  });
   const { cluster, proxy, prng, workload } = scene;
   const direct = connect(t, cluster);
   const file = join(cluster.dir, "snapshot.db");
