@@ -1,6 +1,6 @@
 import type { Balancing } from "../transport/options.ts";
 
-/** Larger batches save the members little more, and would spread a burst of writes less evenly. */
+/** A larger burst of writes is still spread over the endpoints. */
 export const BATCH_WRITES_MAX = 64;
 
 /** Orders endpoints for load balancing. The caller takes the first usable one in `order`, and reports it with `markUsed`. */
