@@ -2,6 +2,8 @@
  * Converts the store's history to and from etcd's `key` bucket: revision key → `mvccpb.KeyValue`, in revision
  * order. Kvorum stores metadata and records separately so that startup reads no values. This module joins
  * them for hashes and snapshot files, and splits the records of a restored snapshot.
+ *
+ * The scans reuse their memory, so a batch of records is valid only until the next is requested.
  */
 import { isPromise, KeyValue } from "@kvorum/proto";
 import { keyToBytes } from "../../lib/bytes.ts";
@@ -98,10 +100,7 @@ export function salvagedRecords(
   });
 }
 
-/**
- * Yields the records of the key-value bucket in order. Corrupt records are skipped and reported to `onCorrupt`. A batch is
- * valid only until the next is requested.
- */
+/** Yields the records of the key-value bucket in order. Corrupt records are skipped and reported to `onCorrupt`. */
 export async function* storedRecords(
   view: FrozenView,
   onCorrupt: (version: VersionId) => void,
@@ -111,18 +110,13 @@ export async function* storedRecords(
     // The record at a bumped revision exists only in etcd's format.
     return meta.keyLength === 0 ? undefined : record;
   };
-  const memory = new ScanMemory();
-  for await (const records of walkRecords(view, Infinity, mapRecord, memory)) {
+  for await (const records of walkRecords(view, Infinity, mapRecord)) {
     yield records.filter((record) => record !== undefined);
-    memory.recycle();
   }
 }
 
-/**
- * Yields all records below `belowMain`, with user keys for revisions up to `keysThrough`. A batch is valid only until the
- * next is requested.
- */
-export async function* keyedRecords(
+/** Yields all records below `belowMain`, with user keys for revisions up to `keysThrough`. */
+export function keyedRecords(
   view: FrozenView,
   { belowMain, keysThrough }: { readonly belowMain: number; readonly keysThrough: number },
 ): AsyncGenerator<KeyedRecord[]> {
@@ -132,11 +126,7 @@ export async function* keyedRecords(
     const key = main <= keysThrough || entry === undefined ? meta.key : "";
     return { entry, main, sub, isTombstone, key };
   };
-  const memory = new ScanMemory();
-  for await (const records of walkRecords(view, belowMain, mapRecord, memory)) {
-    yield records;
-    memory.recycle();
-  }
+  return walkRecords(view, belowMain, mapRecord);
 }
 
 type RecordMeta = Pick<KeyMetaReader, "main" | "sub" | "isTombstone" | "keyLength" | "key">;
@@ -157,8 +147,8 @@ async function* walkRecords<R>(
   view: FrozenView,
   belowMain: number,
   mapRecord: RecordMapper<R>,
-  memory?: ScanMemory,
 ): AsyncGenerator<R[]> {
+  const memory = new ScanMemory();
   const below = belowMain === Infinity ? undefined : encodeRevision(belowMain, 0);
   const records = new OrderedRecords(view.scanRecords({ lt: below }, memory));
   const meta = new KeyMetaReader();
@@ -173,6 +163,7 @@ async function* walkRecords<R>(
         while (meta.next() && meta.main < belowMain) {
           if (bytes >= BATCH_BYTES) {
             yield mapped;
+            memory.recycle();
             mapped = [];
             bytes = 0;
           }
@@ -185,6 +176,7 @@ async function* walkRecords<R>(
           mapped.push(mapRecord(isPromise(record) ? await record : record, meta));
         }
         yield mapped;
+        memory.recycle();
       }
     }
     if (bumpedRevision < belowMain) yield [mapBumpedRecord(bumpedRevision, mapRecord)];

@@ -1,4 +1,4 @@
-/** One key and its value. The source does not change the buffers after it has yielded them. */
+/** One key and its value. */
 export interface BucketEntry {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
@@ -13,6 +13,7 @@ export interface BucketSource {
   readonly name: string;
   /** Flat pairs of lengths: key, value, key, value, … */
   lengths(): AsyncIterable<ArrayLike<number>>;
+  /** The source may reuse the buffers of a batch once the next is requested. */
   entries(): AsyncIterable<readonly BucketEntry[]>;
 }
 

@@ -82,6 +82,7 @@ export async function* writeImage(
       for (const entry of batch) {
         tree.add(toEntrySlice(entry));
       }
+      tree.copyUnwritten();
       assert(
         pages.highWater <= highWater,
         `bucket ${bucket.name} has grown since the image was planned`,

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import { EntrySlice } from "../../lib/entry-slice.ts";
 import {
   bytesSource,
   anyBuckets,
@@ -110,6 +111,38 @@ test("the source is read lazily, one batch at a time, while the image is written
   await pages.next();
   assert.ok(pulled < 40, `${pulled} batches of a page each were pulled for 32 pages`);
   await pages.return(undefined);
+});
+
+test("a source may overwrite each batch once the next is requested", async () => {
+  const sizes = fc.array(fc.oneof(fc.nat(50), fc.nat(9000)), { maxLength: 4 });
+  await fc.assert(
+    fc.asyncProperty(fc.array(sizes, { maxLength: 40, size: "max" }), async (batchSizes) => {
+      let key = 0;
+      const batches = batchSizes.map((batch) =>
+        batch.map((bytes) => EntrySlice.of(Uint8Array.of(++key), Buffer.alloc(bytes, `${key} `))),
+      );
+      const stable = memoryBucket("key", batches.flat());
+      const expected = await buildImage([stable]);
+      async function* entries() {
+        for (const batch of batches) {
+          yield batch;
+          for (const { bytes } of batch) bytes.fill(0xff);
+        }
+      }
+      assert.ok(expected.equals(await buildImage([{ ...stable, entries }])));
+    }),
+    { numRuns: 30 },
+  );
+});
+
+test("the memory of a page that is larger than a slab is reused for a page of another size", () => {
+  const slabs = new PageSlabs(4096);
+  const first = slabs.allocate(3 * 4096);
+  slabs.allocate(4096);
+  const [chunk] = slabs.takeFull();
+  assert.equal(chunk?.length, first.length);
+  slabs.release(chunk);
+  assert.ok(slabs.allocate(2 * 4096).buffer === first.buffer);
 });
 
 async function countEntries(bucket: BucketSource): Promise<number> {

@@ -5,22 +5,27 @@ import { SlabPool } from "../../lib/slab-pool.ts";
 const SLAB_BYTES = 128 * 1024;
 /** Slightly more than the number of slabs in flight at any time. */
 const POOLED_SLABS_MAX = 16;
+/** A leaf with large values needs a larger slab. Each of these multiples of the usual size has a pool. */
+const SIZE_CLASSES = [1, 4, 16];
 
 export class PageSlabs {
-  readonly #pool: SlabPool;
+  readonly #slabBytes: number;
+  readonly #pools: readonly SlabPool[];
   #slab: Buffer = Buffer.alloc(0);
   #used = 0;
   #full: Buffer[] = [];
 
   constructor(slabBytes: number = SLAB_BYTES) {
-    this.#pool = new SlabPool(slabBytes, POOLED_SLABS_MAX);
+    this.#slabBytes = slabBytes;
+    this.#pools = SIZE_CLASSES.map((factor) => new SlabPool(factor * slabBytes, POOLED_SLABS_MAX));
   }
 
   /** Allocates `bytes` bytes for the next pages of the file. The memory is not zeroed. */
   allocate(bytes: number): Buffer {
     if (this.#used + bytes > this.#slab.length) {
       this.#sealSlab();
-      this.#slab = this.#pool.acquire(bytes);
+      const slab = this.#findPool(bytes)?.acquire() ?? Buffer.allocUnsafeSlow(bytes);
+      this.#slab = slab.subarray(0, Math.max(bytes, this.#slabBytes));
     }
     const start = this.#used;
     this.#used += bytes;
@@ -42,7 +47,11 @@ export class PageSlabs {
 
   /** Releases a slab returned by `takeFull` or `takeRemaining`, so that later pages can reuse its memory. */
   release({ buffer }: Buffer): void {
-    this.#pool.release(Buffer.from(buffer));
+    this.#findPool(buffer.byteLength)?.release(Buffer.from(buffer));
+  }
+
+  #findPool(bytes: number): SlabPool | undefined {
+    return this.#pools.find(({ slabBytes }) => slabBytes >= bytes);
   }
 
   #sealSlab(): void {

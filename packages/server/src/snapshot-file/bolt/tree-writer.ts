@@ -3,7 +3,7 @@
  * closes. Holds one open page per level.
  */
 import { fail } from "../../lib/assert.ts";
-import type { EntrySlice } from "../../lib/entry-slice.ts";
+import { EntrySlice } from "../../lib/entry-slice.ts";
 import {
   BUCKET_ELEMENT_FLAG,
   ELEMENT_BYTES,
@@ -44,6 +44,8 @@ export class TreeWriter {
   /** The elements of each level that have not been written to a page yet. */
   readonly #open: Element[][] = [[]];
   #last: EntrySlice | undefined;
+  /** Holds the copies that `copyUnwritten` makes. */
+  #copies: Buffer = Buffer.alloc(0);
 
   constructor(options: TreeWriterOptions) {
     this.#options = options;
@@ -56,6 +58,21 @@ export class TreeWriter {
     this.#last = entry;
     this.#level(0).push({ entry, child: 0 });
     this.#layout.add(entry.keyLength, entry.valueLength);
+  }
+
+  /** Copies the entries whose leaf is still open, so that the caller can reuse the buffers of all that it has added. */
+  copyUnwritten(): void {
+    this.#last = this.#last?.withoutValue();
+    const elements = this.#level(0);
+    const bytes = elements.reduce((sum, { entry }) => sum + entry.end - entry.start, 0);
+    if (bytes > this.#copies.length) this.#copies = Buffer.allocUnsafe(2 * bytes);
+    let end = 0;
+    // Earlier copies come first and only move toward the start, so none is overwritten before it has been read.
+    this.#open[0] = elements.map(({ entry, child }) => {
+      const start = end;
+      end = entry.copyTo(this.#copies, start);
+      return { entry: new EntrySlice(this.#copies, start, start + entry.keyLength, end), child };
+    });
   }
 
   /** Writes the remaining pages and returns the bucket value that refers to this tree. */
