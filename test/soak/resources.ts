@@ -36,19 +36,20 @@ export function measureResources(member: Member): Resources {
 }
 
 /**
- * Compares the medians of the second and last quarters of a run. The first quarter is skipped because caches warm up in
- * it. With a steady leak, the last median would be about twice the earlier one.
+ * Compares the tenth percentiles of the second and last quarters of a run. The first quarter is skipped because caches
+ * warm up in it. A leak raises every sample. A median would also depend on the faults in its quarter, because a member
+ * keeps up to 128 MiB of log while a peer is down.
  */
 export function assertNoLeak(samples: readonly Resources[], log: (line: string) => void): void {
   const quarter = Math.floor(samples.length / 4);
   for (const name of ["memoryBytes", "descriptors"] as const) {
-    const median = (start: number): number =>
+    const percentile = (start: number): number =>
       samples
         .slice(start, start + quarter)
         .map((sample) => sample[name])
-        .sort((a, b) => a - b)[quarter >> 1]!;
-    const [early, late] = [median(quarter), median(3 * quarter)];
-    log(`${name}: a median of ${early} in the second quarter, and ${late} in the last`);
+        .sort((a, b) => a - b)[Math.floor(quarter / 10)]!;
+    const [early, late] = [percentile(quarter), percentile(3 * quarter)];
+    log(`${name}: a tenth percentile of ${early} in the second quarter, and ${late} in the last`);
     assert.ok(late <= early * 1.25, `${name} has grown from ${early} to ${late}`);
   }
 }
