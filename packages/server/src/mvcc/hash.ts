@@ -41,6 +41,8 @@ export interface HashScope {
    * the first release does not have.
    */
   readonly isPeerHash: boolean;
+  /** Aborts the scan of the records. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** The hashes computed by a compaction. */
@@ -70,6 +72,7 @@ export async function hashKeyValues(
   const range = { belowMain: scope.revision + 1, keysThrough: scope.compactRevision };
   let crc = KEY_BUCKET_CRC;
   for await (const records of keyedRecords(view, range)) {
+    scope.signal?.throwIfAborted();
     for (const record of records) {
       // Yield before skipped records too, because looking up their keys may decode long histories.
       if (slicer.shouldYield) await slicer.pause();

@@ -276,7 +276,11 @@ export class Store {
    * With `forPeerCheck`, returns the hash that a compaction to this revision would compute, because a peer may have
    * compacted to it already. As in etcd, the two hashes differ if the revision deleted the last key.
    */
-  async hashByRevision(revision: number, forPeerCheck = false): Promise<HashResult> {
+  async hashByRevision(
+    revision: number,
+    forPeerCheck = false,
+    signal?: AbortSignal,
+  ): Promise<HashResult> {
     const stored = this.#hashes.find((hash) => hash.revision === revision);
     if (stored !== undefined) {
       const { peerHash, ...hash } = stored;
@@ -291,10 +295,11 @@ export class Store {
     if (atRevision < 0) return { ...emptyHash(atRevision, compactRevision), currentRevision };
     const tombstonesAt = forPeerCheck ? atRevision : undefined;
     const scope = { revision: atRevision, compactRevision, tombstonesAt, isPeerHash: forPeerCheck };
-    const hash = await this.#computeHash(state, scope).catch(async (error: unknown) => {
+    const compute = (): Promise<KeyValueHash> => this.#computeHash(state, { ...scope, signal });
+    const hash = await compute().catch(async (error: unknown) => {
       if (!(error instanceof CorruptionError)) throw error;
       await this.repairPages();
-      return this.#computeHash(state, scope);
+      return compute();
     });
     return { ...hash, currentRevision };
   }

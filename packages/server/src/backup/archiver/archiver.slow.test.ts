@@ -5,6 +5,7 @@ import { planRestore } from "../format/restore-plan.ts";
 import { findHoles, findSpans } from "../format/spans.ts";
 import { summarize } from "../format/summary.ts";
 import type { ObjectStore } from "../store/object-store.ts";
+import { Store } from "../../mvcc/store.ts";
 import { LogHash } from "../../state/log-hash.ts";
 import { saveSnapshot } from "../../testing/sim/restore-operator.ts";
 import { ARCHIVE_OUTAGE, NO_ARCHIVE_FAULTS } from "../../testing/sim/sim-archive.ts";
@@ -266,4 +267,24 @@ test("uploads wait for the interval", () =>
     }
     const logs = world.archive.written.slice(before).filter(([name]) => name.endsWith(".log"));
     assert.ok(logs.length >= 2 && logs.length <= 4, `${logs.length} uploads`);
+  }));
+
+test("a stopping member abandons the archive's hash instead of reading the whole store", (t) =>
+  SimWorld.run(async (world) => {
+    const cluster = await world.startCluster(BACKUP);
+    await cluster.whenArchived();
+    const { hashByRevision } = Store.prototype;
+    let stopping: Promise<void> | undefined;
+    const hash = t.mock.method(
+      Store.prototype,
+      "hashByRevision",
+      function (this: Store, ...args: Parameters<Store["hashByRevision"]>) {
+        stopping ??= Promise.resolve().then(() => cluster.leader.stop());
+        return hashByRevision.apply(this, args);
+      },
+    );
+    await write(cluster, 3, "1");
+    await world.waitFor("the hash", () => stopping !== undefined);
+    await stopping;
+    await assert.rejects(hash.mock.calls[0]!.result!, { name: "AbortError" });
   }));

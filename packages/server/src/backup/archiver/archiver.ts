@@ -80,7 +80,7 @@ export class Archiver {
   #hashing = { revision: 0, lastMs: 0, notBeforeMs: 0, seenRevision: 0, seenMs: 0 };
   /** The previous archiver's error stands until this one has caught up, so that an alert does not flap. */
   #inheritedError: string;
-  #isStopped = false;
+  readonly #stop = new AbortController();
 
   constructor(options: ArchiverOptions) {
     const { env, state, target } = options;
@@ -156,7 +156,7 @@ export class Archiver {
 
   /** Resolves when the running uploads have ended, which closing the store speeds up. Never rejects. */
   async stop(): Promise<void> {
-    this.#isStopped = true;
+    this.#stop.abort();
     const tasks = [this.maintenance, this.#logTask, this.#snapshotTask, this.#hashTask];
     await Promise.all(tasks.map((task) => task.stop()));
   }
@@ -267,7 +267,11 @@ export class Archiver {
   /** False once a restore, a rescue or a divergence has ended the timeline, even before `stop` is called. */
   get #isCurrent(): boolean {
     const { timeline } = this.#options.state.backup;
-    return !this.#isStopped && this.maintenance.isConnected && timeline?.id === this.#timeline.id;
+    return (
+      !this.#stop.signal.aborted &&
+      this.maintenance.isConnected &&
+      timeline?.id === this.#timeline.id
+    );
   }
 
   async #skipLostEntries(): Promise<void> {
@@ -404,7 +408,7 @@ export class Archiver {
     iterator: AsyncIterator<Buffer>,
   ): AsyncGenerator<Buffer> {
     for (let next = await iterator.next(); next.done !== true; next = await iterator.next()) {
-      if (this.#isStopped) throw new Error("the member is no longer the archiver");
+      if (this.#stop.signal.aborted) throw new Error("the member is no longer the archiver");
       yield next.value;
       stream.release(next.value);
     }
@@ -424,7 +428,8 @@ export class Archiver {
   async #computeHash(): Promise<void> {
     const { state, env } = this.#options;
     const startMs = env.clock.monotonicMs();
-    const { revision, compactRevision, hash } = await state.store.hashByRevision(0);
+    const { signal } = this.#stop;
+    const { revision, compactRevision, hash } = await state.store.hashByRevision(0, false, signal);
     const lastMs = env.clock.monotonicMs();
     const notBeforeMs = lastMs + (lastMs - startMs) / HASH_TIME_FRACTION;
     Object.assign(this.#hashing, { revision, lastMs, notBeforeMs });
