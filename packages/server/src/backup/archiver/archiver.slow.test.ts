@@ -5,7 +5,6 @@ import { planRestore } from "../format/restore-plan.ts";
 import { findHoles, findSpans } from "../format/spans.ts";
 import { summarize } from "../format/summary.ts";
 import type { ObjectStore } from "../store/object-store.ts";
-import { Store } from "../../mvcc/store.ts";
 import { LogHash } from "../../state/log-hash.ts";
 import { saveSnapshot } from "../../testing/sim/restore-operator.ts";
 import { ARCHIVE_OUTAGE, NO_ARCHIVE_FAULTS } from "../../testing/sim/sim-archive.ts";
@@ -273,16 +272,14 @@ test("a stopping member abandons the archive's hash instead of reading the whole
   SimWorld.run(async (world) => {
     const cluster = await world.startCluster(BACKUP);
     await cluster.whenArchived();
-    const { hashByRevision } = Store.prototype;
+    const { leader } = cluster;
+    const { store } = leader.core.state;
+    const compute = store.hashByRevision.bind(store);
     let stopping: Promise<void> | undefined;
-    const hash = t.mock.method(
-      Store.prototype,
-      "hashByRevision",
-      function (this: Store, ...args: Parameters<Store["hashByRevision"]>) {
-        stopping ??= Promise.resolve().then(() => cluster.leader.stop());
-        return hashByRevision.apply(this, args);
-      },
-    );
+    const hash = t.mock.method(store, "hashByRevision", (...args: Parameters<typeof compute>) => {
+      stopping ??= Promise.resolve().then(() => leader.stop());
+      return compute(...args);
+    });
     await write(cluster, 3, "1");
     await world.waitFor("the hash", () => stopping !== undefined);
     await stopping;
