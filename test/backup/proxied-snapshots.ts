@@ -25,10 +25,8 @@ export async function checkProxiedSnapshots(
   const cutOff = cluster.members.find((member) => member !== leader)!;
   const client = cluster.clientOf(leader);
   const file = join(cluster.dir, "backup.db");
-  // A refusal comes only after 16 attempts, each of which starts a snapshot.
-  const options = { timeoutMs: 120_000 };
   const save = (endpoint: string) =>
-    kvorumctl(endpoint).run(["snapshot", "save", file, "--require-quorum", "-q"], options);
+    kvorumctl(endpoint).run(["snapshot", "save", file, "--require-quorum", "-q"]);
   const pipe = (endpoint: string) =>
     new Ctl(
       "kvorumctl",

@@ -183,8 +183,7 @@ export class Member {
   /** Sends SIGTERM and resolves to the exit status. */
   stop(): Promise<MemberExit> {
     this.#signal("SIGTERM");
-    // This is the systemd unit's limit. The waits for a transfer, for clients and for the archive can exceed the default.
-    return this.exited(30_000);
+    return this.exited();
   }
 
   pause(): void {
