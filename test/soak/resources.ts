@@ -38,7 +38,7 @@ export function measureResources(member: Member): Resources {
 /**
  * Compares the tenth percentiles of the second and last quarters of a run. The first quarter is skipped because caches
  * warm up in it. A leak raises every sample. A median would also depend on the faults in its quarter, because a member
- * keeps up to 128 MiB of log while a peer is down.
+ * keeps much more of the log while a peer is down.
  */
 export function assertNoLeak(samples: readonly Resources[], log: (line: string) => void): void {
   const quarter = Math.floor(samples.length / 4);

@@ -191,7 +191,7 @@ class SoakRun {
     }
     const member = cluster.member(index);
     await member.kill();
-    await this.#waitForWrites(round % 3 === 2 ? 1.25 : this.#options.faultInterval / 4);
+    await this.#waitForWrites(round % 3 === 2 ? 1.25 : this.#options.faultInterval / 8);
     await this.#start(member);
     this.#options.log(`${member.name} was killed and has caught up`);
   }

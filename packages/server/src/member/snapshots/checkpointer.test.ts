@@ -156,7 +156,8 @@ test("entries are retained for a lagging follower, and only a few once it has ca
 
 test("a lagging member is left more log if the store is large", async () => {
   for (const [storeBytes, retainedBytes] of [
-    [MIB, 96 * MIB],
+    [MIB, 48 * MIB],
+    [256 * MIB, 96 * MIB],
     [1024 * MIB, 200 * MIB],
   ]) {
     const { time, checkpointer, stableLog, state } = setUp(2 * MIB, 5000);

@@ -62,7 +62,7 @@ export const LOG_BYTES_MAX: number = 256 * 1024 * 1024;
 /** The size limit for entries that nobody is known to need. */
 const SPARE_BYTES_MAX = 8 * 1024 * 1024;
 /** A lagging member is left this much log, or half of the store's size. A snapshot is hardly more expensive then. */
-const CATCHUP_BYTES_MIN = 128 * 1024 * 1024;
+const CATCHUP_BYTES_MIN = 64 * 1024 * 1024;
 /** Neither limit applies if the operator asks for more catch-up entries than this. */
 const DEFAULT_CATCHUP_ENTRIES = 5000;
 const RETAINED_FRACTION = 3 / 4;
