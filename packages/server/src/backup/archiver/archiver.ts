@@ -7,7 +7,7 @@ import { endIndex } from "../format/branches.ts";
 import { Catalog, type Timeline } from "../format/catalog.ts";
 import { encodeDocument, gapName, logDirectory } from "../format/layout.ts";
 import type { Position } from "../../state/checkpoint-position.ts";
-import { FrameEncoder } from "../format/log-frame.ts";
+import { FrameEncoder, type LogBatch } from "../format/log-frame.ts";
 import { LogObjects } from "../format/log-objects.ts";
 import { publishSnapshot, uploadSnapshot } from "../format/snapshot-objects.ts";
 import { contiguousLogs, findSpans } from "../format/spans.ts";
@@ -226,10 +226,12 @@ export class Archiver {
   async #uploadLog(): Promise<void> {
     const { env, target, unarchived } = this.#options;
     const { progress, maintenance } = this;
+    let next: Promise<LogBatch | undefined> | undefined;
     do {
       this.#nextUploadMs = env.clock.monotonicMs() + target.uploadIntervalMs;
-      const batch = await unarchived.read(progress.archivedIndex);
+      const batch = (await next) ?? (await unarchived.read(progress.archivedIndex));
       if (batch === undefined) return;
+      next = this.#readAhead(batch.index);
       const { id } = this.#timelineAfter(batch.first - 1);
       const { runningMs } = maintenance.running.now;
       const previous = this.#lastUpload?.index === batch.first - 1 ? this.#lastUpload : undefined;
@@ -252,6 +254,13 @@ export class Archiver {
       this.#onArchived(batch.first, batch);
       // After a failure, the run ends with its first success, which clears the error.
     } while (this.#logTask.error === undefined && this.#isUploadDue(env.clock.monotonicMs()));
+  }
+
+  /** Overlaps the next read of a backlog with an upload. The caller repeats a read that fails, and gets its error. */
+  #readAhead(index: number): Promise<LogBatch | undefined> | undefined {
+    const { unarchived } = this.#options;
+    if (unarchived.bytesAfter(index) < BATCH_BYTES) return undefined;
+    return unarchived.read(index).catch(() => undefined);
   }
 
   #onArchived(first: number, end: Position): void {

@@ -4,7 +4,7 @@
  * spool on disk, and once that is full they are given up: a backup never blocks writes.
  */
 import { BadObjectError } from "../format/archive-error.ts";
-import type { LogObject } from "../format/layout.ts";
+import { LOG_SLICE_MS_MAX, type LogObject } from "../format/layout.ts";
 import type { Position } from "../../state/checkpoint-position.ts";
 import {
   type ArchivedEntry,
@@ -169,7 +169,7 @@ export class UnarchivedLog {
     if (end === undefined) return undefined;
     const entries: ArchivedEntry[] = [];
     // Yielding after every slice would limit a busy member to one slice per event-loop iteration.
-    const slicer = new TimeSlicer(env.clock);
+    const slicer = new TimeSlicer(env.clock, undefined, LOG_SLICE_MS_MAX);
     for (let next = after + 1; next <= end.index; ) {
       if (!isReadable(next)) return undefined;
       const slice = stableLog.entries(next, end.index + 1, SLICE_BYTES);

@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import type { RecordedBackupSettings } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
-import { yieldToEventLoop } from "../../env/sleep.ts";
+import { TimeSlicer } from "../../mvcc/time-slicer.ts";
 import { BadObjectError } from "./archive-error.ts";
 import type { Position } from "../../state/checkpoint-position.ts";
 
@@ -113,7 +113,9 @@ export interface VerificationObject extends Verification {
 /** Enough for any safe integer, so that names sort numerically. */
 const DIGITS = 16;
 const NAME_DIGEST_LENGTH = 32;
-const HASH_SLICE_BYTES = 512 * 1024;
+const HASH_STEP_BYTES = 512 * 1024;
+/** Slices grow to this length on a busy event loop. Fixed ones would make the archiver slower than the writers. */
+export const LOG_SLICE_MS_MAX = 10;
 
 function joinNumbers(...numbers: number[]): string {
   return numbers.map((number) => String(number).padStart(DIGITS, "0")).join("-");
@@ -228,11 +230,12 @@ export function parseVerificationName(name: string): VerificationObject | undefi
 }
 
 /** Returns the digest for a log object's name. It yields to the event loop, because an object can have megabytes. */
-export async function logDigest(data: Uint8Array, clock: Pick<Clock, "defer">): Promise<string> {
+export async function logDigest(data: Uint8Array, clock: Clock): Promise<string> {
   const hash = createHash("sha256");
-  for (let offset = 0; offset < data.length; offset += HASH_SLICE_BYTES) {
-    if (offset > 0) await yieldToEventLoop(clock);
-    hash.update(data.subarray(offset, offset + HASH_SLICE_BYTES));
+  const slicer = new TimeSlicer(clock, undefined, LOG_SLICE_MS_MAX);
+  for (let offset = 0; offset < data.length; offset += HASH_STEP_BYTES) {
+    if (offset > 0) await slicer.pause();
+    hash.update(data.subarray(offset, offset + HASH_STEP_BYTES));
   }
   return hash.digest("hex").slice(0, NAME_DIGEST_LENGTH);
 }

@@ -32,9 +32,9 @@ export function toBadObject(name: string, error: unknown): unknown {
 export class LogObjects {
   readonly #store: ObjectStore;
   readonly #directory: string;
-  readonly #clock: Pick<Clock, "defer">;
+  readonly #clock: Clock;
 
-  constructor(store: ObjectStore, directory: string, clock: Pick<Clock, "defer">) {
+  constructor(store: ObjectStore, directory: string, clock: Clock) {
     this.#store = store;
     this.#directory = directory;
     this.#clock = clock;
@@ -53,8 +53,8 @@ export class LogObjects {
   }
 
   /** Rejects with `BadObjectError` if the object is missing or does not match the digest in its name. */
-  async read({ name, digest }: LogObject): Promise<Buffer> {
-    const frames = await readObject(this.#store, name).catch((error: unknown) => {
+  async read({ name, digest, bytes }: LogObject): Promise<Buffer> {
+    const frames = await readObject(this.#store, name, bytes).catch((error: unknown) => {
       throw toBadObject(name, error);
     });
     if ((await logDigest(frames, this.#clock)) === digest) return frames;

@@ -75,12 +75,12 @@ export class DirectoryStore implements ObjectStore {
   }
 
   /** After a stale handle, the file is opened again. It may have been replaced, so what was read must match. */
-  async *get(name: string, start = 0): AsyncGenerator<Uint8Array> {
+  async *get(name: string, start = 0, chunkBytes = 0): AsyncGenerator<Uint8Array> {
     const checksums: number[] = [];
     for (let attempt = 1; ; attempt++) {
       try {
         let index = 0;
-        for await (const chunk of this.#read(name, start)) {
+        for await (const chunk of this.#read(name, start, Math.max(READ_BYTES, chunkBytes))) {
           const checksum = crc32c(chunk);
           if (index === checksums.length) {
             checksums.push(checksum);
@@ -144,12 +144,12 @@ export class DirectoryStore implements ObjectStore {
     this.#calls.abortAll(closedError(this.url));
   }
 
-  async *#read(name: string, start: number): AsyncGenerator<Uint8Array> {
+  async *#read(name: string, start: number, chunkBytes: number): AsyncGenerator<Uint8Array> {
     const file = await this.#open(this.localPath(name));
     try {
       const { size } = await this.#call(() => file.stat());
-      for (let position = start; position < size; position += READ_BYTES) {
-        const chunk = Buffer.allocUnsafeSlow(Math.min(READ_BYTES, size - position));
+      for (let position = start; position < size; position += chunkBytes) {
+        const chunk = Buffer.allocUnsafeSlow(Math.min(chunkBytes, size - position));
         const count = await this.#call(() => readFully(file, chunk, position));
         if (count < chunk.length) throw new Error("the file was truncated during the read");
         yield chunk;

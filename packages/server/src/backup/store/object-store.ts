@@ -20,8 +20,11 @@ export interface ObjectStore {
    * object is not created. `expectedBytes` is an estimate that selects the part size.
    */
   putStream(name: string, chunks: AsyncIterable<Uint8Array>, expectedBytes: number): Promise<void>;
-  /** Streams an object from byte `start`, which must lie within it. The caller owns the chunks. */
-  get(name: string, start?: number): AsyncIterable<Uint8Array>;
+  /**
+   * Streams an object from byte `start`, which must lie within it. The caller owns the chunks. `chunkBytes` permits
+   * larger chunks than usual, which take fewer event-loop iterations.
+   */
+  get(name: string, start?: number, chunkBytes?: number): AsyncIterable<Uint8Array>;
   /**
    * Returns all complete objects below a directory, at any depth, sorted by name. `directory` is empty or ends with
    * `/`. A directory that does not exist has no objects. With `startAfter`, an object name that need not exist, only
@@ -62,8 +65,12 @@ export function isNotFound(error: unknown): boolean {
 }
 
 /** Reads a small object in full. */
-export async function readObject(store: Pick<ObjectStore, "get">, name: string): Promise<Buffer> {
+export async function readObject(
+  store: Pick<ObjectStore, "get">,
+  name: string,
+  expectedBytes?: number,
+): Promise<Buffer> {
   const chunks: Uint8Array[] = [];
-  for await (const chunk of store.get(name)) chunks.push(chunk);
+  for await (const chunk of store.get(name, 0, expectedBytes)) chunks.push(chunk);
   return Buffer.concat(chunks);
 }
