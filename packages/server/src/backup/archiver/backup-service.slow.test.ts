@@ -281,3 +281,31 @@ test("an outage right after a live restore counts as a gap", () =>
     await cluster.whenArchived();
     assert.match(cluster.status.progress!.lastGap!.reason, /for some time after a live restore/);
   }));
+
+for (const [delay, outageMs] of [
+  ["a long upload interval", 0],
+  ["a loss of the quorum", 60_000],
+] as const) {
+  test(`an archiver that lacks entries records no gap while ${delay} delays the takeover`, () =>
+    SimWorld.run(async (world) => {
+      const backup = { uploadIntervalMs: 20_000 };
+      const settings = { snapshotCount: 1, catchupEntries: 1 };
+      const noSpool = { backup: { ...backup, spoolBytesMax: 1 }, settings };
+      const cluster = await world.startCluster(noSpool, {}, {});
+      await cluster.whenArchived();
+      await cluster.restart(1, { backup });
+      await put(cluster.api, "a", "1");
+      await cluster.whenArchived();
+      for (let second = 0; second < 8; second++) {
+        await put(cluster.api, "a", "x".repeat(1_000));
+        await world.clock.sleep(1_000);
+      }
+      const stopped = outageMs > 0 ? cluster.machines.slice(1) : [];
+      for (const machine of stopped) machine.crash();
+      await world.clock.sleep(outageMs);
+      for (const machine of stopped) machine.start();
+      await cluster.whenArchived();
+      const { archiver, progress } = cluster.status;
+      assert.deepEqual([archiver, progress!.gapsTotal], [cluster.machines[1]!.name, 0]);
+    }));
+}

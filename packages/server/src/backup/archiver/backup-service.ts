@@ -7,7 +7,6 @@
  */
 import {
   BackupChange,
-  BackupProgress,
   BackupSnapshotResponse,
   BackupState,
   BackupStatus,
@@ -28,15 +27,13 @@ import { NONE_VALUE } from "../format/backup-values.ts";
 import { readReplayTimes } from "./archive-maintenance.ts";
 import { Archiver } from "./archiver.ts";
 import { type BackupHost, BackupStandby } from "./backup-standby.ts";
-import { describeMember, toBackupState, withoutTimeline } from "./backup-status.ts";
+import { describeMember, isSameProgress, toBackupState, withoutTimeline } from "./backup-status.ts";
 import { checkArchive } from "./check-archive.ts";
 import { LagTracker } from "./lag-tracker.ts";
 import { FIXED_TIMING, reportTiming } from "./report-timing.ts";
 import { RetryingTask } from "./retrying-task.ts";
-import { takeoverTiming } from "./takeover-timing.ts";
+import { type TakeoverTiming, takeoverTiming } from "./takeover-timing.ts";
 
-/** A member that lacks entries waits this long for one that has them. */
-const GIVE_UP_MS = 8_000;
 /** After the archiver has failed for this long, the others try the archive themselves. */
 const FAILING_TAKEOVER_MS = 15_000;
 const FAILING_TAKEOVER_MS_MAX = 600_000;
@@ -49,6 +46,7 @@ const ONLY_SHADOWS =
 export class BackupService {
   readonly #options: BackupHost;
   readonly #standby: BackupStandby;
+  readonly #timing: TakeoverTiming;
   readonly #lag = new LagTracker();
   readonly #proposing: RetryingTask;
   /** `key` identifies the claim and the timeline that the archiver was started for. */
@@ -59,8 +57,10 @@ export class BackupService {
   /** The timeline of an archiver that has been stopped, until its requests have ended. */
   #stoppingTimeline: string | undefined;
   #sequence = -1;
-  /** Monotonic times since which: there was no report, no report despite work, an error, and missing entries. */
-  readonly #since = { report: 0, work: 0, error: 0, lacking: 0 };
+  /** Monotonic times since which: there was no report, no report despite work, and an error. */
+  readonly #since = { report: 0, work: 0, error: 0 };
+  /** While this member lacks the next entries: the time until which it waits for one that has them. */
+  #giveUpAtMs: number | undefined;
   /** Like `#since.error`, but not reset by this member's own attempts, nor by a takeover. */
   #failingSinceMs = 0;
   #idleReportMs = 0;
@@ -72,6 +72,7 @@ export class BackupService {
   constructor(options: BackupHost) {
     const { env } = options.deps;
     this.#options = options;
+    this.#timing = takeoverTiming(options.settings);
     this.#proposing = new RetryingTask({ name: "replicate the backup's progress", ...env });
     this.#standby = new BackupStandby(options);
   }
@@ -110,7 +111,7 @@ export class BackupService {
     this.#observe(nowMs);
     this.#updateArchiver(nowMs);
     const { driver } = this.#options.core;
-    const mayGiveUp = nowMs >= this.#since.lacking + GIVE_UP_MS || this.#isAlone;
+    const mayGiveUp = nowMs >= (this.#giveUpAtMs ?? Infinity) || this.#isAlone;
     this.#running?.archiver.tick(nowMs, mayGiveUp);
     if (driver.leader === NONE || driver.isInstalling) return;
     if (!this.#hasCaughtUp) return this.#proposing.run(() => this.#catchUp());
@@ -118,7 +119,7 @@ export class BackupService {
     const { target } = this.#standby.targets;
     if (target === undefined) return;
     this.#standby.checkLocation(nowMs);
-    const isLacking = this.#since.lacking < nowMs && !this.#isAlone;
+    const isLacking = this.#giveUpAtMs !== undefined && !this.#isAlone;
     const archiver = this.#running?.archiver;
     if (archiver === undefined) return this.#claimIfDue(target, nowMs, isLacking);
     if (archiver.maintenance.isConnected) this.#options.recorder.record(target);
@@ -315,7 +316,10 @@ export class BackupService {
     const { archivedIndex } = this.#running?.archiver.progress ?? progress;
     const isLacking =
       timeline !== undefined && this.#standby.unarchived?.has(archivedIndex) === false;
-    if (!isLacking || since.lacking === 0) since.lacking = nowMs;
+    // The others take over only with a leader, and only after the archiver has missed a report.
+    const reportMs = this.isArchiver ? reportTiming(progress.uploadIntervalMs).busyMs : 0;
+    if (!isLacking || core.driver.leader === NONE) this.#giveUpAtMs = undefined;
+    else this.#giveUpAtMs ??= nowMs + reportMs + this.#timing.lackingDelayMs;
   }
 
   #updateArchiver(nowMs: number): void {
@@ -399,10 +403,10 @@ export class BackupService {
     const isVoter = opened.state.cluster.member(opened.identity.memberId)?.isLearner === false;
     const isReady = this.#standby.unarchived?.isReady === true;
     if (!(isVoter || this.isShadow) || !isReady || this.#objection !== undefined) return;
-    const { leaderDelayMs, unfitDelayMs } = takeoverTiming(this.#options.settings);
+    const { leaderDelayMs, unfitDelayMs, lackingDelayMs } = this.#timing;
     const delayMs = core.driver.isLeader && !this.#isAlone ? leaderDelayMs : 0;
     const unfitMs = this.#standby.checks?.hasFailed === true && !this.#isAlone ? unfitDelayMs : 0;
-    const sinceMs = nowMs - delayMs - unfitMs - (isLacking ? GIVE_UP_MS : 0);
+    const sinceMs = nowMs - delayMs - unfitMs - (isLacking ? lackingDelayMs : 0);
     const isVacant = record.archiverId === NONE || timeline === undefined;
     const isDue = isVacant ? sinceMs >= this.#since.report : this.#isReportLate(sinceMs);
     const isBetter =
@@ -443,8 +447,7 @@ export class BackupService {
   #isReportLate(nowMs: number): boolean {
     const { report, work } = this.#since;
     const { busyMs, idleMs } = reportTiming(this.#backup.progress.uploadIntervalMs);
-    const { takeoverMs } = takeoverTiming(this.#options.settings);
-    return nowMs > Math.min(work + busyMs, report + idleMs) + takeoverMs;
+    return nowMs > Math.min(work + busyMs, report + idleMs) + this.#timing.takeoverMs;
   }
 
   /** Ends continuous backup if the archiver has lost its location, or is gone and no other member takes over. */
@@ -452,7 +455,8 @@ export class BackupService {
     const { opened, core } = this.#options;
     const { record, progress, location } = this.#backup;
     const isGone = opened.state.cluster.isRemoved(record.archiverId) || location === NONE_VALUE;
-    const isOrphaned = isGone && core.driver.isLeader && this.#isReportLate(nowMs - GIVE_UP_MS);
+    const isOrphaned =
+      isGone && core.driver.isLeader && this.#isReportLate(nowMs - this.#timing.lackingDelayMs);
     if (!this.isArchiver && !isOrphaned) return;
     this.#proposing.run(async () => {
       await this.#propose({
@@ -487,12 +491,8 @@ export class BackupService {
       ({ index, isAccepted }) => (isAccepted ? index : undefined),
       () => undefined,
     );
-    const { proposalWaitMs } = takeoverTiming(this.#options.settings);
+    const { proposalWaitMs } = this.#timing;
     // A proposal that was lost in a leader change would time out only after another member has taken over.
     return Promise.race([submitted, sleep(deps.env.clock, proposalWaitMs).then(() => undefined)]);
   }
-}
-
-function isSameProgress(a: BackupProgress, b: BackupProgress): boolean {
-  return BackupProgress.encode(a).equals(BackupProgress.encode(b));
 }

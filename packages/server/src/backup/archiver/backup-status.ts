@@ -57,3 +57,7 @@ export function describeMember(
 function abbreviate(recipient: string): string {
   return recipient.length <= 24 ? recipient : `${recipient.slice(0, 14)}...${recipient.slice(-6)}`;
 }
+
+export function isSameProgress(a: BackupProgress, b: BackupProgress): boolean {
+  return BackupProgress.encode(a).equals(BackupProgress.encode(b));
+}

@@ -12,6 +12,8 @@ export interface TakeoverTiming {
   readonly leaderDelayMs: number;
   /** A member whose location has failed its checks lets the others claim first. */
   readonly unfitDelayMs: number;
+  /** A member that lacks the next entries waits this long for one that has them. */
+  readonly lackingDelayMs: number;
 }
 
 export function takeoverTiming(settings: MemberSettings): TakeoverTiming {
@@ -21,5 +23,6 @@ export function takeoverTiming(settings: MemberSettings): TakeoverTiming {
     takeoverMs: 2 * unitMs,
     leaderDelayMs: unitMs / 2,
     unfitDelayMs: 2 * unitMs,
+    lackingDelayMs: 8 * unitMs,
   };
 }

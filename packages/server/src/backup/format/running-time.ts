@@ -30,7 +30,7 @@ export function startOf({ manifest }: Timeline): Moment | undefined {
 /** Returns the last moment that the timeline records. It downloads one log object. */
 export async function readEnd(
   store: ObjectStore,
-  clock: Pick<Clock, "defer">,
+  clock: Clock,
   timeline: Timeline,
 ): Promise<(Moment & Pick<LogBatch, "idleMs">) | undefined> {
   const { id, snapshots, logs } = timeline;
