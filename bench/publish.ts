@@ -22,11 +22,10 @@ const OVERVIEW_METRICS: Readonly<Record<string, readonly number[]>> = {
   "secure-put-256": [0],
   "secure-put-leader": [0],
   "secure-get": [0],
-  "watch-fan-out": [0],
-  "lease-grant": [0],
-  failover: [0],
-  "million-keys": [2, 4, 6],
-  snapshots: [2],
+  "steady-json": [0],
+  "kube-apiserver": [0],
+  failover: [0, 1],
+  "aged-store": [0, 2, 5],
   cli: [0],
 };
 
