@@ -231,7 +231,7 @@ export class Archiver {
       this.#nextUploadMs = env.clock.monotonicMs() + target.uploadIntervalMs;
       const batch = (await next) ?? (await unarchived.read(progress.archivedIndex));
       if (batch === undefined) return;
-      next = this.#readAhead(batch.index);
+      if (this.#logTask.error === undefined) next = this.#readAhead(batch.index);
       const { id } = this.#timelineAfter(batch.first - 1);
       const { runningMs } = maintenance.running.now;
       const previous = this.#lastUpload?.index === batch.first - 1 ? this.#lastUpload : undefined;

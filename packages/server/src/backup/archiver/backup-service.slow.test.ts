@@ -282,11 +282,11 @@ test("an outage right after a live restore counts as a gap", () =>
     assert.match(cluster.status.progress!.lastGap!.reason, /for some time after a live restore/);
   }));
 
-for (const [delay, outageMs] of [
+for (const [obstacle, outageMs] of [
   ["a long upload interval", 0],
   ["a loss of the quorum", 60_000],
 ] as const) {
-  test(`an archiver that lacks entries records no gap while ${delay} delays the takeover`, () =>
+  test(`an archiver that lacks entries records no gap despite ${obstacle}`, () =>
     SimWorld.run(async (world) => {
       const backup = { uploadIntervalMs: 20_000 };
       const settings = { snapshotCount: 1, catchupEntries: 1 };
@@ -294,9 +294,8 @@ for (const [delay, outageMs] of [
       const cluster = await world.startCluster(noSpool, {}, {});
       await cluster.whenArchived();
       await cluster.restart(1, { backup });
-      await put(cluster.api, "a", "1");
-      await cluster.whenArchived();
-      for (let second = 0; second < 8; second++) {
+      assert.equal(cluster.status.archiver, cluster.machines[0]!.name);
+      while (cluster.status.progress!.uploadIntervalMs === backup.uploadIntervalMs) {
         await put(cluster.api, "a", "x".repeat(1_000));
         await world.clock.sleep(1_000);
       }

@@ -124,8 +124,11 @@ export class BackupService {
     if (archiver === undefined) return this.#claimIfDue(target, nowMs, isLacking);
     if (archiver.maintenance.isConnected) this.#options.recorder.record(target);
     // Silence lets a member that has the missing entries take over, once all know which entries those are.
-    const isReported = archiver.progress.archivedIndex === this.#backup.progress.archivedIndex;
-    if (!isLacking || mayGiveUp || !isReported) this.#reportIfDue(archiver, target, nowMs);
+    // The others notice it after the reported interval, which must therefore be short.
+    const intervalMs = isLacking ? FIXED_TIMING.busyMs : Math.ceil(target.uploadIntervalMs);
+    const { archivedIndex, uploadIntervalMs: reportedMs } = this.#backup.progress;
+    const isKnown = archiver.progress.archivedIndex === archivedIndex && reportedMs <= intervalMs;
+    if (!isLacking || mayGiveUp || !isKnown) this.#reportIfDue(archiver, intervalMs, nowMs);
   }
 
   status(hasQuorum: boolean = this.#hasQuorum): BackupStatus {
@@ -316,10 +319,9 @@ export class BackupService {
     const { archivedIndex } = this.#running?.archiver.progress ?? progress;
     const isLacking =
       timeline !== undefined && this.#standby.unarchived?.has(archivedIndex) === false;
-    // The others take over only with a leader, and only after the archiver has missed a report.
-    const reportMs = this.isArchiver ? reportTiming(progress.uploadIntervalMs).busyMs : 0;
+    // Nobody can take over without a leader.
     if (!isLacking || core.driver.leader === NONE) this.#giveUpAtMs = undefined;
-    else this.#giveUpAtMs ??= nowMs + reportMs + this.#timing.lackingDelayMs;
+    else this.#giveUpAtMs ??= nowMs + this.#timing.lackingDelayMs;
   }
 
   #updateArchiver(nowMs: number): void {
@@ -363,7 +365,7 @@ export class BackupService {
     });
   }
 
-  #reportIfDue(archiver: Archiver, target: BackupTarget, nowMs: number): void {
+  #reportIfDue(archiver: Archiver, uploadIntervalMs: number, nowMs: number): void {
     const reported = this.#backup.progress;
     const { error } = archiver;
     const blocked = archiver.uploadError !== undefined;
@@ -372,7 +374,7 @@ export class BackupService {
       error,
       blocked,
       checked: archiver.isChecked,
-      uploadIntervalMs: Math.ceil(target.uploadIntervalMs),
+      uploadIntervalMs,
       errorSince:
         error === "" ? 0 : reported.errorSince || this.#options.opened.state.position.timeMs,
       spoolOverflowed:
@@ -380,7 +382,7 @@ export class BackupService {
     };
     const { hash, maintenance } = archiver;
     // A member of release 0.3.0 would take slower reports for silence.
-    const timing = this.#hasOldMember ? FIXED_TIMING : reportTiming(target.uploadIntervalMs);
+    const timing = this.#hasOldMember ? FIXED_TIMING : reportTiming(uploadIntervalMs);
     const isIdleReport = nowMs >= this.#idleReportMs + timing.idleMs;
     const isBusyReport = nowMs >= this.#since.work + timing.busyMs;
     // Before the first snapshot, the index follows the reports themselves.
