@@ -61,6 +61,8 @@ export function withGap(progress: BackupProgress, reason: string, timeMs: number
 }
 
 export class BackupStore {
+  /** Counts the current archiver's reports that were rejected. It is not persisted. */
+  staleReports = 0;
   readonly #backend: Backend;
   #record: BackupRecord;
   #origin: BackupOrigin | undefined;
@@ -123,6 +125,7 @@ export class BackupStore {
     const isAccepted = change.requestSnapshot || change.sequence === this.#record.sequence;
     if (change.requestSnapshot) this.#save({ requestedSnapshotIndex: index });
     else if (isAccepted) this.#applyReport(change, index, timeMs);
+    else if (change.archiverId === this.#record.archiverId) this.staleReports++;
     return { header: ResponseHeader.create(), index, isAccepted };
   }
 

@@ -308,3 +308,30 @@ for (const [obstacle, outageMs] of [
       assert.deepEqual([archiver, progress!.gapsTotal], [cluster.machines[1]!.name, 0]);
     }));
 }
+
+test("an archiver that applies the log late keeps its role, unless it stops applying", (t) =>
+  SimWorld.run(async (world) => {
+    const cluster = await world.startCluster(BACKUP, BACKUP, BACKUP);
+    await cluster.whenArchived();
+    const { archiver } = cluster.status;
+    const slow = cluster.machines.find(({ name }) => name === archiver)!.member!;
+    const leader = cluster.machines.find(({ member }) => member!.isLeader)!;
+    const host = cluster.network.node(slow.identity.memberId)!;
+    const receive = host.receive.bind(host);
+    let delayMs = 0;
+    t.mock.method(host, "receive", (messages: Parameters<typeof receive>[0]) => {
+      if (messages[0]!.type === "MsgApp") world.clock.setTimer(delayMs, () => receive(messages));
+      else receive(messages);
+    });
+    const writeFor = async (seconds: number): Promise<string> => {
+      for (let count = 0; count < 2 * seconds; count++) {
+        await put(leader.api!, "a", "1");
+        await world.clock.sleep(500);
+      }
+      return leader.member!.features.backup.service.status().archiver;
+    };
+    for (; delayMs < 6_000; delayMs += 500) await writeFor(1);
+    assert.equal(await writeFor(45), archiver);
+    delayMs = 600_000;
+    assert.notEqual(await writeFor(45), archiver);
+  }));

@@ -30,6 +30,7 @@ import { type BackupHost, BackupStandby } from "./backup-standby.ts";
 import { describeMember, isSameProgress, toBackupState, withoutTimeline } from "./backup-status.ts";
 import { checkArchive } from "./check-archive.ts";
 import { LagTracker } from "./lag-tracker.ts";
+import { ReportMonitor } from "./report-monitor.ts";
 import { FIXED_TIMING, reportTiming } from "./report-timing.ts";
 import { RetryingTask } from "./retrying-task.ts";
 import { type TakeoverTiming, takeoverTiming } from "./takeover-timing.ts";
@@ -47,6 +48,7 @@ export class BackupService {
   readonly #options: BackupHost;
   readonly #standby: BackupStandby;
   readonly #timing: TakeoverTiming;
+  readonly #reports: ReportMonitor;
   readonly #lag = new LagTracker();
   readonly #proposing: RetryingTask;
   /** `key` identifies the claim and the timeline that the archiver was started for. */
@@ -56,12 +58,11 @@ export class BackupService {
   #stopping: Promise<unknown> = Promise.resolve();
   /** The timeline of an archiver that has been stopped, until its requests have ended. */
   #stoppingTimeline: string | undefined;
-  #sequence = -1;
-  /** Monotonic times since which: there was no report, no report despite work, and an error. */
-  readonly #since = { report: 0, work: 0, error: 0 };
   /** While this member lacks the next entries: the time until which it waits for one that has them. */
   #giveUpAtMs: number | undefined;
-  /** Like `#since.error`, but not reset by this member's own attempts, nor by a takeover. */
+  /** The monotonic time since which the archiver has been unable to upload. */
+  #blockedSinceMs = 0;
+  /** Like `#blockedSinceMs`, but not reset by this member's own attempts, nor by a takeover. */
   #failingSinceMs = 0;
   #idleReportMs = 0;
   #nextProbeMs = 0;
@@ -73,6 +74,7 @@ export class BackupService {
     const { env } = options.deps;
     this.#options = options;
     this.#timing = takeoverTiming(options.settings);
+    this.#reports = new ReportMonitor(this.#timing.takeoverMs);
     this.#proposing = new RetryingTask({ name: "replicate the backup's progress", ...env });
     this.#standby = new BackupStandby(options);
   }
@@ -147,7 +149,7 @@ export class BackupService {
       hasQuorum,
       isWaiting: objection !== undefined,
       hasArchiver,
-      isReportLate: record.sequence === this.#sequence && this.#isReportLate(nowMs),
+      isReportLate: record.sequence === this.#reports.sequence && this.#isReportLate(nowMs),
       hasSnapshot: this.#hasSnapshot,
       isChecked: this.#isChecked,
       isLagging: lagMs > lagLimitMs,
@@ -303,24 +305,21 @@ export class BackupService {
   #observe(nowMs: number): void {
     const { opened, core } = this.#options;
     const { record, progress, timeline } = this.#backup;
-    const since = this.#since;
-    // Nobody can report without a leader.
-    if (record.sequence !== this.#sequence || core.driver.leader === NONE) since.report = nowMs;
+    const [isFirst, hasLeader] = [this.#reports.sequence < 0, core.driver.leader !== NONE];
     // Only the wall clock knows how long the lag was before this process started.
-    const lastMs = this.#sequence < 0 && (progress.restorableTime || timeline?.startTime);
+    const lastMs = isFirst && (progress.restorableTime || timeline?.startTime);
     const earlierMs = lastMs ? Math.max(0, opened.state.position.timeMs - lastMs) : 0;
     if (this.#hasSnapshot) this.#lag.release(progress.archivedIndex);
     if (this.#hasWork) this.#lag.add(this.#lastWriteIndex, nowMs - earlierMs);
-    if (progress.error === "" || this.#sequence < 0) this.#failingSinceMs = nowMs;
-    this.#sequence = record.sequence;
-    const isSnapshotRequested = record.requestedSnapshotIndex > progress.snapshotIndex;
-    since.work = this.#hasWork || isSnapshotRequested ? Math.max(since.work, since.report) : nowMs;
-    if (!progress.blocked || since.error === 0) since.error = nowMs;
+    if (progress.error === "" || isFirst) this.#failingSinceMs = nowMs;
+    const hasWork = this.#hasWork || record.requestedSnapshotIndex > progress.snapshotIndex;
+    this.#reports.observe(this.#backup, nowMs, { hasLeader, hasWork });
+    if (!progress.blocked || isFirst) this.#blockedSinceMs = nowMs;
     const { archivedIndex } = this.#running?.archiver.progress ?? progress;
     const isLacking =
       timeline !== undefined && this.#standby.unarchived?.has(archivedIndex) === false;
     // Nobody can take over without a leader.
-    if (!isLacking || core.driver.leader === NONE) this.#giveUpAtMs = undefined;
+    if (!isLacking || !hasLeader) this.#giveUpAtMs = undefined;
     else this.#giveUpAtMs ??= nowMs + this.#timing.lackingDelayMs;
   }
 
@@ -384,7 +383,7 @@ export class BackupService {
     // A member of release 0.3.0 would take slower reports for silence.
     const timing = this.#hasOldMember ? FIXED_TIMING : reportTiming(uploadIntervalMs);
     const isIdleReport = nowMs >= this.#idleReportMs + timing.idleMs;
-    const isBusyReport = nowMs >= this.#since.work + timing.busyMs;
+    const isBusyReport = nowMs >= this.#reports.workMs + timing.busyMs;
     // Before the first snapshot, the index follows the reports themselves.
     const ignored = !maintenance.isConnected && { archivedIndex: reported.archivedIndex };
     const hasChanged = !isSameProgress({ ...progress, ...ignored }, reported);
@@ -410,9 +409,9 @@ export class BackupService {
     const unfitMs = this.#standby.checks?.hasFailed === true && !this.#isAlone ? unfitDelayMs : 0;
     const sinceMs = nowMs - delayMs - unfitMs - (isLacking ? lackingDelayMs : 0);
     const isVacant = record.archiverId === NONE || timeline === undefined;
-    const isDue = isVacant ? sinceMs >= this.#since.report : this.#isReportLate(sinceMs);
+    const isDue = isVacant ? sinceMs >= this.#reports.acceptedMs : this.#isReportLate(sinceMs);
     const isBetter =
-      nowMs > this.#since.error + this.#failingTakeoverMs(nowMs) ||
+      nowMs > this.#blockedSinceMs + this.#failingTakeoverMs(nowMs) ||
       (target.encryptor !== undefined && !reported.encrypted);
     if (!isDue && (!isBetter || isLacking || nowMs < this.#nextProbeMs)) return;
     this.#proposing.run(async () => {
@@ -421,8 +420,9 @@ export class BackupService {
       // The member list must be current, or a member of an older release could be overlooked.
       await this.#catchUp();
       if (this.#standby.targets.isOutdated || target !== this.#standby.targets.target) return;
-      if (!this.#isSupported || (isDue && this.#backup.record.sequence !== sequence)) return;
       const current = this.#backup;
+      if (!this.#isSupported || (isDue && current.record.sequence !== sequence)) return;
+      if (isDue && !isVacant && !this.#isReportLate(sinceMs)) return;
       const newTimeline = current.timeline === undefined ? this.#createTimelineId() : "";
       const url = current.progress.url || target.store.url;
       const own = { url, uploadIntervalMs: Math.ceil(target.uploadIntervalMs) };
@@ -438,7 +438,7 @@ export class BackupService {
   }
 
   async #canUseArchive(target: BackupTarget, nowMs: number): Promise<boolean> {
-    this.#since.error = nowMs;
+    this.#blockedSinceMs = nowMs;
     this.#nextProbeMs = nowMs + FAILING_TAKEOVER_MS;
     return checkArchive(target, this.#backup).then(
       () => true,
@@ -447,9 +447,7 @@ export class BackupService {
   }
 
   #isReportLate(nowMs: number): boolean {
-    const { report, work } = this.#since;
-    const { busyMs, idleMs } = reportTiming(this.#backup.progress.uploadIntervalMs);
-    return nowMs > Math.min(work + busyMs, report + idleMs) + this.#timing.takeoverMs;
+    return this.#reports.isLate(this.#backup, nowMs);
   }
 
   /** Ends continuous backup if the archiver has lost its location, or is gone and no other member takes over. */
