@@ -42,14 +42,19 @@ test("a peer is reported down only once it also refuses a new stream", async () 
   const [toOne, toTwo] = [await Relay.to(one.port), await Relay.to(two.port)];
   one.transport.addPeer(2n, [toTwo.url]);
   two.transport.addPeer(1n, [toOne.url]);
-  const isUp = (link: PeerLink): boolean => link.canSend && link.canReceive;
-  await Promise.all([waitForLink(one, isUp), waitForLink(two, isUp)]);
+  // Each direction has a control and a bulk stream. The count tells new connections from dropped ones that still look open.
+  const waitForStreams = async (count: number): Promise<void> => {
+    const isUp = (link: PeerLink): boolean =>
+      link.canSend && link.canReceive && Math.min(toOne.accepted, toTwo.accepted) >= count;
+    await Promise.all([waitForLink(one, isUp), waitForLink(two, isUp)]);
+  };
+  await waitForStreams(2);
   let isReported = false;
   const reported = one.host.down.next().finally(() => (isReported = true));
 
   toOne.dropConnections();
   toTwo.dropConnections();
-  await waitForLink(one, (link) => toOne.accepted > 1 && toTwo.accepted > 1 && isUp(link));
+  await waitForStreams(4);
   toTwo.close();
   await waitForLink(one, (link) => link.error?.includes("ECONNREFUSED") === true);
   assert.equal(isReported, false);
