@@ -38,13 +38,15 @@ function longSteps(suites: readonly Step[], scope: Scope): Step[] {
   };
   const matrix = suites.find(({ name }) => name === FAILOVER_MATRIX)!;
   const backups = suites.find(({ name }) => name === BACKUP_MODEL)!;
-  // These two take the longest, so they start first.
   return [
     ...draw(scope, [...Array(ROTATIONS).keys()]).map((rotation) => ({
       ...matrix,
       name: `${matrix.name} (rotation ${rotation})`,
       env: { SEED: String(rotation) },
+      // An election, a login and a write must fit into the default timeout of five seconds.
+      isExclusive: true as const,
     })),
+    // This one takes the longest, so it starts first.
     { ...backups, env: { SEED: String(scope.seed) } },
     ...suites
       .filter((suite) => suite !== matrix && suite !== backups && isDrawn(suite))
