@@ -52,7 +52,9 @@ runbook("mTLS is turned on with one restart each, and then identifies users", as
     assert.ok(await site.see(line.split(" ")));
   const app = site.certificates.ca.issueFiles(site.cluster.dir, "app", { commonName: "app" });
   const byCertificate = [...trust, `--cert=${app.certFile}`, `--key=${app.keyFile}`];
-  for (const credentials of [byCertificate, [...site.credentials, "--user=app:secret"]]) {
+  // etcdctl logs in within its dial timeout, whose default is too short for bcrypt on a busy host.
+  const byPassword = [...site.credentials, "--user=app:secret", "--dial-timeout=30s"];
+  for (const credentials of [byCertificate, byPassword]) {
     await seeAs(site, credentials, "get", "step/0");
     await seeAs(site, credentials, "put", "step/0", "y");
     await seeAs(site, credentials, "member", "remove", "12345");
