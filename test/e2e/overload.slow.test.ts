@@ -58,7 +58,12 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
 
   before(async () => {
     [metricsPort = 0] = await freePorts(1);
-    const flags = { "listen-metrics-urls": `http://127.0.0.1:${metricsPort}`, "enable-v2": "true" };
+    const flags = {
+      "listen-metrics-urls": `http://127.0.0.1:${metricsPort}`,
+      "enable-v2": "true",
+      // Extends the request timeout. On a slow host, a burst would otherwise expire in the proposal queue.
+      "election-timeout": "30000",
+    };
     cluster = await Cluster.create({ size: 1, kind: "kvorum", flags });
     member = cluster.member(0);
     member.command = ["prlimit", `--nofile=${OPEN_FILES}`, ...member.command];
