@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type MemberHealth, ResponseHeader } from "@kvorum/proto";
+import { type MemberFault, type MemberHealth, ResponseHeader } from "@kvorum/proto";
 import { isHealthy, QUICK_CHECKS } from "./diagnose.ts";
 import { diagnose } from "./testing/diagnose.ts";
 import { type MemberState, NO_DEEP_OBSERVATIONS } from "./observations.ts";
@@ -76,6 +76,22 @@ test("a cluster is healthy only if every member was heard from", () => {
     const diagnosis = diagnose(state, QUICK_CHECKS);
     assert.deepEqual([diagnosis.findings, isHealthy(diagnosis)], [[], false]);
   }
+});
+
+test("a member that fails before it has published its URLs is reported with its fault", () => {
+  const report = (kind: MemberFault["kind"]): string => {
+    const about = {
+      ...reporting(2).about!,
+      health: { ...HEALTHY, faults: [{ kind, message: kind }] },
+    };
+    const relayed = { status: memberStatus(2), about, isReady: false, readError: undefined };
+    const status = { missing: "not started" };
+    const added = member(2, { status, hasStarted: false, isLearner: true, relayed });
+    return JSON.stringify(diagnose(cluster([reporting(1), added]), QUICK_CHECKS).findings);
+  };
+  assert.match(report("outOfMemory"), /cannot serve clients: outOfMemory.*more memory/);
+  assert.match(report("diskError"), /cannot serve clients: diskError.*check the disks/);
+  assert.doesNotMatch(report("noLeader"), /cannot serve clients/);
 });
 
 test("a member behind a load balancer is healthy only if its relayed report is", () => {

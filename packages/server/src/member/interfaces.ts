@@ -397,6 +397,8 @@ export interface PeerRequests {
 /** The member interface used by the peer server. */
 export interface PeerHandler extends PeerRequests, TransportReceiver {
   members(): Member[];
+  /** Also true for the members that a joining member was told about, and has not found in its log yet. */
+  isPeer(id: bigint): boolean;
   isRemoved(id: bigint): boolean;
   /**
    * The ID of the request that first set the cluster version. It distinguishes clusters that have the same cluster ID

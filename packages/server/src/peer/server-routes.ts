@@ -48,12 +48,16 @@ export async function readBody(
 /**
  * Reads the JSON body of a request that is restricted to current members, because it exposes values or is expensive.
  */
-async function readMemberRequest(host: PeerHandler, request: IncomingMessage): Promise<unknown> {
+async function readMemberRequest(
+  host: PeerHandler,
+  request: IncomingMessage,
+  isMember = (id: bigint): boolean => host.members().some((member) => member.id === id),
+): Promise<unknown> {
   const body = await readBody(request);
   const from = parseHex(request.headers[HEADERS.from]);
   // If the request has a cluster id, the server has already verified it.
   const hasClusterId = parseHex(request.headers[HEADERS.clusterId]) !== undefined;
-  if (!hasClusterId || !host.members().some(({ id }) => id === from)) {
+  if (!hasClusterId || from === undefined || !isMember(from)) {
     throw new Error("the sender is not a known member of this cluster");
   }
   return JSON.parse(body.toString());
@@ -91,7 +95,8 @@ const handlers: Record<string, Handler> = {
     return JSON.stringify(await host.restoreSpace(totalBytes));
   },
   [`POST ${PATHS.diagnosis}`]: async (host, request) => {
-    await readMemberRequest(host, request);
+    // A member that fails while it joins may never apply the entry that adds the sender.
+    await readMemberRequest(host, request, (id) => host.isPeer(id));
     return JSON.stringify(await host.diagnose());
   },
   [`POST ${PATHS.erase}`]: async (host, request) =>

@@ -363,6 +363,19 @@ test("only members can fetch or erase history", async () => {
   assert.equal(await peer.erase(step), true);
 });
 
+test("a joining member gives its peers its diagnosis, but not its history", async () => {
+  const [one, two] = await startPair();
+  const peer = one.transport.peer(2n)!;
+  Object.assign(two.host, {
+    members: () => [],
+    diagnose: () => Promise.resolve({ isReady: false }),
+  });
+  await assert.rejects(peer.diagnose(), /not a known member/);
+  two.host.isPeer = (id) => id === 1n;
+  assert.deepEqual(await peer.diagnose(), { isReady: false });
+  await assert.rejects(peer.historySegments(1), /not a known member/);
+});
+
 test("a connected peer's release is tracked, and defaults to the first release", async () => {
   const one = await startPeer({ id: 1n });
   const connectWithRelease = async (...version: string[]): Promise<string | undefined> => {

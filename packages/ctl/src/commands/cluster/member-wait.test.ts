@@ -32,6 +32,20 @@ test("a member is ready once it has joined, votes, runs and has caught up", () =
   assert.deepEqual(waiter.check([at(1, 200), at(2, 190)]), at(2, 190));
 });
 
+test("a member that has stopped while joining is reported with its fault, not its transfer", () => {
+  const details = { version: "0.7.0", clusterVersion: "0.7.0", certificates: [] };
+  const response = reply({}, { ...details, catchUps: [{ ...CATCH_UP, id: "2" }] });
+  const health = { ...HEALTHY, faults: [{ kind: "outOfMemory", message: "too small" }] } as const;
+  const about = { ...details, health };
+  const relayed = { status: response.status, about, isReady: false, readError: undefined };
+  const leader = voter(1, { response });
+  const members = [leader, voter(2, { name: "", relayed })];
+  const waiter = new MemberWaiter("2");
+  assert.equal(waiter.check(members), "too small");
+  assert.equal(waiter.findTransfer(members), undefined);
+  assert.equal(waiter.findTransfer([leader, voter(2)])?.id, "2");
+});
+
 test("waiting fails for an ambiguous name, and for an ID that was removed", () => {
   const duplicates = [voter(1), voter(2, { name: "m1" })];
   assert.throws(() => new MemberWaiter("m1").check(duplicates), /2 members are named m1/);

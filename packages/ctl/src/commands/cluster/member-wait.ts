@@ -1,12 +1,12 @@
 /** `member wait`: waits until a member is a running voter or read replica that has caught up. */
-import { type CatchUp, classifyError } from "@kvorum/proto";
+import { type CatchUp, type MemberFault, classifyError } from "@kvorum/proto";
 import { formatDuration, MILLISECOND } from "@kvorum/proto/go";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { describeCatchUp, findCatchUp } from "../../diagnosis/checks/catch-up.ts";
 import { LAG_ENTRIES_MAX } from "../../diagnosis/checks/membership.ts";
-import { formatFault } from "../../diagnosis/checks/faults.ts";
+import { formatFault, isLocalFault } from "../../diagnosis/checks/faults.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { pause, POLL_MS } from "../../io/pause.ts";
@@ -43,6 +43,10 @@ export class MemberWaiter {
     const staysOutOfReach = this.#wasOutOfReach && member?.isOutOfReach === true;
     this.#wasOutOfReach = member?.isOutOfReach === true && member.isRunning === true;
     if (member === undefined) return describeAbsent(members);
+    const { response, relayed } = member;
+    const faults = listFaults(member);
+    const localFault = faults.find(isLocalFault);
+    if (localFault !== undefined) return sanitize(formatFault(localFault));
     if (member.name === "") return "it has been added, but has not started";
     if (member.isRunning === false) return "the leader is not connected to it";
     if (member.isLearner && !member.isReadReplica) {
@@ -52,15 +56,13 @@ export class MemberWaiter {
       return "this host cannot confirm that the leader is connected to it";
     }
     // A member exchanges Raft messages long before it has applied its log, and serves no clients until then.
-    const { response, relayed } = member;
     if (relayed?.isReady === false) return "it is still applying its log";
     const status = (response ?? relayed)?.status;
     if (status === undefined) {
       if (staysOutOfReach) return member;
       return "it does not respond to this host: it is still applying its log, or --endpoints lacks an address that reaches it";
     }
-    const details = response?.details ?? relayed?.about;
-    const [fault] = details?.health?.faults ?? [];
+    const [fault] = faults;
     if (fault !== undefined) return sanitize(formatFault(fault));
     const isFarBehind = Math.max(...indexes) - status.raftAppliedIndex > LAG_ENTRIES_MAX;
     return status.raftAppliedIndex < targetIndex || isFarBehind ? "it is catching up" : member;
@@ -68,6 +70,9 @@ export class MemberWaiter {
 
   /** Returns the leader's transfer to the member that the last `check` has found. */
   findTransfer(members: readonly MemberInfo[]): CatchUp | undefined {
+    const faults = members.filter(({ id }) => id === this.#seenId).flatMap(listFaults);
+    // The leader's average rate stays above zero for a while after the member has stopped.
+    if (faults.some(({ kind }) => kind === "outOfMemory")) return undefined;
     const reports = members.map(({ response }) => response?.details);
     return this.#seenId === undefined ? undefined : findCatchUp(this.#seenId, reports);
   }
@@ -87,6 +92,10 @@ export class MemberWaiter {
     this.#seenId = matches[0]?.id;
     return matches[0];
   }
+}
+
+function listFaults({ response, relayed }: MemberInfo): readonly MemberFault[] {
+  return (response?.details ?? relayed?.about)?.health?.faults ?? [];
 }
 
 function describeAbsent(members: readonly MemberInfo[]): string {

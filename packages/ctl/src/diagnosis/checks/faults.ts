@@ -41,7 +41,6 @@ function describeFault(
   member: MemberState,
   state: ClusterState,
 ): Pick<Finding, "problem" | "next"> {
-  const problem = formatFault(fault);
   if (fault.kind === "fileLost" || fault.kind === "corrupt") {
     const save = step`do not restart it yet: it may not start again; first: ${kvorumctl("snapshot save", ["FILE"], { endpoints: member.endpoint })}`;
     const replace =
@@ -51,8 +50,13 @@ function describeFault(
             "then stop it, and restore that file or a backup into a new data directory",
           )
         : step`if the other members are healthy, ${rebuildStep(member, state)}`;
-    return { problem, next: [save, replace] };
+    return { problem: formatFault(fault), next: [save, replace] };
   }
+  return describeOutage(fault);
+}
+
+/** Gives advice that needs no connection to the member. */
+export function describeOutage(fault: MemberFault): Pick<Finding, "problem" | "next"> {
   const steps: Partial<Record<MemberFault["kind"], string>> = {
     replicationStalled: "check the MTU, and any firewall or proxy, between it and its peers",
     outOfMemory:
@@ -62,7 +66,7 @@ function describeFault(
     diskError: CHECK_DISKS_STEP,
   };
   const next = [steps[fault.kind] ?? "resolve the other findings, and check its log"];
-  return { problem: `cannot serve clients: ${problem}`, next };
+  return { problem: `cannot serve clients: ${formatFault(fault)}`, next };
 }
 
 export const CHECK_DISKS_STEP = "check the disks that hold its data directory and its WAL";

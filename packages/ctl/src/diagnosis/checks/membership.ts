@@ -22,7 +22,7 @@ import {
   isPresumedRunning,
 } from "../liveness.ts";
 import { processStartTime } from "../metrics.ts";
-import { formatFault } from "./faults.ts";
+import { describeOutage, formatFault, isLocalFault } from "./faults.ts";
 import { FREE_DISK_STEP } from "./host.ts";
 
 /** Detects a cluster without a leader, and members that are partitioned from the leader. */
@@ -173,10 +173,13 @@ function otherClusterSteps(member: MemberState, state: ClusterState): Step[] {
 }
 
 function describeUnstarted(
-  { id, isLearner }: MemberState,
+  { id, isLearner, relayed }: MemberState,
   isHeard: boolean,
   state: ClusterState,
 ): Failure {
+  // A member may fail before it publishes its client URLs, and then only its peers can reach it.
+  const fault = relayed?.about?.health?.faults.find(isLocalFault);
+  if (fault !== undefined) return describeOutage(fault);
   const mayBeShadow = isLearner && (isMigrating(state) || serviceName(state) === "etcd");
   const shadow = mayBeShadow ? ["if it is a shadow member, add its client URL to --endpoints"] : [];
   if (isHeard) {

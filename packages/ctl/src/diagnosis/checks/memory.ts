@@ -63,7 +63,9 @@ export function withoutMemorySymptoms<T extends Finding & { readonly check: stri
   { members }: ClusterState,
 ): readonly T[] {
   const stopped = members
-    .filter(({ about }) => about?.health?.faults.some(({ kind }) => kind === "outOfMemory"))
+    .filter(({ about, relayed }) =>
+      (about ?? relayed?.about)?.health?.faults.some(({ kind }) => kind === "outOfMemory"),
+    )
     .map(({ name }) => name);
   return findings.filter(({ check, where }) => !(SYMPTOMS.has(check) && stopped.includes(where)));
 }

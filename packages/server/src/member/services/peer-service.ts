@@ -153,6 +153,10 @@ export class PeerService implements PeerHandler {
     return this.#options.state.cluster.members();
   }
 
+  isPeer(id: bigint): boolean {
+    return this.#options.member().core.transport.peer(id) !== undefined;
+  }
+
   isRemoved(id: bigint): boolean {
     const { state, hooks } = this.#options;
     return state.cluster.isRemoved(id) || hooks.isExcluded(id);

@@ -56,6 +56,10 @@ export class RecordingHost implements PeerHandler {
   readonly removed = new Set<bigint>();
   isSpaceAvailable = true;
 
+  isPeer(id: bigint): boolean {
+    return this.members().some((member) => member.id === id);
+  }
+
   members(): ReturnType<PeerHandler["members"]> {
     return [];
   }
