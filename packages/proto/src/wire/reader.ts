@@ -8,10 +8,10 @@ import { isUtf8 } from "node:buffer";
 import { toInt64, toUint64 } from "./long-bits.ts";
 
 /**
- * Maximum nesting of messages. Only transactions nest, with three messages per level. Other protobuf
- * runtimes also stop at 100. Go stops at 10000, which would overflow the stack here.
+ * Maximum nesting of messages, which protects the stack. Only transactions nest, with two messages per level, and the
+ * limit fits the response to the 128 levels that etcd accepts by default.
  */
-export const MESSAGE_DEPTH_MAX = 100;
+export const MESSAGE_DEPTH_MAX = 300;
 
 /** The value of absent `bytes` fields. */
 export const EMPTY_BYTES: Buffer = Buffer.alloc(0);
@@ -28,11 +28,13 @@ export class BinaryReader {
   end = 0;
   #bytes: Buffer = EMPTY_BYTES;
   #depth = 0;
+  readonly #depthMax: number;
   // The unsigned halves of the most recently read varint.
   #low = 0;
   #high = 0;
 
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array, depthMax: number = MESSAGE_DEPTH_MAX) {
+    this.#depthMax = depthMax;
     this.open(bytes);
   }
 
@@ -58,8 +60,8 @@ export class BinaryReader {
   /** Reads the length of a nested message and returns the position of its end. Needs a matching `leave`. */
   enter(): number {
     const length = this.#length();
-    if (++this.#depth > MESSAGE_DEPTH_MAX) {
-      throw new DecodeError(`messages are nested more than ${MESSAGE_DEPTH_MAX} deep`);
+    if (++this.#depth > this.#depthMax) {
+      throw new DecodeError(`messages are nested more than ${this.#depthMax} deep`);
     }
     return this.pos + length;
   }
@@ -180,8 +182,8 @@ export class BinaryReader {
 
   /** Groups are obsolete but part of the wire format, so a field from a newer client may contain one. */
   #skipGroup(number: number): void {
-    if (++this.#depth > MESSAGE_DEPTH_MAX) {
-      throw new DecodeError(`groups are nested more than ${MESSAGE_DEPTH_MAX} deep`);
+    if (++this.#depth > this.#depthMax) {
+      throw new DecodeError(`groups are nested more than ${this.#depthMax} deep`);
     }
     for (;;) {
       const tag = this.tag();

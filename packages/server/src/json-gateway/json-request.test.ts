@@ -141,6 +141,6 @@ test("json: nesting depth is limited, with a higher limit in unknown fields", ()
   const lists = (depth: number): string => `{"unknown":${"[".repeat(depth)}${"]".repeat(depth)}}`;
   assert.equal(read(PutRequest, lists(9_999)).key.length, 0);
   assert.equal(getErrorMessage(PutRequest, lists(10_000)), "exceeded max depth");
-  const txns = `${'{"success":[{"request_txn":'.repeat(60)}{}${"}]}".repeat(60)}`;
+  const txns = `${'{"success":[{"request_txn":'.repeat(200)}{}${"}]}".repeat(200)}`;
   assert.equal(getErrorMessage(TxnRequest, txns), "proto: exceeded max recursion depth");
 });

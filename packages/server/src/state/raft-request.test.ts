@@ -1,7 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { InternalRaftRequest, PutRequest, RequestHeader } from "@kvorum/proto";
+import {
+  BinaryReader,
+  InternalRaftRequest,
+  PutRequest,
+  RequestHeader,
+  RequestOp,
+  TxnRequest,
+} from "@kvorum/proto";
 import { ANONYMOUS, MEMBER } from "../auth/caller.ts";
+import { checkTxnRequest, TXN_NESTING_MAX } from "../mvcc/txn/txn-check.ts";
 import { decodeRaftRequest, encodeRaftRequest, type RaftRequest } from "./raft-request.ts";
 
 const ID = 0x1234_5678_9abc_def0n;
@@ -61,3 +69,32 @@ function toInternalRequest({ kind, message, caller }: RaftRequest): InternalRaft
 function withLegacyId(fields: Partial<InternalRaftRequest>): InternalRaftRequest {
   return InternalRaftRequest.create({ ID, ...fields });
 }
+
+function nestedPut(nesting: number): Extract<RaftRequest, { kind: "txn" }> {
+  const requestPut = PutRequest.create({ key: bytes("k") });
+  let message = TxnRequest.create({ success: [RequestOp.create({ requestPut })] });
+  for (let level = 0; level < nesting; level++) {
+    message = TxnRequest.create({ failure: [RequestOp.create({ requestTxn: message })] });
+  }
+  return { kind: "txn", message, caller };
+}
+
+test("raft request: an entry is decoded at any nesting that an earlier release or etcd has committed", () => {
+  for (const nesting of [49, 50, 127, 500]) {
+    const data = encodeRaftRequest(ID, nestedPut(nesting));
+    assert.deepEqual(encodeRaftRequest(ID, decodeRaftRequest(data).request!), data);
+  }
+});
+
+test("raft request: validation accepts exactly the nesting that release 0.7.0 can decode from the log", () => {
+  const decodeAsReleased = (request: RaftRequest): unknown => {
+    const reader = new BinaryReader(encodeRaftRequest(ID, request), 100);
+    return InternalRaftRequest.read(reader, reader.end);
+  };
+  const deepest = nestedPut(TXN_NESTING_MAX);
+  checkTxnRequest(deepest.message, 128);
+  decodeAsReleased(deepest);
+  const deeper = nestedPut(TXN_NESTING_MAX + 1);
+  assert.throws(() => checkTxnRequest(deeper.message, 128), /nested more than 48 deep/);
+  assert.throws(() => decodeAsReleased(deeper), /nested more than 100 deep/);
+});

@@ -112,9 +112,12 @@ function writeHeader(id: bigint, { caller, timeMs: time = 0 }: RaftRequest): voi
   writer.join(mark);
 }
 
-/** Throws `DecodeError`. The returned message aliases `data`. */
+/**
+ * Throws `DecodeError`. The returned message aliases `data`. Nesting is not limited here, because a committed entry must
+ * be applied whichever limit its proposer had, be that an earlier release or etcd.
+ */
 export function decodeRaftRequest(data: Uint8Array): LoggedRequest {
-  const reader = new BinaryReader(data);
+  const reader = new BinaryReader(data, Infinity);
   let id = 0n;
   let header: RequestHeader | undefined;
   let kind: RaftRequestKind | undefined;

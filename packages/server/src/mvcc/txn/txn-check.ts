@@ -24,6 +24,16 @@ import { hasRevisionFilters, isDefaultOrder } from "../range/range.ts";
 const sortOrders: ReadonlySet<number> = new Set(Object.values(RangeRequest_SortOrder));
 const sortTargets: ReadonlySet<number> = new Set(Object.values(RangeRequest_SortTarget));
 
+/**
+ * How many transactions may enclose an operation, besides the outermost. Releases up to 0.7.0 decode 100 levels of
+ * messages in a log entry, as many protobuf runtimes do in a response, and 48 transactions take 99 in both.
+ */
+export const TXN_NESTING_MAX = 48;
+const NESTED_TOO_DEEPLY: EtcdStatus = {
+  code: GrpcCode.InvalidArgument,
+  message: `kvorum: transactions are nested more than ${TXN_NESTING_MAX} deep; combine their comparisons, or split the request`,
+};
+
 /** Like all checks in this file, throws `EtcdError`. */
 export function checkRangeRequest(request: RangeRequest): void {
   check(request.key.length > 0, EtcdErrors.emptyKey);
@@ -62,7 +72,7 @@ export function* checkTxnInSteps(
   maxTxnOps: number,
   meter: Meter,
 ): Steps<void> {
-  checkOperations(request, maxTxnOps);
+  checkOperations(request, maxTxnOps, 0);
   for (const ops of [request.success, request.failure]) {
     // A single put, range or delete cannot conflict with itself.
     if (ops.length > 1 || ops[0]?.requestTxn !== undefined) yield* collectWrites(ops, meter);
@@ -94,7 +104,7 @@ function everyOp(request: TxnRequest, test: (op: RequestOp) => boolean): boolean
   return request.success.every(test) && request.failure.every(test);
 }
 
-function checkOperations(request: TxnRequest, maxTxnOps: number): void {
+function checkOperations(request: TxnRequest, maxTxnOps: number, nesting: number): void {
   const { compare, success, failure } = request;
   const count = Math.max(compare.length, success.length, failure.length);
   check(count <= maxTxnOps, EtcdErrors.tooManyOps);
@@ -102,14 +112,15 @@ function checkOperations(request: TxnRequest, maxTxnOps: number): void {
     check(key.length > 0, EtcdErrors.emptyKey);
   }
   for (const op of success) {
-    checkOperation(op, maxTxnOps - count);
+    checkOperation(op, maxTxnOps - count, nesting);
   }
   for (const op of failure) {
-    checkOperation(op, maxTxnOps - count);
+    checkOperation(op, maxTxnOps - count, nesting);
   }
 }
 
-function checkOperation(op: RequestOp, maxTxnOps: number): void {
+function checkOperation(op: RequestOp, maxTxnOps: number, nesting: number): void {
+  check(nesting <= TXN_NESTING_MAX, NESTED_TOO_DEEPLY);
   if (op.requestRange !== undefined) {
     checkRangeRequest(op.requestRange);
   } else if (op.requestPut !== undefined) {
@@ -117,7 +128,7 @@ function checkOperation(op: RequestOp, maxTxnOps: number): void {
   } else if (op.requestDeleteRange !== undefined) {
     checkDeleteRangeRequest(op.requestDeleteRange);
   } else if (op.requestTxn !== undefined) {
-    checkOperations(op.requestTxn, maxTxnOps);
+    checkOperations(op.requestTxn, maxTxnOps, nesting + 1);
   } else {
     throw EtcdError.from(EtcdErrors.keyNotFound);
   }
