@@ -3,7 +3,8 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { KeyIndex } from "../index/key-index.ts";
 import { TestWatch } from "../testing/test-watch.ts";
-import { RecordCache } from "./record-cache.ts";
+import { PAGE_NUMBERS, RecordCache } from "./record-cache.ts";
+import { SLOTS_PER_PAGE } from "./record-page.ts";
 
 const createRecord = (main: number, bytes: number): Buffer => Buffer.alloc(bytes, main);
 
@@ -44,6 +45,27 @@ test("the cache returns the stored record or nothing, and stays within its limit
     ),
     { numRuns: 100 },
   );
+});
+
+test("no handle resolves to another key's record, also while the page numbers wrap around", () => {
+  const cache = new RecordCache(4000, PAGE_NUMBERS - 2);
+  const keys = Array.from({ length: 7 }, () => new KeyIndex());
+  const [unwritten, uncached, deleted] = [new KeyIndex(), new KeyIndex(), new KeyIndex()];
+  uncached.put(2, 0);
+  deleted.tombstone(3, 0);
+  const handles = new Set<number>();
+  for (let main = 4; main < 100; main++) {
+    // Some keys are written only once, so that pages with obsolete records stay allocated.
+    const keyIndex = main % 3 === 0 ? new KeyIndex() : keys[main % keys.length]!;
+    keyIndex.put(main, 0);
+    cache.put(keyIndex, createRecord(main, 80));
+    assert.deepEqual(cache.get(keyIndex), createRecord(main, 80));
+    handles.add(keyIndex.cacheHandle);
+    for (const other of [unwritten, uncached, deleted]) {
+      for (other.cacheHandle of handles) assert.equal(cache.get(other), undefined);
+    }
+  }
+  assert.ok(handles.has(0) && handles.has((PAGE_NUMBERS - 1) * SLOTS_PER_PAGE));
 });
 
 test("a returned record stays intact after eviction", () => {

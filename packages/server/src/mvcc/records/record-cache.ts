@@ -3,7 +3,9 @@
  *
  * Records are copied into pages, and a `KeyIndex` refers to its record by a numeric handle, because one
  * object per record would dominate garbage collection. Pages are evicted whole, so handles can become stale.
- * Each record is stored with its revision, and a lookup that finds a different revision or nothing is a miss.
+ * Page numbers also wrap around, so a handle is only a hint: a stale one, and the 0 of a key without a cached record, can
+ * point at any key's record. Each record is stored with its revision, which no other record has, and a lookup that finds
+ * a different revision or nothing is a miss. Replacing a key with such a handle at worst evicts the other record.
  *
  * A page whose records are all obsolete releases its memory immediately, so a few frequently overwritten keys
  * use little memory. The cache grows beyond a small size only while lookups miss, and writes slowly shrink it again.
@@ -19,7 +21,7 @@ const BYTES_MIN = 4 * 1024 * 1024;
 /** The size limit falls by this fraction of the bytes that are added. */
 const DECAY = 1 / 8;
 /** Page numbers wrap around here, so that the page number and slot together fit in 31 bits. */
-const PAGE_NUMBERS = 2 ** 31 / SLOTS_PER_PAGE;
+export const PAGE_NUMBERS: number = 2 ** 31 / SLOTS_PER_PAGE;
 
 export class RecordCache {
   readonly #bytesMax: number;
@@ -28,15 +30,16 @@ export class RecordCache {
   #limitBytes: number;
   readonly #pageBytes: number;
   readonly #pages = new RingBuffer<RecordPage>(PAGE_NUMBERS);
-  /** Number of the oldest page. Starts at 1, because keys without a cached record have handle 0. */
-  #firstPageNumber = 1;
+  /** Number of the oldest page. */
+  #firstPageNumber: number;
   #lastPage: RecordPage | undefined = undefined;
   /** Nominal size of all pages, including released ones, so that releasing memory does not delay eviction. */
   #bytes = 0;
   #allocatedBytes = 0;
   #bytesSinceLookup = 0;
 
-  constructor(bytesMax: number) {
+  constructor(bytesMax: number, firstPageNumber = 1) {
+    this.#firstPageNumber = firstPageNumber;
     this.#bytesMax = bytesMax;
     this.#ceilingBytes = bytesMax;
     this.#bytesMin = Math.min(BYTES_MIN, bytesMax);

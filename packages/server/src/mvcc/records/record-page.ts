@@ -1,6 +1,6 @@
 import { getUint32, getUint64, putUint32, putUint64 } from "../../lib/bytes.ts";
 
-/** Main revision, sub revision and the record's end offset. */
+/** Main revision, sub revision and the record's end offset, which is 0 once the record is obsolete. */
 const HEADER_BYTES = 16;
 /** Size of one entry in the offset table at the end of the page. */
 const OFFSET_BYTES = 4;
@@ -59,12 +59,15 @@ export class RecordPage {
     return slot;
   }
 
-  /** Marks a record as obsolete by zeroing its revision. Returns true if it was the last live record. */
+  /**
+   * Marks a record as obsolete. Returns true if it was the last live record. The record keeps its revision, because
+   * that is all that ties it to its key: revision 0 would match every key that has not been written yet.
+   */
   invalidate(slot: number): boolean {
     if (slot >= this.#count) return false;
     const start = getUint32(this.#page, this.#slotOffset(slot));
-    if (getUint64(this.#page, start) === 0) return false;
-    putUint64(this.#page, start, 0);
+    if (this.#isObsolete(start)) return false;
+    putUint32(this.#page, start + 12, 0);
     this.#live -= 1;
     return this.#live === 0;
   }
@@ -80,13 +83,17 @@ export class RecordPage {
     return this.#page.subarray(start + HEADER_BYTES, getUint32(this.#page, start + 12));
   }
 
-  /** Returns the record in a slot if it has this revision. */
+  /** Returns the record in a slot if it has this revision and is not obsolete. */
   get(slot: number, main: number, sub: number): Uint8Array | undefined {
     if (slot >= this.#count) return undefined;
     const start = getUint32(this.#page, this.#slotOffset(slot));
     const isMatch =
       getUint64(this.#page, start) === main && getUint32(this.#page, start + 8) === sub;
-    return isMatch ? this.recordAt(slot) : undefined;
+    return isMatch && !this.#isObsolete(start) ? this.recordAt(slot) : undefined;
+  }
+
+  #isObsolete(start: number): boolean {
+    return getUint32(this.#page, start + 12) === 0;
   }
 
   #slotOffset(slot: number): number {
