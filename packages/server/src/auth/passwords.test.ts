@@ -28,6 +28,19 @@ test("a long password matches only if all hashed bytes match", async () => {
   assert.ok(!(await passwords.matches("ann", "k".repeat(255), short)));
 });
 
+test("a supplied hash matches as it does in etcd", async () => {
+  const hash = await hasher.hash("p");
+  // The last character of a salt has four unused bits.
+  const oddSalt = hash.slice(0, 28) + String.fromCharCode(hash.charCodeAt(28) + 1) + hash.slice(29);
+  for (const variant of [hash.replace("2a", "2y"), `${hash}\n`, oddSalt]) {
+    assert.ok(await hasher.matches("p", variant), variant);
+    assert.ok(!(await hasher.matches("", variant)), variant);
+  }
+  for (const invalid of ["", "p", hash.slice(0, -1), hash.replace("$04", "$03")]) {
+    for (const password of ["", "p"]) assert.ok(!(await hasher.matches(password, invalid)));
+  }
+});
+
 const CHECK_MS = 100;
 
 /** A password matches the hash that equals it. */

@@ -3,6 +3,7 @@ import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { getHost } from "../lib/client-share.ts";
 import { FairLimiter } from "../lib/fair-limiter.ts";
+import { parseBcryptHash } from "./password-hash.ts";
 
 /** Runs bcrypt off the event loop, because each operation takes nearly 100 ms of CPU. */
 export interface PasswordHasher {
@@ -19,6 +20,9 @@ export interface PasswordHasher {
 const PASSWORD_BYTES_MAX = 72;
 const TOO_LONG = `bcrypt: password length exceeds ${PASSWORD_BYTES_MAX} bytes`;
 const GRPC_UNKNOWN = 2;
+const GRPC_INVALID_ARGUMENT = 3;
+/** A check at this cost takes seconds, and one at the highest takes days. Other logins wait for it. */
+const SUPPLIED_COST_MAX = 16;
 
 /** The memory of waiting logins. Beyond it, those of the client with the most are rejected. */
 const QUEUED_BYTES_MAX = 64 * 1024 * 1024;
@@ -48,6 +52,16 @@ interface Login {
   readonly arrivedMs: number;
   /** Takes the login out of the queue. */
   readonly controller: AbortController;
+}
+
+/** Rejects a client's own hash if checking a password against it would block the logins of other users. */
+export function checkSuppliedHash(hash: string): void {
+  const cost = parseBcryptHash(hash)?.cost ?? 0;
+  if (cost <= SUPPLIED_COST_MAX) return;
+  throw new EtcdError(
+    GRPC_INVALID_ARGUMENT,
+    `hashedPassword has bcrypt cost ${cost}; hash the password with a cost of at most ${SUPPLIED_COST_MAX}`,
+  );
 }
 
 /**

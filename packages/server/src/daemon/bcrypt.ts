@@ -1,3 +1,5 @@
+import { timingSafeEqual } from "node:crypto";
+import { parseBcryptHash } from "../auth/password-hash.ts";
 import type { PasswordHasher } from "../auth/passwords.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { coresMax, threadPoolSize } from "../env/process-usage.ts";
@@ -36,9 +38,15 @@ export class Bcrypt implements PasswordHasher {
     return this.#pace(async () => bcrypt.hash(password, await bcrypt.genSalt(this.#cost, "a")));
   }
 
+  /** The library's own comparison rejects variants and salts that etcd accepts. */
   async matches(password: string, hash: string): Promise<boolean> {
+    const parsed = parseBcryptHash(hash);
+    if (parsed === undefined) return false;
+    const { cost, salt, checksum } = parsed;
     const { default: bcrypt } = await import("bcrypt");
-    return this.#pace(() => bcrypt.compare(password, hash));
+    const setting = `$2b$${String(cost).padStart(2, "0")}$${salt}`;
+    const computed = await this.#pace(() => bcrypt.hash(password, setting));
+    return timingSafeEqual(Buffer.from(computed.slice(setting.length)), Buffer.from(checksum));
   }
 
   async #pace<T>(work: () => Promise<T>): Promise<T> {

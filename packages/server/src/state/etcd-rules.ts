@@ -11,6 +11,7 @@ import {
 } from "@kvorum/proto";
 import { hasNoPassword, type KeyAccess, ROOT } from "../auth/auth-store.ts";
 import { ANONYMOUS, type Caller, isMember } from "../auth/caller.ts";
+import { isPaddedBase64 } from "../auth/password-hash.ts";
 import type { KeyRangeRequest } from "../auth/request-permissions.ts";
 import { hashToken } from "../auth/simple-tokens.ts";
 import { type KeyInterval, toKeyInterval } from "../mvcc/key-interval.ts";
@@ -72,10 +73,7 @@ export function authorizeEtcdRevoke(state: StateMachine, caller: Caller, id: big
 
 /** etcd rejects a password hash that is not padded base64. */
 export function checkEtcdPassword(hashedPassword: string): void {
-  const text = hashedPassword.replaceAll(/[\r\n]/g, "");
-  if (text.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(text)) {
-    throw EtcdError.from(EtcdErrors.authFailed);
-  }
+  if (!isPaddedBase64(hashedPassword)) throw EtcdError.from(EtcdErrors.authFailed);
 }
 
 /** Returns the token: the logged prefix, and the index before this entry. A signed token has no prefix. */

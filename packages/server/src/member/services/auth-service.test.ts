@@ -1,7 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { EtcdError, EtcdErrors, type EtcdStatus, PutRequest } from "@kvorum/proto";
+import {
+  AuthUserAddRequest,
+  AuthUserChangePasswordRequest,
+  EtcdError,
+  EtcdErrors,
+  type EtcdStatus,
+  PutRequest,
+} from "@kvorum/proto";
 import { ROOT } from "../../auth/auth-store.ts";
+import { Passwords } from "../../auth/passwords.ts";
 import { hashToken } from "../../auth/simple-tokens.ts";
 import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
@@ -31,7 +39,9 @@ async function setUp() {
   state.auth.enable();
   const counts = { proposed: 0, reads: 0 };
   let rejection: (() => void) | undefined;
-  const submit = async (): Promise<void> => {
+  const messages: unknown[] = [];
+  const submit = async (_kind: string, message: unknown): Promise<void> => {
+    messages.push(message);
     counts.proposed += 1;
     const rejectOnce = rejection;
     rejection = undefined;
@@ -49,6 +59,10 @@ async function setUp() {
     state,
     usesCertificates: true,
     proposals: { submit },
+    passwords: new Passwords(
+      { hash: async (password) => `hash of "${password}"`, matches: async () => false },
+      nodeClock,
+    ),
     lookahead: {
       waitForAuth: async () => void (counts.reads += 1),
       waitForCommit: (proposal: Promise<void>) => proposal,
@@ -61,7 +75,7 @@ async function setUp() {
   const kv = new KvService(parts as unknown as KvServiceOptions);
   const put = (credentials: Credentials): unknown =>
     kv.put(PutRequest.create({ key: Buffer.from("k") }), () => auth.resolveCaller(credentials));
-  return { state, auth, put, rejectNext, counts };
+  return { state, auth, put, rejectNext, counts, messages };
 }
 
 const hasStatus = (status: EtcdStatus) => (error: unknown) =>
@@ -101,4 +115,40 @@ test("a change that races with another member's change is retried with the lates
   const change = auth.change("authRoleAdd", { name: "r" }, getCaller);
   await assert.rejects(change, hasStatus(EtcdErrors.authOldRevision));
   assert.equal(counts.proposed, 3);
+});
+
+test("the hash that is proposed for each combination of password fields is etcd's", async () => {
+  const { state, auth, messages } = await setUp();
+  state.auth.addUser("certified", new Uint8Array(0), true);
+  const getCaller = () => ({ user: ROOT, authRevision: state.auth.revision });
+  const lastHash = (): string => {
+    const { password, hashedPassword } = messages.at(-1) as AuthUserAddRequest;
+    assert.equal(password, "");
+    return atob(hashedPassword);
+  };
+  const change = async (fields: Partial<AuthUserChangePasswordRequest>): Promise<string> => {
+    const request = AuthUserChangePasswordRequest.create({ name: ROOT, ...fields });
+    await auth.change("authUserChangePassword", request, getCaller);
+    return lastHash();
+  };
+  const add = async (fields: Partial<AuthUserAddRequest>): Promise<string> => {
+    await auth.change("authUserAdd", AuthUserAddRequest.create(fields), getCaller);
+    return lastHash();
+  };
+  const hashedPassword = btoa("supplied");
+  assert.equal(await change({}), "");
+  assert.equal(await change({ hashedPassword }), "supplied");
+  assert.equal(await change({ password: "p", hashedPassword: "!" }), 'hash of "p"');
+  assert.equal(await change({ name: "certified", hashedPassword: "!" }), "");
+  assert.equal(await add({ hashedPassword }), 'hash of ""');
+  assert.equal(await add({ password: "p", hashedPassword, options: { noPassword: true } }), "");
+
+  messages.length = 0;
+  await assert.rejects(change({ hashedPassword: "YQ" }), hasStatus(EtcdErrors.authNoPasswordUser));
+  await assert.rejects(
+    change({ name: "nobody", hashedPassword: "!" }),
+    hasStatus(EtcdErrors.userNotFound),
+  );
+  await assert.rejects(change({ hashedPassword: btoa(`$2a$31$${"a".repeat(53)}`) }), /cost 31/);
+  assert.deepEqual(messages, []);
 });

@@ -5,6 +5,8 @@ import {
   AuthRoleGetResponse,
   AuthRoleListResponse,
   AuthStatusResponse,
+  type AuthUserAddRequest,
+  type AuthUserChangePasswordRequest,
   AuthUserGetResponse,
   AuthUserListResponse,
   EtcdError,
@@ -13,7 +15,8 @@ import {
 } from "@kvorum/proto";
 import { type AuthStore, hasNoPassword, ROOT } from "../../auth/auth-store.ts";
 import { ANONYMOUS, type Caller, type GetCaller } from "../../auth/caller.ts";
-import type { LoginCall, Passwords } from "../../auth/passwords.ts";
+import { isPaddedBase64 } from "../../auth/password-hash.ts";
+import { checkSuppliedHash, type LoginCall, type Passwords } from "../../auth/passwords.ts";
 import type { KeyRangeRequest } from "../../auth/request-permissions.ts";
 import type { TokenProvider } from "../../auth/token-provider.ts";
 import type { AsyncResult } from "../../lib/reply.ts";
@@ -22,6 +25,10 @@ import type { ServiceOptions } from "./service-options.ts";
 import type { Credentials } from "../interfaces.ts";
 import type { AuthChangeKind, AuthChanges } from "../../state/raft-request.ts";
 import type { EmptyResponse } from "../../state/apply.ts";
+
+type PasswordRequest = AuthUserAddRequest | AuthUserChangePasswordRequest;
+
+const NO_HASH = new Uint8Array(0);
 
 export interface AuthServiceOptions extends ServiceOptions {
   readonly lookahead: LogLookahead;
@@ -130,7 +137,7 @@ export class AuthService {
   ): Promise<EmptyResponse> {
     const { proposals } = this.#options;
     this.checkRoot(getCaller);
-    const hashed = "password" in message ? await this.#withHash(message) : message;
+    const hashed = "password" in message ? await this.#withHash(kind, message) : message;
     for (let caller = getCaller(); ; ) {
       try {
         return await (proposals.submit(kind, hashed, caller) as AsyncResult<EmptyResponse>);
@@ -216,12 +223,31 @@ export class AuthService {
     return hash;
   }
 
-  async #withHash<T extends { readonly password: string; readonly hashedPassword: string }>(
-    message: T,
-  ): Promise<T> {
-    const isPasswordless = "options" in message && isNoPassword(message.options);
-    const hash = isPasswordless ? "" : await this.#options.passwords.hash(message.password);
+  async #withHash<T extends PasswordRequest>(kind: AuthChangeKind, message: T): Promise<T> {
+    const hash = await this.#chooseHash(kind, message);
     return { ...message, password: "", hashedPassword: Buffer.from(hash).toString("base64") };
+  }
+
+  /**
+   * As in etcd, a new user's password may be empty, and its `hashedPassword` is ignored. A change without a password
+   * stores `hashedPassword` instead. If that is empty too, no password matches it.
+   */
+  async #chooseHash(kind: AuthChangeKind, message: PasswordRequest): Promise<Uint8Array> {
+    const { lookahead, passwords, state } = this.#options;
+    const { name, password, hashedPassword } = message;
+    if ("options" in message && message.options?.noPassword === true) return NO_HASH;
+    if (kind === "authUserAdd" || password !== "") {
+      return Buffer.from(await passwords.hash(password));
+    }
+    if (!isPaddedBase64(hashedPassword)) {
+      // etcd looks up the user first, and ignores the hash of one that was created without a password.
+      await lookahead.waitForAuth();
+      if (hasNoPassword(state.auth.user(name))) return NO_HASH;
+      throw EtcdError.from(EtcdErrors.authNoPasswordUser);
+    }
+    const hash = Buffer.from(hashedPassword, "base64");
+    checkSuppliedHash(hash.toString());
+    return hash;
   }
 
   #header(): ResponseHeader {
@@ -231,15 +257,6 @@ export class AuthService {
 
 function getHash(auth: AuthStore, name: string): string {
   return Buffer.from(auth.user(name).password).toString();
-}
-
-function isNoPassword(options: unknown): boolean {
-  return (
-    typeof options === "object" &&
-    options !== null &&
-    "noPassword" in options &&
-    options.noPassword === true
-  );
 }
 
 function isOldAuthRevision(error: unknown): boolean {
