@@ -117,9 +117,10 @@ export const WRITE_ID_MUTATIONS: readonly Mutation[] = [
     2,
     /has a result, but is not in the log/,
     inFile("state/write-results/marked-request.ts")(
-      "hashRequest(request, data, id.hash2 >>> 0)",
+      "crc32c(stable, id.hash2 >>> 0, start, end)",
       "0",
     ),
+    results("getInt32(detail, end) !== readFingerprint(proposed)", "false"),
   ),
   inServer(
     "restore-keeps-epoch",

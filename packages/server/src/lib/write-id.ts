@@ -11,6 +11,8 @@ export interface WriteId {
   readonly hash0: number;
   readonly hash1: number;
   readonly hash2: number;
+  /** A fourth word of the hash, which seeds the fingerprint of the request. */
+  readonly hash3: number;
 }
 
 /** One attempt of a write that has an ID. */
@@ -19,6 +21,14 @@ export interface WriteAttempt {
   readonly isResend: boolean;
   /** Called before the attempt fails with an error that is the result of all attempts. */
   onRecordedError(): void;
+}
+
+/** The error for a request that has the key of an earlier write, but differs from it. */
+export function reusedIdError(): EtcdError {
+  return new EtcdError(
+    GrpcCode.InvalidArgument,
+    "kvorum: the write ID was used for a different request, so this one was not applied: send it with a new ID",
+  );
 }
 
 const FORMAT = /^[0-9a-f]{16}\.[0-9a-f]{1,12}\.[\w-]{16,64}$/;
@@ -54,19 +64,20 @@ function parsePosition(text: string): WriteId {
   const epochHigh = parseHex(text, 0, EPOCH_DIGITS / 2) | 0;
   const epochLow = parseHex(text, EPOCH_DIGITS / 2, EPOCH_DIGITS) | 0;
   const index = parseHex(text, EPOCH_DIGITS + 1, text.indexOf(".", EPOCH_DIGITS + 1));
-  return { epochHigh, epochLow, index, hash0: 0, hash1: 0, hash2: 0 };
+  return { epochHigh, epochLow, index, hash0: 0, hash1: 0, hash2: 0, hash3: 0 };
 }
 
 /** `start` must be a multiple of four. */
 function extendHash(id: WriteId, text: string, start: number, end: number): WriteId {
   const { epochHigh, epochLow, index } = id;
-  let { hash0, hash1, hash2 } = id;
+  let { hash0, hash1, hash2, hash3 } = id;
   for (let offset = start; offset < end; offset += 4) {
     hash0 = mix32(hash0 + hash2, readWord(text, offset));
     hash1 = mix32(hash1, hash0);
     hash2 = mix32(hash2, hash1);
+    hash3 = mix32(hash3, hash2);
   }
-  return { epochHigh, epochLow, index, hash0, hash1, hash2 };
+  return { epochHigh, epochLow, index, hash0, hash1, hash2, hash3 };
 }
 
 /** One step of a multiplicative hash. It is a bijection in each argument, so it loses no state. */

@@ -99,7 +99,7 @@ export interface RaftRequestKinds extends AuthChanges {
   deleteRange: { message: DeleteRangeRequest; response: DeleteRangeResponse | TxnResult };
   txn: { message: TxnRequest; response: TxnResult };
   compaction: { message: CompactionEntry; response: CompactionResult };
-  leaseGrant: { message: LeaseGrantRequest; response: LeaseGrantResponse };
+  leaseGrant: { message: LeaseGrantEntry; response: LeaseGrantResponse };
   leaseRevoke: { message: LeaseRevokeRequest; response: LeaseRevokeResponse };
   leaseCheckpoint: { message: LeaseCheckpointRequest; response: undefined };
   alarm: { message: AlarmRequest; response: AlarmResponse };
@@ -113,6 +113,11 @@ export interface RaftRequestKinds extends AuthChanges {
   liveRestore: { message: RestoreRequest; response: RestoreResponse };
   revisionBump: { message: RevisionBump; response: undefined };
   noop: { message: object; response: undefined };
+}
+
+export interface LeaseGrantEntry extends LeaseGrantRequest {
+  /** True if the receiving member chose the ID. It is not logged. */
+  readonly isIdGenerated?: boolean;
 }
 
 export interface LoginResult extends EmptyResponse {

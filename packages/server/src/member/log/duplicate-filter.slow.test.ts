@@ -5,6 +5,7 @@ import {
   AlarmRequest_AlarmAction,
   AlarmType,
   AuthUserAddRequest,
+  AuthUserChangePasswordRequest,
   ClusterMemberAttrSetRequest,
   DeleteRangeResponse,
   EtcdErrors,
@@ -145,6 +146,69 @@ test("a reused ID does not report success for a different write", () =>
     await attempt().put(PUT);
     await attempt().put(toPutRequest({ key: "k", value: "w", prevKv: true }));
     assert.equal(await get(cluster.api, "k"), "w");
+  }));
+
+const REUSED = /the write ID was used for a different request/;
+
+test("a reused ID is rejected for a request with the same key, also after a restart", () =>
+  SimWorld.run(async (world) => {
+    const { cluster, newWrite, flags } = await start(world);
+    type Write = (api: MemberInterface) => PromiseLike<unknown>;
+    const grant =
+      (ID: bigint): Write =>
+      (api) =>
+        api.leaseGrant({ ID, TTL: 600 });
+    const pairs: [Write, Write][] = [
+      [grant(1n), grant(2n)],
+      [grant(3n), grant(0n)],
+      [grant(0n), grant(4n)],
+      [grant(5n), grant(5n + (1n << 40n))],
+    ];
+    for (const length of [5, 100, 5000]) {
+      // Adding the polynomial to a message does not change its CRC-32C.
+      const value = Buffer.alloc(length);
+      const twin = Buffer.concat([value.subarray(5), Buffer.from("f176ec0501", "hex")]);
+      const toPut =
+        (value: Buffer): Write =>
+        async (api) =>
+          api.put({ ...PUT, value });
+      const toTxn =
+        (value: Buffer): Write =>
+        async (api) =>
+          api.txn(
+            TxnRequest.create({ success: [RequestOp.create({ requestPut: { ...PUT, value } })] }),
+          );
+      pairs.push([toPut(value), toPut(twin)], [toTxn(value), toTxn(twin)]);
+    }
+    const add =
+      (password: string): Write =>
+      (api) =>
+        api.changeAuth("authUserAdd", AuthUserAddRequest.create({ name: "a", password }));
+    const change =
+      (password: string, hash = ""): Write =>
+      (api) => {
+        const request = { name: "a", password, hashedPassword: btoa(hash) };
+        return api.changeAuth(
+          "authUserChangePassword",
+          AuthUserChangePasswordRequest.create(request),
+        );
+      };
+    pairs.push(
+      [add("one"), add("two")],
+      [change("one"), change("two")],
+      [change("three"), change("")],
+      [change(""), change("one")],
+      [change("", "one"), change("", "two")],
+    );
+    const writes = pairs.map(([first, second]) => ({ first, second, attempt: newWrite() }));
+    for (const { first, attempt } of writes) await first(attempt());
+    await world.clock.sleep(5000);
+    await Promise.all([0, 1, 2].map((position) => cluster.restart(position, flags)));
+    for (const [position, { first, second, attempt }] of writes.entries()) {
+      await assert.rejects(async () => second(attempt()), REUSED, `pair ${position}`);
+      await first(attempt());
+    }
+    assert.equal((await cluster.api.leaseLeases()).leases.length, 4);
   }));
 
 test("a result goes only to its user, and only while that user has the permission", () =>

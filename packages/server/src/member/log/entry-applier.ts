@@ -100,7 +100,8 @@ export class EntryApplier {
     if (pending?.request === undefined) return;
     const { state, proposals } = this.#options;
     try {
-      proposals.settle(pending, repeatResult(state, declined, pending.request), undefined);
+      const response = repeatResult(state, declined, pending.data, pending.request);
+      proposals.settle(pending, response, undefined);
     } catch (error) {
       if (!(error instanceof EtcdError)) throw error;
       proposals.settle(pending, undefined, error);

@@ -20,11 +20,13 @@ import { checkSuppliedHash, type LoginCall, type Passwords } from "../../auth/pa
 import type { KeyRangeRequest } from "../../auth/request-permissions.ts";
 import type { TokenProvider } from "../../auth/token-provider.ts";
 import type { AsyncResult } from "../../lib/reply.ts";
+import { reusedIdError } from "../../lib/write-id.ts";
 import type { LogLookahead } from "../log/log-lookahead.ts";
 import type { ServiceOptions } from "./service-options.ts";
 import type { Credentials } from "../interfaces.ts";
 import type { AuthChangeKind, AuthChanges } from "../../state/raft-request.ts";
 import type { EmptyResponse } from "../../state/apply.ts";
+import { HASH_CHARS_MAX, type PasswordResponse } from "../../state/write-results/record-result.ts";
 
 type PasswordRequest = AuthUserAddRequest | AuthUserChangePasswordRequest;
 
@@ -140,7 +142,12 @@ export class AuthService {
     const hashed = "password" in message ? await this.#withHash(kind, message) : message;
     for (let caller = getCaller(); ; ) {
       try {
-        return await (proposals.submit(kind, hashed, caller) as AsyncResult<EmptyResponse>);
+        const reply = proposals.submit(kind, hashed, caller) as AsyncResult<PasswordResponse>;
+        const { header, earlierHash } = await reply;
+        if (earlierHash !== undefined && "password" in message && "password" in hashed) {
+          await this.#checkSamePassword(message, hashed, earlierHash);
+        }
+        return { header };
       } catch (error) {
         if (!isOldAuthRevision(error)) throw error;
         const { authRevision } = caller;
@@ -221,6 +228,20 @@ export class AuthService {
     );
     if (!matches || !isKnown) throw EtcdError.from(EtcdErrors.authFailed);
     return hash;
+  }
+
+  /** Each attempt of a write has its own salt, so only bcrypt can tell a resend from another password with the same ID. */
+  async #checkSamePassword(
+    { name, password, hashedPassword }: PasswordRequest,
+    proposed: PasswordRequest,
+    earlierHash: string,
+  ): Promise<void> {
+    if (proposed.hashedPassword.slice(0, HASH_CHARS_MAX) === earlierHash) return;
+    const isSupplied = hashedPassword !== "" && hashedPassword === proposed.hashedPassword;
+    const hash = Buffer.from(earlierHash, "base64").toString();
+    if (isSupplied || !(await this.#options.passwords.matches(name, password, hash))) {
+      throw reusedIdError();
+    }
   }
 
   async #withHash<T extends PasswordRequest>(kind: AuthChangeKind, message: T): Promise<T> {

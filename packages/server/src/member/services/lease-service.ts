@@ -86,9 +86,10 @@ export class LeaseService {
     // A roll is how full members get more memory. It needs its lock, and a few leases that are shorter.
     const rollTtl = state.lessor.get(ROLL_LOCK_ID)?.ttlSeconds ?? -Infinity;
     if (request.ID !== ROLL_LOCK_ID && request.TTL >= rollTtl) memory.checkWrite();
-    const ID = request.ID === 0n ? this.#generateId() : request.ID;
+    const isIdGenerated = request.ID === 0n;
+    const ID = isIdGenerated ? this.#generateId() : request.ID;
     const submit = (): Reply<LeaseGrantResponse> =>
-      proposals.submit("leaseGrant", { ...request, ID }, getCaller());
+      proposals.submit("leaseGrant", { ...request, ID, isIdGenerated }, getCaller());
     return space.check(leaseGrantCost(request))?.then(submit) ?? submit();
   }
 

@@ -1,9 +1,13 @@
 /**
  * Records the result of a write that has an ID, and repeats it for a later attempt.
  *
- *   detail := ""                       a put
- *           | outcome:u8  varint*      the summary of a transaction or a deletion, or the ID and TTL of a lease
+ *   detail := result  [fingerprint:u32  0xff]
+ *   result := ""                       a put, as 0.7.0 records it
+ *           | outcome:u8  varint*      the summary of a KV request, or the ID and TTL of a lease
+ *           | outcome:u8  text         the hash of a password
  *           | outcome:u8  code  text   a rejection
+ *
+ * No result ends in 0xff. Release 0.7.0 ignores the fingerprint and the hash.
  */
 import {
   BinaryReader,
@@ -19,7 +23,8 @@ import {
   WRITE_ID_EXPIRED,
 } from "@kvorum/proto";
 import { intersection } from "../../history/segments/key-ranges.ts";
-import { mix32 } from "../../lib/write-id.ts";
+import { setUint32 } from "../../lib/bytes.ts";
+import { mix32, reusedIdError } from "../../lib/write-id.ts";
 import { readRangeSync } from "../../mvcc/range/range-reader.ts";
 import type { RangePlan } from "../../mvcc/range/range.ts";
 import { ResponseUnavailableError } from "../../mvcc/records/corrupt-records.ts";
@@ -30,22 +35,35 @@ import {
   summarizeTxn,
 } from "../../mvcc/txn/repeated-response.ts";
 import { PendingResponse } from "../../mvcc/txn/response-reads.ts";
-import { EMPTY_BYTES } from "../../raft/messages.ts";
+import type { EmptyResponse } from "../apply.ts";
 import { authorize } from "../entry-kinds.ts";
 import type { ApplyResponse, RaftRequest } from "../raft-request.ts";
 import type { StateMachine } from "../state-machine.ts";
 import { DETAIL_BYTES_MAX, type WriteResult } from "./result-table.ts";
-import { readMarkPosition } from "./write-mark.ts";
+import { getInt32, readFingerprint, readMarkPosition } from "./write-mark.ts";
 
 const Outcome = { unchanged: 0, changed: 1, rejected: 2 } as const;
 /** The detail for which an empty one stands: a change in the success branch. */
 const PUT_DETAIL = Uint8Array.of(Outcome.changed, 1);
 const MESSAGE_CHARS_MAX = 1024;
+/** A bcrypt hash takes 80 characters in base64, but a client can supply a longer one. */
+export const HASH_CHARS_MAX = 256;
+const FINGERPRINT_BYTES = 5;
+const FINGERPRINT_END = 0xff;
+/** Reused buffers, because the table copies each detail. */
+const trailer = Uint8Array.of(0, 0, 0, 0, FINGERPRINT_END);
+const putDetail = Uint8Array.of(...PUT_DETAIL, ...trailer);
 
 const writer = new BinaryWriter();
 const writeNumber = (value: number): void => writer.uint64Number(value);
 
 type KvRequest = Extract<RaftRequest, { kind: "put" | "deleteRange" | "txn" }>;
+
+/** The response to a request with a password. A fingerprint of a password would be a fast way to test guesses. */
+export interface PasswordResponse extends EmptyResponse {
+  /** Present if the response is that of an earlier attempt: the start of its `hashedPassword`, for the caller to verify. */
+  readonly earlierHash?: string;
+}
 
 export interface AppliedWrite {
   /** The entry, with its write mark. */
@@ -61,7 +79,7 @@ export function recordResult(
   outcome: ApplyResponse | EtcdError,
 ): boolean {
   const revision = store.currentRevision;
-  let detail = EMPTY_BYTES;
+  let detail: Uint8Array = PUT_DETAIL;
   if (outcome instanceof EtcdError) {
     // This depends on the attempt, and members and clients repeat the request as it is.
     if (outcome.is(EtcdErrors.authOldRevision)) return false;
@@ -69,12 +87,25 @@ export function recordResult(
   } else if (request.kind !== "put") {
     const changedAt = revision > revisionBefore ? revision : undefined;
     detail = encodeSummary(request, outcome, changedAt !== undefined);
-    if (detail.length > DETAIL_BYTES_MAX) {
+    if (detail.length > DETAIL_BYTES_MAX - FINGERPRINT_BYTES) {
       detail = encodeRejection(lostResponse(changedAt, new Error("it has too many operations")));
     }
   }
+  detail = withFingerprint(detail, readFingerprint(data));
   writeResults.add(data, applied.index + 1, { userHash: hashUser(request), revision, detail });
   return true;
+}
+
+/** `result` is `PUT_DETAIL`, or the content of `writer`. */
+function withFingerprint(result: Uint8Array, fingerprint: number | undefined): Uint8Array {
+  if (fingerprint === undefined) return result;
+  if (result === PUT_DETAIL) {
+    setUint32(putDetail, PUT_DETAIL.length, fingerprint);
+    return putDetail;
+  }
+  setUint32(trailer, 0, fingerprint);
+  writer.raw(trailer);
+  return writer.view();
 }
 
 function encodeRejection({ code, message }: EtcdError): Uint8Array {
@@ -102,14 +133,20 @@ function encodeSummary(
     const { ID, TTL } = response as LeaseGrantResponse;
     writer.bigint(ID);
     writer.int64Number(TTL);
+  } else if ("hashedPassword" in message) {
+    writer.string(message.hashedPassword.slice(0, HASH_CHARS_MAX));
   }
   return writer.view();
 }
 
-/** Returns or throws the result of an earlier attempt. Call while applying `declined`, the no-op that replaced `request`. */
+/**
+ * Returns or throws the result of an earlier attempt. Call while applying `declined`, the no-op that replaced `proposed`,
+ * which encodes `request`.
+ */
 export function repeatResult(
   state: StateMachine,
   declined: Uint8Array,
+  proposed: Uint8Array,
   request: RaftRequest,
 ): ApplyResponse {
   const { auth, writeResults } = state;
@@ -120,8 +157,14 @@ export function repeatResult(
     throw EtcdError.from(EtcdErrors.authOldRevision);
   }
   if (result?.userHash !== hashUser(request)) throw EtcdError.from(WRITE_ID_EXPIRED);
+  let { detail } = result;
+  if (detail.at(-1) === FINGERPRINT_END) {
+    const end = detail.length - FINGERPRINT_BYTES;
+    if (getInt32(detail, end) !== readFingerprint(proposed)) throw reusedIdError();
+    detail = detail.subarray(0, end);
+  }
   try {
-    return decodeResult(state, request, result);
+    return decodeResult(state, request, { ...result, detail });
   } catch (error) {
     request.caller.call?.writeAttempt?.onRecordedError();
     throw error;
@@ -132,7 +175,7 @@ function decodeResult(
   state: StateMachine,
   request: RaftRequest,
   { revision, detail }: WriteResult,
-): ApplyResponse {
+): ApplyResponse | PasswordResponse {
   const reader = new BinaryReader(detail.length === 0 ? PUT_DETAIL : detail);
   const outcome = reader.uint32();
   if (outcome === Outcome.rejected) throw new EtcdError(reader.uint32(), reader.string());
@@ -142,13 +185,15 @@ function decodeResult(
     try {
       return rebuildResponse(state, request, { revision, changedAt }, reader);
     } catch (error) {
-      // Two requests of a client that reuses its ID can have the same key, so the summary may not fit either.
+      // Without a fingerprint, the result may be that of another request, so the summary may not fit either.
       throw isError(error) ? lostResponse(changedAt, error) : error;
     }
   }
   const header = ResponseHeader.create({ revision });
   if (kind === "compaction") return { header, removed: state.store.compacted };
-  if (kind !== "leaseGrant") return { header };
+  if (kind !== "leaseGrant") {
+    return reader.pos < reader.end ? { header, earlierHash: reader.string() } : { header };
+  }
   return LeaseGrantResponse.create({ header, ID: reader.int64(), TTL: reader.int64Number() });
 }
 

@@ -39,7 +39,7 @@ interface StoredTable {
   readonly endPage: number;
 }
 
-export const TABLE_BYTES_MAX: number = 4 * 1024 * 1024;
+export const TABLE_BYTES_MAX: number = 5 * 1024 * 1024;
 export const DETAIL_BYTES_MAX = 4096;
 const PAGE_BYTES = 8192;
 /** A small table has shorter pages, so that an eviction removes at most this fraction of it. */

@@ -2,7 +2,10 @@
  * Marks the log entry of a write that has an ID. The mark is a protobuf field in front of the request, so that the leader
  * can read it without decoding the entry. Releases before 0.7.0 skip it.
  *
- *   mark := tag (field 2009)  length:u8  key:u96  epoch:u64  index:u64     (big-endian)
+ *   mark        := tag (field 2009)  length:u8  key:u96  epoch:u64  index:u64     (big-endian)
+ *   fingerprint := tag (field 2010)  u32
+ *
+ * The fingerprint follows the mark, except in a no-op and in the proposals of 0.7.0, which skips it.
  */
 import { setUint32 } from "../../lib/bytes.ts";
 import type { WriteId } from "../../lib/write-id.ts";
@@ -11,8 +14,12 @@ export const WRITE_MARK_BYTES = 31;
 const KEY_OFFSET = 3;
 const EPOCH_OFFSET = 15;
 const INDEX_OFFSET = 23;
-export const EMPTY_MARK: Uint8Array = new Uint8Array(WRITE_MARK_BYTES);
+const FINGERPRINT_TAG = [0xd5, 0x7d];
+const FINGERPRINT_OFFSET = WRITE_MARK_BYTES + FINGERPRINT_TAG.length;
+/** Has room for the fingerprint too. */
+export const EMPTY_MARK: Uint8Array = new Uint8Array(FINGERPRINT_OFFSET + 4);
 EMPTY_MARK.set([0xca, 0x7d, WRITE_MARK_BYTES - KEY_OFFSET]);
+EMPTY_MARK.set(FINGERPRINT_TAG, WRITE_MARK_BYTES);
 
 export type MarkPosition = Pick<WriteId, "epochHigh" | "epochLow" | "index">;
 
@@ -29,6 +36,18 @@ export function fillMark(data: Uint8Array, id: WriteId, requestHash: number): vo
   setUint32(data, EPOCH_OFFSET + 4, id.epochLow);
   setUint32(data, INDEX_OFFSET, Math.floor(id.index / 2 ** 32));
   setUint32(data, INDEX_OFFSET + 4, id.index);
+}
+
+export function setFingerprint(data: Uint8Array, fingerprint: number): void {
+  setUint32(data, FINGERPRINT_OFFSET, fingerprint);
+}
+
+/** `data` has a write mark. Returns a signed integer. */
+export function readFingerprint(data: Uint8Array): number | undefined {
+  const hasField =
+    data[WRITE_MARK_BYTES] === FINGERPRINT_TAG[0] &&
+    data[WRITE_MARK_BYTES + 1] === FINGERPRINT_TAG[1];
+  return hasField ? getInt32(data, FINGERPRINT_OFFSET) : undefined;
 }
 
 export function clearEpoch(data: Uint8Array): void {
@@ -60,6 +79,6 @@ export function readMarkIndex(data: Uint8Array): number {
 }
 
 /** Unlike an unsigned word, a signed one needs no floating-point arithmetic. */
-function getInt32(data: Uint8Array, at: number): number {
+export function getInt32(data: Uint8Array, at: number): number {
   return (data[at]! << 24) | (data[at + 1]! << 16) | (data[at + 2]! << 8) | data[at + 3]!;
 }
