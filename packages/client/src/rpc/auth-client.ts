@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import {
   Auth,
   type AuthDisableResponse,
@@ -78,16 +79,15 @@ export class AuthClient {
     return this.#write(Auth.userDelete, { name }, options);
   }
 
+  /** After a change to the empty password, the user cannot log in with any password. */
   async userChangePassword(
     name: string,
     password: string,
     options?: WriteOptions,
   ): Promise<AuthUserChangePasswordResponse> {
-    return this.#write(
-      Auth.userChangePassword,
-      { name, password: checkPassword(password) },
-      options,
-    );
+    // A member before 0.8.0 would let anyone log in. A password that nobody knows has the same effect on every server.
+    const request = { name, password: checkPassword(password) || randomUUID() };
+    return this.#write(Auth.userChangePassword, request, options);
   }
 
   userGrantRole(

@@ -1,6 +1,7 @@
 import type { Command } from "../../command.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import type { Io } from "../../io/io.ts";
+import { logWarning } from "../../io/log.ts";
 import { StdinLines } from "../../io/stdin-lines.ts";
 import { promptPasswords } from "../../connection/password.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -81,6 +82,9 @@ export const userPasswd: Command = async ({ args, flags, io, session }) => {
   const password = await readNewPassword(io, flags, name);
   const { client, call } = await session();
   const response = await call((options) => client.auth.userChangePassword(name, password, options));
+  if (password === "") {
+    logWarning(io, "the password was empty, so the user cannot log in with any password");
+  }
   return { kind: "authChange", text: "Password updated", response };
 };
 
