@@ -1,6 +1,7 @@
 /** Assembles Kvorum: a member, and the features that plug into it. The daemon and the simulator both start here. */
 import type { BackupDeps } from "./backup/archiver/backup-target.ts";
 import { backupFeature, type RunningBackup } from "./backup/feature.ts";
+import { emptyPasswordsFeature } from "./empty-passwords/feature.ts";
 import { historyFeature, type RunningHistory } from "./history-service/feature.ts";
 import { type JoinDeps, joinFeature, type RunningJoin } from "./lifecycle/join/feature.ts";
 import type { RunningFeature } from "./member/feature.ts";
@@ -30,6 +31,7 @@ export type KvorumMember = Member<{
   readReplica: RunningFeature;
   history: RunningHistory;
   usage: RunningFeature;
+  emptyPasswords: RunningFeature;
   scrub: RunningFeature;
   backup: RunningBackup;
   rescue: RunningRescue;
@@ -53,6 +55,7 @@ export function createFeatures(
     readReplica: readReplicaFeature(),
     history: historyFeature(),
     usage: usageFeature(),
+    emptyPasswords: emptyPasswordsFeature(),
     scrub: scrubFeature(),
     backup: backupFeature(deps),
     rescue: rescueFeature(settings, deps),

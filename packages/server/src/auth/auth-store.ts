@@ -83,6 +83,10 @@ export class AuthStore {
     return this.#roles.size;
   }
 
+  get users(): User[] {
+    return [...this.#users.values()];
+  }
+
   /** Sorted in byte order, like all name lists. */
   get userNames(): string[] {
     return sortedNames(this.#users.keys());

@@ -136,7 +136,7 @@ test("the hash that is proposed for each combination of password fields is etcd'
     return lastHash();
   };
   const hashedPassword = btoa("supplied");
-  assert.equal(await change({}), "");
+  assert.equal(await change({}), "*");
   assert.equal(await change({ hashedPassword }), "supplied");
   assert.equal(await change({ password: "p", hashedPassword: "!" }), 'hash of "p"');
   assert.equal(await change({ name: "certified", hashedPassword: "!" }), "");

@@ -12,6 +12,7 @@ import {
   EtcdError,
   EtcdErrors,
   ResponseHeader,
+  type User,
 } from "@kvorum/proto";
 import { type AuthStore, hasNoPassword, ROOT } from "../../auth/auth-store.ts";
 import { ANONYMOUS, type Caller, type GetCaller } from "../../auth/caller.ts";
@@ -31,6 +32,8 @@ import { HASH_CHARS_MAX, type PasswordResponse } from "../../state/write-results
 type PasswordRequest = AuthUserAddRequest | AuthUserChangePasswordRequest;
 
 const NO_HASH = new Uint8Array(0);
+/** No password matches this. An empty hash would do too, but a migrating member reports one as a lost password. */
+const REMOVED_HASH = Buffer.from("*");
 
 export interface AuthServiceOptions extends ServiceOptions {
   readonly lookahead: LogLookahead;
@@ -126,6 +129,11 @@ export class AuthService {
   async checkPasswordLocally(name: string, password: string): Promise<void> {
     const { auth } = this.#options.state;
     if (auth.isEnabled) await this.#checkPassword(auth, name, password);
+  }
+
+  /** Waits in the queue of logins, but issues no token and is not audited as a login. */
+  acceptsEmptyPassword({ password }: User): Promise<boolean> {
+    return this.#options.passwords.matches("", "", Buffer.from(password).toString());
   }
 
   /**
@@ -251,7 +259,7 @@ export class AuthService {
 
   /**
    * As in etcd, a new user's password may be empty, and its `hashedPassword` is ignored. A change without a password
-   * stores `hashedPassword` instead. If that is empty too, no password matches it.
+   * stores `hashedPassword` instead. If that is empty too, the user's password is removed.
    */
   async #chooseHash(kind: AuthChangeKind, message: PasswordRequest): Promise<Uint8Array> {
     const { lookahead, passwords, state } = this.#options;
@@ -268,7 +276,7 @@ export class AuthService {
     }
     const hash = Buffer.from(hashedPassword, "base64");
     checkSuppliedHash(hash.toString());
-    return hash;
+    return hash.length > 0 ? hash : REMOVED_HASH;
   }
 
   #header(): ResponseHeader {
