@@ -95,6 +95,14 @@ test("an entry settles the proposal with the same bytes, not one that only share
   assert.equal(proposals.findById(id + 1n, data), undefined);
 });
 
+test("a request that is not a write of keys is applied as decoded from its entry", () => {
+  const { proposals } = setUp();
+  proposals.submit("leaseGrant", { ID: 1n, TTL: 1.5 }, ANONYMOUS).catch(() => undefined);
+  const [pending] = proposals.takeQueued();
+  assert.equal(proposals.findByData(pending!.data), undefined);
+  assert.equal(proposals.findById(pending!.id, pending!.data), pending);
+});
+
 test("a proposal overtaken by later ones still completes or times out", async () => {
   const { proposals } = setUp();
   const all = ["a", "b", "c", "d"].map((key) => proposals.submit("put", put(key), ANONYMOUS));

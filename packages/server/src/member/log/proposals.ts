@@ -98,6 +98,15 @@ function isAbandoned({ request }: PendingProposal): boolean {
   return request?.caller.call?.isCanceled === true;
 }
 
+/**
+ * The other members apply what they decode, and encoding may round a number or replace a character. Only the frequent
+ * kinds skip that step, because `test/schema/log-round-trip.slow.test.ts` shows that it leaves them unchanged.
+ */
+function isAppliedFromMemory({ request }: PendingProposal): boolean {
+  const kind = request?.kind;
+  return kind === "put" || kind === "txn" || kind === "deleteRange";
+}
+
 export class Proposals {
   readonly #options: ProposalsOptions;
   readonly #gate = new ProposalGate<PendingProposal>();
@@ -285,15 +294,17 @@ export class Proposals {
   }
 
   /**
-   * Finds the proposal with this exact data object, which avoids decoding the entry. Searches only near the
-   * head; `findById` finds the rest.
+   * Finds the proposal with this exact data object, if its request may be applied without decoding the entry. Searches
+   * only near the head; `findById` finds the rest.
    */
   findByData(data: Uint8Array): PendingProposal | undefined {
     const ring = this.#inOrder;
     while (ring.at(0)?.reply.isSettled === true) ring.shift();
     const end = Math.min(ring.size, LOOK_AHEAD);
     for (let position = 0; position < end; position++) {
-      if (ring.at(position)!.data === data) return this.#advanceTo(position);
+      const pending = ring.at(position)!;
+      if (pending.data !== data) continue;
+      return isAppliedFromMemory(pending) ? this.#advanceTo(position) : undefined;
     }
     return undefined;
   }
