@@ -121,6 +121,13 @@ const test: Tasks = {
     needs: "compile",
     programs: [["test/diff/main.ts"]],
   },
+  schema: {
+    usage: "[--seed N] [--seeds N] [--one-in N] [--rpc PART-OF-A-PATH] [--outcomes]",
+    summary:
+      "requests derived from the .proto files, which three members must survive in agreement",
+    needs: "compile",
+    programs: [["test/schema/main.ts"]],
+  },
   migration: {
     usage: "[faults|requests|past|kubernetes|large] [--etcd 3.5|3.6|3.7] [--seed N] [--seeds N]",
     summary: "clusters of etcd and Kvorum members; needs Go",

@@ -11,6 +11,7 @@ export const REPLACED_BY_TASK: Readonly<Record<string, string>> = {
   "test/diff/short.slow.test.ts": "diff",
   "test/e2e/kill.slow.test.ts": "kill",
   "test/e2e/undo.slow.test.ts": "undo",
+  "test/schema/requests.slow.test.ts": "schema",
   "simulation, more seeds": "sim",
   "simulation, recovery": "sim-recovery",
   "simulation, self-replacement": "sim-self-replacement",

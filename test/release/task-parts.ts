@@ -69,6 +69,7 @@ function storage(scope: Scope): Step[] {
     seeded(scope, "undo", scope.isFull ? "" : "--edits 300 --undos 5"),
     task("backup", scope.isFull ? "" : "--keys 20000"),
     seeded(scope, "backup continuous"),
+    seeded(scope, "schema", `--seeds ${size(scope, 1, 2)}`),
   );
 }
 
