@@ -37,7 +37,7 @@ export function auditV2Request(
   let isRecorded = false;
   const onFailure = (): void => void (isRecorded = true);
   return {
-    identify: (credentials) => void (origin = { ...origin, credentials }),
+    identify: (credentials, getCaller) => void (origin = { ...origin, credentials, getCaller }),
     observe: (member) => auditMember(member, { recorder, origin, onFailure }),
     onDenied(method, path, message) {
       if (isRecorded) return;
@@ -80,8 +80,8 @@ function auditMethods(
   return {
     authenticate: (request, call) =>
       run(Auth.authenticate, request, () => member.authenticate(request, call)),
-    changeAuth: (kind, request) =>
-      run(AUTH_METHODS[kind], request, () => member.changeAuth(kind, request)),
+    changeAuth: (kind, request, authRevision) =>
+      run(AUTH_METHODS[kind], request, () => member.changeAuth(kind, request, authRevision)),
     memberAdd: (peerURLs, isLearner, options) =>
       run(Cluster.memberAdd, { peerURLs, isLearner, name: options?.name ?? "" }, () =>
         member.memberAdd(peerURLs, isLearner, options),

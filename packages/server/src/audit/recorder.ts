@@ -20,6 +20,8 @@ export interface Origin {
   readonly certificateName: string | undefined;
   /** Undefined if the request has none that could be checked. */
   readonly credentials?: Credentials | undefined;
+  /** Identifies the caller of a request that outlives its credentials. */
+  readonly getCaller?: (() => ReturnType<Accounts["resolveCaller"]>) | undefined;
 }
 
 export interface Result {
@@ -94,12 +96,12 @@ export class Recorder {
     });
   }
 
-  #identify({ credentials }: Origin): Identity | undefined {
+  #identify({ credentials, getCaller }: Origin): Identity | undefined {
     const accounts = this.#getAccounts();
     if (credentials === undefined || accounts === undefined) return undefined;
     let user: string | undefined;
     try {
-      const caller = accounts.resolveCaller(credentials);
+      const caller = getCaller?.() ?? accounts.resolveCaller(credentials);
       user = caller.user;
       accounts.checkRoot(() => caller);
       return { user, isRoot: true };

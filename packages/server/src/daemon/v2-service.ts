@@ -8,7 +8,7 @@ import { clientSlicer } from "../member/client-slicer.ts";
 import type { KvorumMember } from "../features.ts";
 import { MemberApi } from "../member/member-api.ts";
 import type { RpcError } from "../rpc/status.ts";
-import { authRoute } from "../v2/auth/auth-route.ts";
+import { createAuthRoute } from "../v2/auth/auth-route.ts";
 import { BasicAuthenticator } from "../v2/auth/basic-authenticator.ts";
 import { createKeysRoute } from "../v2/http/keys-route.ts";
 import { machinesRoute, MEMBERS_PATH, membersRoute } from "../v2/http/members-route.ts";
@@ -19,7 +19,7 @@ import {
   STATS_PATH,
 } from "../v2/http/stats-route.ts";
 import { StoreCounts } from "../v2/http/store-counts.ts";
-import { V2Http } from "../v2/http/v2-http.ts";
+import { AUTH_PATH, V2Http } from "../v2/http/v2-http.ts";
 import { KeyTree } from "../v2/keys/key-tree.ts";
 import { SequenceNumbers } from "../v2/keys/create-in-order.ts";
 import { waitForEvents } from "../v2/watch/wait-for-events.ts";
@@ -68,7 +68,7 @@ export function createV2Service(member: KvorumMember, options: V2ServiceOptions)
       [MEMBERS_PATH, membersRoute],
       ["/v2/machines", machinesRoute],
       [STATS_PATH, stats],
-      ["/v2/auth", authRoute],
+      [AUTH_PATH, createAuthRoute(config.flags["max-request-bytes"])],
     ]),
     errorToStatus,
     clock: env.clock,

@@ -113,9 +113,11 @@ export interface ClusterInterface {
 
 export interface AuthInterface {
   authenticate(request: AuthenticateRequest, call?: LoginCall): Promise<AuthenticateResponse>;
+  /** While auth is enabled, rejects with `authOldRevision` if the auth revision has passed `authRevision`. */
   changeAuth<K extends AuthChangeKind>(
     kind: K,
     request: AuthChanges[K]["message"],
+    authRevision?: number,
   ): Promise<EmptyResponse>;
   authStatus(): Promise<AuthStatusResponse>;
   userGet(name: string): Promise<AuthUserGetResponse>;
@@ -247,6 +249,8 @@ export interface MemberInterface
    * for cleanup that must outlive the call. Apply this last, because the other scopes do not keep the call.
    */
   withCall(call: CallState | undefined): MemberInterface;
+  /** Returns the same scope, which keeps its user if its token becomes invalid. Each call still checks the user's roles. */
+  withFixedUser(): MemberInterface;
   /** The client's identity. Throws an `EtcdError` if its credentials are invalid or have expired. */
   readonly getCaller: GetCaller;
   /** Throws unless the client has the root role. For operations that are handled outside the member. */

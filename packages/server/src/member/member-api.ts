@@ -154,6 +154,15 @@ export class MemberApi implements MemberInterface {
     return scoped;
   }
 
+  withFixedUser(): MemberInterface {
+    if (this.#credentials.token === undefined) return this;
+    const { user, client } = this.getCaller();
+    return new MemberApi(this.#member, this.#credentials, () => {
+      const authRevision = user === "" ? 0 : this.#member.auth.revision;
+      return { user: authRevision === 0 ? "" : user, authRevision, client };
+    });
+  }
+
   async releases(feature?: string): Promise<readonly MemberRelease[]> {
     await this.#member.core.reads.wait();
     if (feature !== undefined) this.#member.rules.checkExtension(feature);
@@ -305,8 +314,15 @@ export class MemberApi implements MemberInterface {
   changeAuth<K extends AuthChangeKind>(
     kind: K,
     request: AuthChanges[K]["message"],
+    authRevision: number = Infinity,
   ): Promise<EmptyResponse> {
-    return this.#member.auth.change(kind, request, this.getCaller);
+    return this.#member.auth.change(kind, request, () => {
+      const caller = this.getCaller();
+      // Revision 0 would make root the member's own identity, which skips every check.
+      return caller.authRevision > authRevision
+        ? { ...caller, authRevision: authRevision || 1 }
+        : caller;
+    });
   }
 
   authStatus(): Promise<AuthStatusResponse> {

@@ -33,7 +33,7 @@ export interface EventSource extends AsyncIterable<object> {
 
 /** Reports one request to the audit log. */
 export interface V2Audit {
-  identify(credentials: Credentials): void;
+  identify(credentials: Credentials, getCaller?: MemberInterface["getCaller"]): void;
   /** Returns a member whose logins and administrative calls are recorded. */
   observe(member: MemberInterface): MemberInterface;
   onDenied(method: string, path: string, reason: string): void;

@@ -104,6 +104,7 @@ export function createScriptedMember(script: Partial<ScriptedMember> = {}): Scri
       credentials ? member.withCredentials(credentials) : member,
     withMeter: () => member,
     withCall: () => member,
+    withFixedUser: () => member,
     releases: notScripted,
     checkLinearizable: () => Promise.resolve(),
     verifyCredentials: () => undefined,

@@ -3,12 +3,13 @@ import { test } from "node:test";
 import { Permission_Type } from "@kvorum/proto";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import type { V2Response } from "../route.ts";
-import { authRoute } from "./auth-route.ts";
+import { createAuthRoute } from "./auth-route.ts";
 import { openMemberWithUsers } from "./testing/member-with-users.ts";
 
 type Call = (method: string, path: string, body?: object | string) => Promise<V2Response>;
 
 function createCaller(member: MemberInterface): Call {
+  const authRoute = createAuthRoute(1024);
   return (method, path, body = "") =>
     authRoute({
       method,
@@ -162,6 +163,18 @@ test("a rejected request changes nothing and reports the reason", async () => {
       { role: "ops", permissions: { kv: { read: [""] } } },
       400,
       "auth: A path is empty. Use /* for all keys.",
+    ],
+    [
+      "roles/ops",
+      { role: "ops", permissions: { kv: { read: ["/a", `/${"a".repeat(512)}*`] } } },
+      400,
+      "auth: A path is too long. Shorten it, or raise --max-request-bytes.",
+    ],
+    [
+      "users/ann",
+      { user: "ann", password: "x".repeat(73), revoke: ["dev"] },
+      400,
+      "bcrypt: password length exceeds 72 bytes",
     ],
     ["roles/dev/x", { role: "dev" }, 400, "Invalid path"],
   ] as const) {

@@ -1,29 +1,43 @@
 /** `/v2/auth`: v3 users and roles, exposed through the v2 API. */
 import { AuthDisableRequest, AuthEnableRequest, EtcdErrors } from "@kvorum/proto";
+import { FairLimiter } from "../../lib/fair-limiter.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import { notAllowed, type V2Request, type V2Response, type V2Route } from "../route.ts";
 import { V2AuthError, toV2AuthError, mapError } from "./v2-auth-error.ts";
-import { type Paths, type RoleChange, Roles } from "./roles.ts";
+import type { Paths, RoleChange } from "./role-permissions.ts";
+import { Roles } from "./roles.ts";
 import { type UserRequest, Users } from "./users.ts";
 
 const PREFIX = "/v2/auth/";
+const QUEUED_CHANGES_MAX = 10_000;
+/** The size of a log entry that changes a permission, apart from its keys and names. */
+const ENTRY_OVERHEAD_BYTES = 128;
+
+interface RoleLimits {
+  /** Changes run one at a time, because each reads a role before it writes. */
+  readonly changes: FairLimiter;
+  readonly requestBytesMax: number;
+}
 
 type Method = "GET" | "PUT" | "DELETE";
 type Handlers = Readonly<Partial<Record<Method, () => Promise<V2Response>>>>;
 
-export const authRoute: V2Route = async (request) => {
-  try {
-    const handlers = getHandlers(request);
-    const handler = Object.hasOwn(handlers, request.method) && handlers[request.method as Method];
-    if (!handler) return notAllowed(Object.keys(handlers));
-    return await handler();
-  } catch (error) {
-    const { status, message } = toV2AuthError(error);
-    return { status, body: { message } };
-  }
-};
+export function createAuthRoute(requestBytesMax: number): V2Route {
+  const limits = { changes: new FairLimiter(1, QUEUED_CHANGES_MAX), requestBytesMax };
+  return async (request) => {
+    try {
+      const handlers = getHandlers(request, limits);
+      const handler = Object.hasOwn(handlers, request.method) && handlers[request.method as Method];
+      if (!handler) return notAllowed(Object.keys(handlers));
+      return await handler();
+    } catch (error) {
+      const { status, message } = toV2AuthError(error);
+      return { status, body: { message } };
+    }
+  };
+}
 
-function getHandlers(request: V2Request): Handlers {
+function getHandlers(request: V2Request, limits: RoleLimits): Handlers {
   const [collection, name = "", ...extraSegments] = request.path
     .slice(PREFIX.length)
     .split("/")
@@ -32,7 +46,8 @@ function getHandlers(request: V2Request): Handlers {
     return enableHandlers(request.member);
   }
   if (extraSegments.length === 0 && collection === "users") return userHandlers(request, name);
-  if (extraSegments.length === 0 && collection === "roles") return roleHandlers(request, name);
+  if (extraSegments.length === 0 && collection === "roles")
+    return roleHandlers(request, name, limits);
   throw extraSegments.length > 0
     ? new V2AuthError(400, "Invalid path")
     : new V2AuthError(404, "Not found");
@@ -46,7 +61,15 @@ function enableHandlers(member: MemberInterface): Handlers {
       if (member.isAuthEnabled) throw new V2AuthError(409, "auth: already enabled");
       const noRoot = new V2AuthError(409, "auth: No root user available, please create one");
       const enabled = member.changeAuth("authEnable", AuthEnableRequest.create());
-      await mapError(EtcdErrors.rootUserNotExist, noRoot, enabled);
+      const noRole = new V2AuthError(
+        409,
+        "auth: The root user lacks the root role, please grant it",
+      );
+      await mapError(
+        EtcdErrors.rootUserNotExist,
+        noRoot,
+        mapError(EtcdErrors.rootRoleNotExist, noRole, enabled),
+      );
       return ok();
     },
     DELETE: async () => {
@@ -84,7 +107,7 @@ function userHandlers({ member, body }: V2Request, name: string): Handlers {
   };
 }
 
-function roleHandlers({ member, body }: V2Request, name: string): Handlers {
+function roleHandlers({ member, body }: V2Request, name: string, limits: RoleLimits): Handlers {
   member.checkRoot();
   const roles = new Roles(member);
   if (name === "") return { GET: async () => ok({ roles: await roles.list() }) };
@@ -93,11 +116,17 @@ function roleHandlers({ member, body }: V2Request, name: string): Handlers {
     PUT: async () => {
       const { role, permissions, ...change } = readRole(body);
       expectName("Role", role, name);
+      const { user } = member.getCaller();
+      const keyBytesMax =
+        limits.requestBytesMax - ENTRY_OVERHEAD_BYTES - Buffer.byteLength(name + user);
+      for (const paths of [permissions, change.grant]) checkPaths(paths, keyBytesMax);
+      const share = { user, connection: undefined };
       if (isEmpty(change.grant) && isEmpty(change.revoke)) {
-        await roles.create(name, permissions);
+        await limits.changes.run(share, () => roles.create(name, permissions));
         return { status: 201, body: { role, permissions: { kv: permissions } } };
       }
-      if (isEmpty(permissions)) return ok(await roles.update(name, change));
+      if (isEmpty(permissions))
+        return ok(await limits.changes.run(share, () => roles.update(name, change)));
       throw new V2AuthError(400, "Role JSON contains both permissions and grant/revoke");
     },
     DELETE: async () => {
@@ -113,6 +142,19 @@ function ok(body?: object): V2Response {
 
 function isEmpty({ read, write }: Paths): boolean {
   return read.length === 0 && write.length === 0;
+}
+
+/** Rejects the paths that the member would refuse only after it has granted the earlier ones. */
+function checkPaths({ read, write }: Paths, keyBytesMax: number): void {
+  for (const path of [...read, ...write]) {
+    if (path === "") throw new V2AuthError(400, "auth: A path is empty. Use /* for all keys.");
+    // A prefix is stored as both ends of its range.
+    if (Buffer.byteLength(path) * (path.endsWith("*") ? 2 : 1) <= keyBytesMax) continue;
+    throw new V2AuthError(
+      400,
+      "auth: A path is too long. Shorten it, or raise --max-request-bytes.",
+    );
+  }
 }
 
 function expectName(kind: "User" | "Role", name: string, inPath: string): void {
@@ -169,9 +211,10 @@ function toFields(value: unknown): Fields {
   return value as Fields;
 }
 
+/** Replaces unpaired surrogates, as Go does, so that a string equals the one that is stored for it. */
 function toStringField(value: unknown): string {
   return typeof value === "string"
-    ? value
+    ? Buffer.from(value).toString()
     : value === undefined || value === null
       ? ""
       : throwInvalidJson();

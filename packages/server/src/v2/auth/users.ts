@@ -8,6 +8,7 @@ import {
   EtcdErrors,
 } from "@kvorum/proto";
 import type { MemberInterface } from "../../member/interfaces.ts";
+import { ignoreError } from "../keys/member-errors.ts";
 import { V2AuthError, mapError } from "./v2-auth-error.ts";
 import { type Role, ROOT, type Roles } from "./roles.ts";
 
@@ -74,7 +75,8 @@ export class Users {
 
   /** Nothing changes if any part of the request is rejected. */
   async update({ user: name, password, grant, revoke }: UserRequest): Promise<User> {
-    const roles = new Set(await this.#getRoles(name));
+    const before = await this.#getRoles(name);
+    const roles = new Set(before);
     for (const role of grant) {
       if (roles.has(role)) {
         throw new V2AuthError(409, `auth: Granting duplicate role ${role} for user ${name}`);
@@ -89,15 +91,25 @@ export class Users {
       const hint = "Use grant/revoke/password to update the user.";
       throw new V2AuthError(400, `auth: User not updated. ${hint}`);
     }
+    // As in etcd, root keeps its role. Clients revoke every role that their caller did not list.
+    if (name === ROOT && before.includes(ROOT)) roles.add(ROOT);
     await this.#checkRolesExist(grant);
+    // The password is first, because the member can still reject it.
     if (password !== "") {
       const request = AuthUserChangePasswordRequest.create({ name, password });
       await this.#member.changeAuth("authUserChangePassword", request);
     }
-    await this.#grant(name, grant);
-    for (const role of revoke) {
+    await this.#grant(
+      name,
+      grant.filter((role) => roles.has(role)),
+    );
+    // The root role is last, because callers who give it up can change nothing afterward.
+    for (const role of [...before.filter((each) => each !== ROOT), ROOT]) {
+      if (roles.has(role) || !before.includes(role)) continue;
       const request = AuthUserRevokeRoleRequest.create({ name, role });
-      await this.#member.changeAuth("authUserRevokeRole", request);
+      const revoked = () => this.#member.changeAuth("authUserRevokeRole", request);
+      // Another client may have revoked or deleted the role in the meantime.
+      await ignoreError(EtcdErrors.roleNotGranted, revoked);
     }
     return { user: name, roles: [...roles].sort() };
   }

@@ -28,6 +28,8 @@ export function toV2AuthError(error: unknown): V2AuthError {
   if (UNAUTHORIZED.some((status) => error.is(status))) {
     return new V2AuthError(401, INSUFFICIENT_CREDENTIALS);
   }
+  // Clients repeat a request on the next member after status 500, which does not help a password that is too long.
+  if (error.message.startsWith("bcrypt:")) return new V2AuthError(400, error.message);
   return new V2AuthError(error.is(EtcdErrors.tooManyRequests) ? 429 : 500, error.message);
 }
 

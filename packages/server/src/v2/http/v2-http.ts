@@ -5,7 +5,7 @@ import type { Socket } from "node:net";
 import { type KeyRange, PROTECTED_PREFIX_MESSAGE, toKeyRange } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
 import { keyToBytes } from "../../lib/bytes.ts";
-import type { CallState } from "../../lib/call-state.ts";
+import { type CallState, checkNotCanceled } from "../../lib/call-state.ts";
 import type { ReadMemory } from "../../lib/read-memory.ts";
 import type { Slicer } from "../../lib/steps.ts";
 import { slicedText, waitForDrain } from "../../lib/sliced-text.ts";
@@ -29,6 +29,7 @@ import { TreeError } from "../tree-error.ts";
 import { parseForm } from "./form.ts";
 
 const PREFIX = "/v2/";
+export const AUTH_PATH = "/v2/auth";
 const KEYS_PATH = "/v2/keys";
 const TEXT_TYPE = { "content-type": "text/plain; charset=utf-8" };
 const JSON_TYPE = { "content-type": "application/json" };
@@ -168,6 +169,10 @@ export class V2Http {
     const body = await pendingBody;
     if (route === undefined) return NOT_FOUND;
     const query = parseForm(search);
+    // An auth request takes several steps, each of which can invalidate its token. So its credentials are checked once,
+    // against the latest users, and it runs to the end even if its client leaves.
+    const isAuthRequest = path.startsWith(AUTH_PATH);
+    if (isAuthRequest) await this.#options.member.authStatus();
     const authenticated = await this.#options.authenticate(headers.authorization, client, {
       beforeLogin: async (member, name) => {
         await meter?.admitLogin(name, 0);
@@ -186,8 +191,12 @@ export class V2Http {
     const { certificateName } = client;
     meter?.identify(exchange.credentials ?? { token: undefined, certificateName });
     const metered = meter === undefined ? authenticated : authenticated.withMeter(meter);
-    const scoped = metered.withCall(exchange.call);
+    const scoped = isAuthRequest ? metered.withFixedUser() : metered.withCall(exchange.call);
     await meter?.admit(...describeRequest(method, path), url.length + body.length);
+    if (isAuthRequest) {
+      checkNotCanceled(exchange.call);
+      if (exchange.credentials) audit?.identify(exchange.credentials, scoped.getCaller);
+    }
     const member = path.startsWith(KEYS_PATH) ? scoped : (audit?.observe(scoped) ?? scoped);
     const slicer = this.#options.slicerFor(client, exchange.credentials);
     return route({ method, path, query, headers, body, member, memory, slicer });

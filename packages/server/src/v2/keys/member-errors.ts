@@ -48,7 +48,7 @@ export function ignoreLeaseExists<T>(grant: () => T | AsyncResult<T>): Promise<T
   return ignoreError(EtcdErrors.leaseExists, grant);
 }
 
-async function ignoreError<T>(
+export async function ignoreError<T>(
   status: EtcdStatus,
   request: () => T | AsyncResult<T>,
 ): Promise<T | undefined> {

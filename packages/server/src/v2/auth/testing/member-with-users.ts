@@ -1,8 +1,11 @@
 /** A member with real users and roles but no cluster. Requests are applied immediately. */
 import assert from "node:assert/strict";
+import type { Caller } from "../../../auth/caller.ts";
 import { type PasswordHasher, Passwords } from "../../../auth/passwords.ts";
+import { SignedTokenProvider, type TokenSigner } from "../../../auth/signed-token-provider.ts";
 import { MemoryFileSystem } from "../../../env/testing/memory-file-system.ts";
 import { nodeClock, nodeRandom } from "../../../env/node-env.ts";
+import { checkNotCanceled } from "../../../lib/call-state.ts";
 import { applyRequest } from "../../../state/entry-kinds.ts";
 import { StateMachine } from "../../../state/state-machine.ts";
 import { MemberApi } from "../../../member/member-api.ts";
@@ -24,7 +27,19 @@ export interface MemberWithUsers {
   readonly comparisons: () => number;
 }
 
-export async function openMemberWithUsers(): Promise<MemberWithUsers> {
+export type TokenKind = "simple" | "jwt";
+
+/** Like a JWT, the token carries the user and the auth revision. It has no signature. */
+const SIGNER: TokenSigner = {
+  sign: async ({ user, authRevision }) => JSON.stringify({ user, authRevision }),
+  verify: async (token) => ({ caller: JSON.parse(token) as Caller, expiryMs: Infinity }),
+};
+
+/** `beforeApply` runs between each proposal and its application, where other members' entries can come first. */
+export async function openMemberWithUsers(
+  tokenKind: TokenKind = "simple",
+  beforeApply?: (kind: RaftRequest["kind"]) => Promise<void> | void,
+): Promise<MemberWithUsers> {
   const fs = new MemoryFileSystem({ clock: nodeClock });
   await fs.mkdir("store", 0o700);
   const backend = await openBackend(await new MemoryEngines(fs).open("store"));
@@ -47,6 +62,8 @@ export async function openMemberWithUsers(): Promise<MemberWithUsers> {
     message: unknown,
     caller: RaftRequest["caller"],
   ): Promise<void> => {
+    checkNotCanceled(caller.call);
+    await beforeApply?.(kind);
     applyRequest(state, { kind, message, caller } as RaftRequest, true);
   };
   const parts = {
@@ -62,8 +79,14 @@ export async function openMemberWithUsers(): Promise<MemberWithUsers> {
     random: nodeRandom,
     passwords: new Passwords(hashing, nodeClock),
   };
-  const tokens = new SimpleTokenProvider(parts as unknown as SimpleTokenProviderOptions);
+  const tokens =
+    tokenKind === "jwt"
+      ? new SignedTokenProvider(SIGNER, nodeClock)
+      : new SimpleTokenProvider(parts as unknown as SimpleTokenProviderOptions);
   const auth = new AuthService({ ...parts, tokens } as unknown as AuthServiceOptions);
-  const member = MemberApi.forClients({ auth } as unknown as Member);
+  const member = MemberApi.forClients({
+    auth,
+    headerFields: () => ({ clusterId: 1n }),
+  } as unknown as Member);
   return { member, state, comparisons: () => comparisons };
 }
