@@ -171,7 +171,10 @@ async function serve(config: Config, input: ConfigInput, env: Env): Promise<void
 function exitOnStop(env: Env, failure: Error | undefined): void {
   if (failure instanceof StartError) env.log.fatal("failed to start etcd", { error: failure });
   else if (failure instanceof CannotApplyError) {
-    env.log.fatal("member failed and must stop", { error: failure });
+    env.log.fatal("member failed and must stop", {
+      error: failure,
+      stacktrace: failure.stacktrace,
+    });
   } else if (failure !== undefined) {
     env.log.fatal("member failed and must stop", { error: failure, stacktrace: failure.stack });
   }

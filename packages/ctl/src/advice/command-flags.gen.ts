@@ -38,7 +38,7 @@ export interface CommandFlags {
   "client list": "watches" | "limit";
   "client unblock": never;
   "cluster exec": "dry-run";
-  "cluster rescue": "yes" | "dry-run" | "wal-dir" | "from" | "identity" | "skip-archive";
+  "cluster rescue": "yes" | "dry-run" | "drop-from" | "wal-dir" | "from" | "identity" | "skip-archive";
   "cluster roll": "dry-run" | "all-at-once" | "allow-downtime" | "start-over" | "settle" | "timeout" | "skip";
   "cluster tls allow": "admin-context" | "cert-file" | "key-file" | "trusted-ca-file";
   "cluster tls host-step": never;

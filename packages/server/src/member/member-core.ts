@@ -16,6 +16,7 @@ import { EntryApplier } from "./log/entry-applier.ts";
 import { Failover } from "./log/failover.ts";
 import { LogLookahead } from "./log/log-lookahead.ts";
 import { campaignTermMin } from "./bootstrap/repeated-restore.ts";
+import { CannotApplyError } from "../state/cannot-apply-error.ts";
 import { authorize } from "../state/entry-kinds.ts";
 import { LinearizableReads } from "./log/linearizable-reads.ts";
 import { LostProposals } from "./log/lost-proposals.ts";
@@ -245,7 +246,11 @@ export class MemberCore {
           took: formatDurationMs(tookMs),
           "expected-duration": formatDurationMs(slowMs),
         }),
-      onFatal,
+      onFatal: (error, index) => {
+        const failure = index === undefined ? error : CannotApplyError.from(index, error);
+        this.state.refuseCheckpoints(toError(failure));
+        onFatal(failure);
+      },
     });
   }
 

@@ -2,10 +2,12 @@
 import type { SnapshotProvenance } from "@kvorum/proto";
 import { openSnapshotStream } from "../snapshot-file/snapshot-stream.ts";
 import { CREATE_NEW, withFile, writeChunks } from "../env/file-io.ts";
+import { toError } from "../lib/error-code.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { KVORUM_VERSION } from "../lib/version.ts";
 import { encodeApplied } from "../state/applied.ts";
 import { checkStoreNotStale, reconcileLog } from "../member/continue-log.ts";
+import { isHostFault } from "../state/cannot-apply-error.ts";
 import { ENTRY_KINDS } from "../state/entry-kinds.ts";
 import { decodeRaftRequest } from "../state/raft-request.ts";
 import { etcdBuckets } from "../snapshot-file/etcd-buckets.ts";
@@ -41,7 +43,7 @@ export async function loadDataDirectory(
   await deps.env.fs.remove(checkpointFile);
   const store = await ReplayedStore.open(deps, directory);
   try {
-    for (const entry of entries) await replay(store, entry);
+    for (const entry of entries) await replay(store, entry).catch(explain(entry));
   } catch (error) {
     await store.close();
     throw error;
@@ -83,7 +85,17 @@ function copyCheckpoint(deps: RestoreDeps, location: DataLocation, path: string)
   });
 }
 
-function replay(store: ReplayedStore, { index, type, data }: Entry): Promise<void> | undefined {
+function explain({ index }: Entry): (error: unknown) => never {
+  return (error) => {
+    if (error instanceof ValueError || isHostFault(error)) throw error;
+    throw new ValueError(
+      `log entry ${index} cannot be applied: ${toError(error).message}; to save what precedes it, ` +
+        `run "kvorumctl cluster rescue --drop-from ${index}" on a copy of the directory, and save that copy`,
+    );
+  };
+}
+
+async function replay(store: ReplayedStore, { index, type, data }: Entry): Promise<void> {
   if (type !== "EntryNormal" || data.length === 0) return undefined;
   const { request } = decodeRaftRequest(data);
   if (request === undefined) {

@@ -246,11 +246,13 @@ export interface Rescue {
 /**
  * Reads the data directories of stopped members without modifying them. Rejects like `findSurvivors`.
  * `certificate` is presented to members that might still be running, which may be silent for `probeTimeoutMs`.
+ * With `dropFrom`, the rescue drops the log entry with that index and all later ones.
  */
 export async function openRescue(
   locations: readonly DataLocation[],
   certificate: { readonly cert?: Buffer | undefined; readonly key?: Buffer | undefined } = {},
   probeTimeoutMs?: number,
+  dropFrom?: number,
 ): Promise<Rescue> {
   const { createRescueProbe } = await import(
     "../lifecycle/rescue/offline/require-members-stopped.ts"
@@ -259,7 +261,7 @@ export async function openRescue(
   const { rescueNewest } = await import("../lifecycle/rescue/offline/rescue.ts");
   const deps = await createDeps("error");
   const probe = await createRescueProbe(deps.env.fs, locations, certificate, probeTimeoutMs);
-  const recoverable = addDeprecatedFields(await findSurvivors(deps, locations, probe));
+  const recoverable = addDeprecatedFields(await findSurvivors(deps, locations, probe, dropFrom));
   let archived: ArchivedWrites | undefined;
   const compareArchive: Rescue["compareArchive"] = async (url, options) => {
     const { compareWithArchiveAt } = await import("../lifecycle/rescue/offline/open-archive.ts");

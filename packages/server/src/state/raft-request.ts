@@ -148,6 +148,15 @@ export function decodeRaftRequest(data: Uint8Array): LoggedRequest {
   return { id, request: marked as RaftRequest };
 }
 
+/** For readers that come before apply, or stop short of it. Only apply reports an entry that cannot be decoded. */
+export function tryDecodeRaftRequest(data: Uint8Array): LoggedRequest | undefined {
+  try {
+    return decodeRaftRequest(data);
+  } catch {
+    return undefined;
+  }
+}
+
 /** Returns the kind without decoding the request, or undefined if this release does not support it. */
 export function peekRequestKind(data: Uint8Array): RaftRequestKind | undefined {
   const reader = new BinaryReader(data);

@@ -100,6 +100,7 @@ export class StateMachine {
   readonly #options: StateMachineOptions;
   #live: LiveBackend;
   #activation: Promise<void> = Promise.resolve();
+  #applyFailure: Error | undefined;
   #store!: Store;
   #cluster!: Cluster;
   #alarms!: AlarmStore;
@@ -285,8 +286,14 @@ export class StateMachine {
     return live === this.#live ? written : undefined;
   }
 
+  /** Call when an apply fails. The state may hold part of the entry, which must not become durable. */
+  refuseCheckpoints(failure: Error): void {
+    this.#applyFailure = failure;
+  }
+
   /** Called synchronously when a checkpoint of the live backend starts. Records written here are included in it. */
   #onCheckpointStart(): AppliedState {
+    if (this.#applyFailure !== undefined) throw this.#applyFailure;
     const { backend, applied } = this.#live;
     saveRecordCounts(backend, this);
     this.#revisionMeta.save();

@@ -20,6 +20,7 @@ import {
   losesWrites,
   restoreCommand,
 } from "./archive.ts";
+import { describeDropped, formatDroppedRange } from "./dropped.ts";
 import { type SurvivingMember, rescueReport } from "./report.ts";
 import { formatNextSteps, formatSummary } from "./summary.ts";
 
@@ -45,7 +46,7 @@ function isAlreadyRecovered(
   archive: ArchiveComparison,
 ): boolean {
   const isBehind = archive.state === "recoverable" || losesWrites(archive);
-  if (isBehind || newest.hasInvitations) return false;
+  if (isBehind || newest.hasInvitations || newest.dropped !== undefined) return false;
   const isSingleMember = newest.members.length === 1 && newest.fenceReason === undefined;
   return isSingleMember && others.every(({ fenceReason }) => fenceReason !== undefined);
 }
@@ -61,6 +62,7 @@ function summarize(
     return [`${sanitize(name)} is a cluster of its own already.`, ...compared];
   }
   const { revision } = newest;
+  const dropsEntries = newest.dropped !== undefined;
   const absentReplicas = newest.members.filter(
     ({ id, isReadReplica }) => isReadReplica && !survivors.some(({ self }) => self.id === id),
   );
@@ -70,16 +72,17 @@ function summarize(
     lost: lost.map(displayName).sort(),
     mayLackWrites,
     archive,
+    dropsEntries,
   });
   const advice =
     "These members form a quorum: if all of them can be restarted, no recovery is needed.";
-  return hasQuorum ? [...lines, advice] : lines;
+  return hasQuorum && !dropsEntries ? [...lines, advice] : lines;
 }
 
 function remarks(recoverable: RecoverableData, archive: ArchiveComparison): readonly string[] {
-  const { self, fenceReason, leaving } = recoverable.survivors[0];
+  const { self, fenceReason, leaving, dropped } = recoverable.survivors[0];
   const name = sanitize(displayName(self));
-  const lines = [...summarize(recoverable, archive)];
+  const lines = [...summarize(recoverable, archive), ...describeDropped(dropped)];
   for (const other of recoverable.diverged) {
     lines.push(
       `${sanitize(displayName(other.self))} has diverged from ${name}, and may hold acknowledged writes that it lacks: keep ${sanitize(other.dataDir)}.`,
@@ -128,14 +131,16 @@ async function confirmRecovery(
   }
   if (flags.bool("yes")) return;
   requireInteractive(io);
-  const name = sanitize(displayName(recoverable.survivors[0].self));
+  const { self, dropped } = recoverable.survivors[0];
+  const name = sanitize(displayName(self));
+  const drop = dropped === undefined ? "" : `, and drop ${formatDroppedRange(dropped)}`;
   const writes =
     archive.state === "recoverable"
       ? `, and recover ${formatWrites(archive.missingWrites ?? 0)}`
       : losesWrites(archive)
         ? ", without the archived writes"
         : "";
-  const question = `Continue with ${name} as the only member${writes}? All others must rejoin.`;
+  const question = `Continue with ${name} as the only member${writes}${drop}? All others must rejoin.`;
   if (await promptYesNo(io, question)) return;
   throw new CtlError(ExitCode.interrupted, "nothing was changed");
 }
@@ -164,7 +169,12 @@ async function openRescue(
     PROBE_TIMEOUT_MS_MIN,
     context.flags.number("dial-timeout") / MILLISECOND,
   );
-  const rescue: Rescue = await withOffline((offline) => offline.openRescue(paths, tls, timeoutMs));
+  const dropFrom = context.flags.changed("drop-from")
+    ? context.flags.number("drop-from")
+    : undefined;
+  const rescue: Rescue = await withOffline((offline) =>
+    offline.openRescue(paths, tls, timeoutMs, dropFrom),
+  );
   const { silent } = rescue.recoverable;
   if (silent.length > 0) {
     const names = sanitize(silent.map(displayName).sort().join(", "));
@@ -174,6 +184,22 @@ async function openRescue(
     );
   }
   return rescue;
+}
+
+/** Gives no advice if entries are dropped, because a restore from the archive would stop at the same entry. */
+function adviseRestore(
+  { flags }: CommandContext,
+  { survivors: [{ self, dropped }] }: RecoverableData,
+  archive: ArchiveComparison,
+): { readonly restore?: string; readonly restoreSteps: readonly string[] } {
+  if (!losesWrites(archive) || dropped !== undefined) return { restoreSteps: [] };
+  const restore = restoreCommand(archive, flags.strings("identity"), self.clientURLs);
+  const restoreSteps = [
+    "To continue from the archive's data instead, rescue with --skip-archive, start the member, and run this before",
+    "clients write to it:",
+    `  ${restore}`,
+  ];
+  return { restore, restoreSteps };
 }
 
 export interface RescuePaths {
@@ -194,19 +220,10 @@ export async function rescueDirectories(
   }));
   const rescue = await openRescue(context, paths);
   const { recoverable, execute } = rescue;
+  const { dropped } = recoverable.survivors[0];
   const archive = await compareStopped(context, rescue);
   const recoveredWrites = archive.state === "recoverable" ? (archive.missingWrites ?? 0) : 0;
-  const restore = losesWrites(archive)
-    ? restoreCommand(archive, flags.strings("identity"), recoverable.survivors[0].self.clientURLs)
-    : undefined;
-  const restoreSteps =
-    restore === undefined
-      ? []
-      : [
-          "To continue from the archive's data instead, rescue with --skip-archive, start the member, and run this before",
-          "clients write to it:",
-          `  ${restore}`,
-        ];
+  const { restore, restoreSteps } = adviseRestore(context, recoverable, archive);
   const isDryRun = flags.bool("dry-run");
   const printReport = (rescued: boolean): Promise<void> =>
     print(
@@ -220,6 +237,7 @@ export async function rescueDirectories(
             damaged: recoverable.damaged,
             diverged: recoverable.diverged.map(({ self }) => displayName(self)),
             archive: { ...archive, restoreCommand: restore },
+            dropped,
             recoveredWrites: rescued ? recoveredWrites : 0,
             rescued,
           },
@@ -234,6 +252,8 @@ export async function rescueDirectories(
     const lines = [...describeArchive(archive, name), ...restoreSteps];
     context.io.err(`Warning: ${lines.map((line) => line.trim()).join(" ")}\n`);
   }
+  // Other formats print the report only after the change.
+  if (!isText) for (const line of describeDropped(dropped)) context.io.err(`${line}\n`);
   if (!isAlreadyRecovered(recoverable, archive)) {
     await confirmRecovery(context, recoverable, archive);
     await withOffline(() => execute());

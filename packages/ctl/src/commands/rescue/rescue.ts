@@ -65,6 +65,11 @@ export const clusterRescue: Command = async (context) => {
     throw badArguments("--skip-archive reads no archive: omit it, or omit --from and --identity");
   }
   if (directories === undefined) {
+    if (flags.changed("drop-from")) {
+      throw badArguments(
+        "--drop-from requires the data directories: stop the members and pass those",
+      );
+    }
     return (await import("./rescue-endpoints.ts")).rescueEndpoints(context, args);
   }
   for (const directory of directories) checkOwner(directory);

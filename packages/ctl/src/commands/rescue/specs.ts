@@ -16,6 +16,9 @@ to run on its host.
 If the cluster had continuous backup, the command also reads the archive, and recovers the acknowledged writes
 that the member lacks. If it finds writes that it cannot recover, --yes alone changes nothing.
 
+If members stop because they cannot apply a log entry, their log names its index. --drop-from then keeps
+everything before that entry, lists the entries that it drops, and raises the revision as a restore does.
+
 An interrupted recovery is safe to rerun. The excluded members stop serving when they hear of the rescue. To
 rehearse on a copy without affecting them, delete member/RESCUES in the rescued directory before starting it.`,
   example: `  # Compare the data directories, then recover from the most up-to-date one
@@ -31,6 +34,11 @@ rehearse on a copy without affecting them, delete member/RESCUES in the rescued 
       name: "dry-run",
       kind: "bool",
       usage: "compare the surviving members without changing anything",
+    },
+    {
+      name: "drop-from",
+      kind: "uint",
+      usage: "drop the log entry with this index, which no member can apply, and all later ones",
     },
     {
       name: "wal-dir",

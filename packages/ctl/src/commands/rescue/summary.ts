@@ -25,6 +25,7 @@ export interface RescueSummary {
   /** The read replicas whose data was not compared. */
   readonly absentReplicas?: readonly string[];
   readonly archive: ArchiveComparison;
+  readonly dropsEntries?: boolean;
 }
 
 export function formatSummary(summary: RescueSummary): readonly string[] {
@@ -42,7 +43,7 @@ export function formatSummary(summary: RescueSummary): readonly string[] {
     ? [
         `Writes after revision ${revision} may be missing if only the lost members had acknowledged them.`,
       ]
-    : isBehind || lost.length === 0
+    : isBehind || lost.length === 0 || summary.dropsEntries === true
       ? []
       : ["No committed write is missing."];
   return [

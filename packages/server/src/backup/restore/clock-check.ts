@@ -4,7 +4,7 @@
  */
 import type { LogBatch } from "../format/log-frame.ts";
 import type { RestorePlan } from "../format/restore-plan.ts";
-import { decodeRaftRequest } from "../../state/raft-request.ts";
+import { tryDecodeRaftRequest } from "../../state/raft-request.ts";
 
 /** A request may wait this long between its arrival and its commit. */
 const DELAY_MS_MAX = 10_000;
@@ -47,7 +47,7 @@ export class ClockCheck {
   /** Checks the requests after the entry `afterIndex`, which the replay leaves out. */
   afterTarget({ entries }: LogBatch, afterIndex = 0): void {
     for (const { index, data } of entries) {
-      const timeMs = index > afterIndex ? (decodeRaftRequest(data).request?.timeMs ?? 0) : 0;
+      const timeMs = index > afterIndex ? (tryDecodeRaftRequest(data)?.request?.timeMs ?? 0) : 0;
       if (timeMs > 0) this.#noteStepBack(this.#latestMs - timeMs);
     }
   }

@@ -185,3 +185,16 @@ test("a request of a newer release is refused instead of skipped", async () => {
   await cluster.writer.log({ ...cluster.takeBatch(), entries: [{ index: 2, data: unknownField }] });
   await assert.rejects(new TestReader(cluster.archive).restore(), /; upgrade kvorumctl$/);
 });
+
+test("an entry that cannot be decoded is named, and the advised revision is restored", async () => {
+  const cluster = await ArchivedCluster.start();
+  for (const value of ["kept", "bad", "later"]) cluster.put("k", value);
+  const batch = cluster.takeBatch();
+  const entries = batch.entries.with(1, { index: 3, data: Buffer.of(0x22, 2, 0x0a, 9) });
+  await cluster.writer.log({ ...batch, entries });
+  const reader = new TestReader(cluster.archive);
+  const advice = /log entry 3 of timeline \S+ cannot be applied: .*; restore revision 2,/;
+  await assert.rejects(reader.restore(), advice);
+  assert.match((await reader.verify()).join(), advice);
+  assert.deepEqual((await reader.restore({ revision: 2 })).pairs, ["k=kept"]);
+});

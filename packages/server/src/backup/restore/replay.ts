@@ -15,8 +15,13 @@ import { checkIdentity, readStoredSnapshot } from "../format/snapshot-objects.ts
 import { SnapshotDigestError } from "../../snapshot-file/digest.ts";
 import { CREATE_NEW, withFile, writeFully } from "../../env/file-io.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
-import { errorCode } from "../../lib/error-code.ts";
-import { decodeRaftRequest } from "../../state/raft-request.ts";
+import { errorCode, toError } from "../../lib/error-code.ts";
+import { isHostFault } from "../../state/cannot-apply-error.ts";
+import {
+  decodeRaftRequest,
+  type RaftRequest,
+  tryDecodeRaftRequest,
+} from "../../state/raft-request.ts";
 import type { ObjectStore } from "../store/object-store.ts";
 import { importFile, type RestoreDeps } from "../../snapshot-restore/restore.ts";
 import type { ClockCheck } from "./clock-check.ts";
@@ -158,14 +163,14 @@ class Replay {
     const { revision: revisionMax = Infinity, timeMs: timeMsMax = Infinity, clocks } = this.#range;
     clocks?.onFrame(frame);
     for (const { index, data } of frame.entries) {
-      const { request } = decodeRaftRequest(data);
-      if (request === undefined) {
-        throw new ArchiveError(`the log was written by Kvorum ${frame.release}; upgrade kvorumctl`);
-      }
+      const request =
+        store.revision < revisionMax
+          ? this.#decode(frame, index, data)
+          : tryDecodeRaftRequest(data)?.request;
       // The archiver's clock is an upper bound, which limits the effect of a member whose clock is ahead.
-      const timeMs = Math.min(request.timeMs ?? 0, frame.timeMs);
-      clocks?.onRequest(index, request.timeMs ?? 0, frame);
-      if (store.revision >= revisionMax || timeMs > timeMsMax) {
+      const timeMs = Math.min(request?.timeMs ?? 0, frame.timeMs);
+      clocks?.onRequest(index, request?.timeMs ?? 0, frame);
+      if (request === undefined || store.revision >= revisionMax || timeMs > timeMsMax) {
         clocks?.afterTarget(frame, index);
         return false;
       }
@@ -175,8 +180,12 @@ class Replay {
       }
       if (request.kind === "compaction") await this.compareHash();
       const before = store.revision;
-      const pending = store.apply(request);
-      if (pending !== undefined) await pending;
+      try {
+        const pending = store.apply(request);
+        if (pending !== undefined) await pending;
+      } catch (error) {
+        throw isHostFault(error) ? error : this.#badEntry(index, before, error);
+      }
       if (store.revision !== before) result.timeMs = timeMs;
       result.index = index;
       result.entries++;
@@ -194,6 +203,26 @@ class Replay {
     const matches = await this.#store.matches(hash);
     if (matches === false) throw this.#mismatch(`has another hash at revision ${hash.revision}`);
     if (matches === true) this.result.comparedHashes++;
+  }
+
+  #decode({ release }: DecodedFrame, index: number, data: Uint8Array): RaftRequest {
+    let request: RaftRequest | undefined;
+    try {
+      ({ request } = decodeRaftRequest(data));
+    } catch (error) {
+      throw this.#badEntry(index, this.#store.revision, error);
+    }
+    if (request !== undefined) return request;
+    throw new ArchiveError(
+      `log entry ${index} was written by Kvorum ${release}; upgrade kvorumctl`,
+    );
+  }
+
+  #badEntry(index: number, revision: number, error: unknown): ArchiveError {
+    return new ArchiveError(
+      `log entry ${index} of timeline ${this.#range.timeline} cannot be applied: ${toError(error).message}; ` +
+        `restore revision ${revision}, which precedes it, or a point after a later full snapshot`,
+    );
   }
 
   #mismatch(difference: string): ArchiveError {

@@ -18,6 +18,7 @@ import type { Rescue } from "../../membership/rescue.ts";
 import { decodeConfChangeV1, encodeConfChange } from "../../raft/codec.ts";
 import { type ConfChange, EMPTY_BYTES, type Entry } from "../../raft/messages.ts";
 import type { Wal } from "../../wal/wal.ts";
+import { CannotApplyError } from "../../state/cannot-apply-error.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { StableLog } from "../../member/log/stable-log.ts";
 import type { Identity } from "../../member/member-options.ts";
@@ -26,6 +27,7 @@ import {
   PROBE_MARGIN_MS,
   StartError,
 } from "../../member/bootstrap/bootstrap.ts";
+import { findUndecodable } from "./dropped-entries.ts";
 import {
   applyChanges,
   committedMembers,
@@ -65,11 +67,13 @@ export interface ForcedMember extends RescuedMember {
  */
 export async function forceNewCluster(member: ForcedMember): Promise<void> {
   const { identity, state, log, env } = member;
+  const unapplied = entriesAfter(log.stableLog, state.applied.index);
+  const bad = findUndecodable(unapplied);
+  if (bad !== undefined) throw CannotApplyError.badEntry(bad.index, bad.error!);
   const members = latestMembers(state, log.stableLog, identity.memberId);
   const isReadReplica = members.get(identity.memberId)?.isReadReplica === true;
   const isMember = members.delete(identity.memberId);
   if (isMember) await checkOthersAreDown(member, [...members.values()]);
-  const unapplied = entriesAfter(log.stableLog, state.applied.index);
   const archive = findRecordedArchive(
     state,
     unapplied,
@@ -159,7 +163,7 @@ export async function checkRescueIsWhole(member: RescuedMember): Promise<void> {
   );
 }
 
-/** Committed requests that the member lacks. They replace its log from index `first` on, and may be empty. */
+/** Requests for the member to apply, such as committed ones that it lacks. They replace its log from index `first` on, and may be empty. */
 export interface RecoveredEntries {
   readonly first: number;
   readonly entries: readonly Uint8Array[];

@@ -7,7 +7,7 @@ import type { Log } from "../../env/env.ts";
 import { formatId, type Member } from "../../membership/member.ts";
 import type { StableLog } from "../log/stable-log.ts";
 import type { Identity } from "../member-options.ts";
-import { decodeRaftRequest } from "../../state/raft-request.ts";
+import { tryDecodeRaftRequest } from "../../state/raft-request.ts";
 import {
   BOOTSTRAP_TERM,
   type BootstrapOptions,
@@ -133,5 +133,5 @@ export function isOtherOrigin(originId: bigint, { cluster, isLeader, log }: Loca
   return !log
     .entries(log.firstIndex(), log.lastIndex() + 1, Infinity)
     .filter(({ type, data }) => type === "EntryNormal" && data.length > 0)
-    .some(({ data }) => decodeRaftRequest(data).id === originId);
+    .some(({ data }) => tryDecodeRaftRequest(data)?.id === originId);
 }

@@ -46,7 +46,7 @@ function setUp(): Fixture {
     isPaused: () => state.isPaused,
     slowMs: 100,
     onSlow: (tookMs) => slow.push(tookMs),
-    onFatal: (error) => events.push(`fatal: ${(error as Error).message}`),
+    onFatal: (error, index) => events.push(`fatal at ${index}: ${(error as Error).message}`),
   });
   return { time, clock, queue, events, slow, state, applied };
 }
@@ -138,7 +138,7 @@ test("a long apply is not finished after stop, and a failed one is fatal", async
   Object.assign(failed.state, { longAt: 1, longFails: true });
   failed.queue.push(entries(1, 2), () => failed.events.push("done"));
   await failed.time.run(2000);
-  assert.deepEqual(failed.events, ["1 runs", "fatal: no 1"]);
+  assert.deepEqual(failed.events, ["1 runs", "fatal at 1: no 1"]);
 });
 
 test("nothing is applied while paused, and resuming continues with the next entry", async () => {
@@ -174,7 +174,7 @@ test("the queue halts on an apply error or on stop", async () => {
   queue.push(entries(1, 3), () => events.push("done"));
   queue.push(entries(4, 4), () => events.push("done"));
   await time.run(100);
-  assert.deepEqual(events, ["1", "fatal: no 2"]);
+  assert.deepEqual(events, ["1", "fatal at 2: no 2"]);
   const other = setUp();
   other.queue.push(entries(1, 100), () => other.events.push("done"));
   other.queue.stop();

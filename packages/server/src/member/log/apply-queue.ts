@@ -46,7 +46,8 @@ export interface ApplyQueueOptions {
   /** Stalls longer than this are counted and reported to `onSlow`. */
   readonly slowMs: number;
   readonly onSlow: (tookMs: number) => void;
-  readonly onFatal: (error: unknown) => void;
+  /** `index` is that of the entry whose apply has failed. It is undefined if another callback has thrown. */
+  readonly onFatal: (error: unknown, index: number | undefined) => void;
 }
 
 /** A time slice ends at the first clock check after this many milliseconds. */
@@ -63,6 +64,8 @@ export class ApplyQueue {
   readonly #batches: Batch[] = [];
   /** The position of the next entry in the first batch. */
   #next = 0;
+  /** The index of the entry that is being applied. */
+  #applying: number | undefined;
   #isScheduled = false;
   #longApply: Promise<void> | undefined;
   /** When the current stall began. Applying stalls while `isPaused` is true or a long apply is running. */
@@ -161,7 +164,9 @@ export class ApplyQueue {
     let bytes = 0;
     while (this.#next < countEnd && bytes < BYTES_PER_CLOCK_CHECK && this.#work < workEnd) {
       const entry = entries[this.#next++]!;
+      this.#applying = entry.index;
       const longApply = this.#options.apply(entry);
+      this.#applying = undefined;
       if (longApply !== undefined) {
         this.#applyLong(longApply, entry.index);
         return;
@@ -197,12 +202,14 @@ export class ApplyQueue {
     const batch = this.#batches[0];
     this.#stalledSinceMs = clock.monotonicMs();
     this.#progress = longApply.progress;
+    this.#applying = index;
     const finish = (): void => {
       this.#longApply = undefined;
       this.#progress = undefined;
       this.#endStall(clock.monotonicMs());
       if (this.#isStopped) return;
       longApply.finish();
+      this.#applying = undefined;
       this.#options.onApplied(index);
       if (this.#batches[0] === batch) this.#endBatch();
       this.resume();
@@ -217,7 +224,7 @@ export class ApplyQueue {
   #fail(error: unknown): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
-    this.#options.onFatal(error);
+    this.#options.onFatal(error, this.#applying);
   }
 
   #continueLater(): void {

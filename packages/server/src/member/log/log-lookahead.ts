@@ -218,7 +218,12 @@ export class LogLookahead {
       const end = Math.min(start + SLICE_ENTRIES, log.committed + 1);
       for (const entry of log.slice(start, end, Infinity)) {
         if (items >= STEP_ITEMS) return true;
-        items += this.#read(entry);
+        try {
+          items += this.#read(entry);
+        } catch {
+          // Apply reaches the entry after all earlier ones, and stops the member with a remedy.
+          return false;
+        }
         this.#scannedIndex = entry.index;
       }
     }

@@ -13,7 +13,7 @@ import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { decodeMemberChange } from "../../membership/member-change.ts";
 import { decodeConfChangeV1 } from "../../raft/codec.ts";
 import type { Entry } from "../../raft/messages.ts";
-import { decodeRaftRequest } from "../../state/raft-request.ts";
+import { tryDecodeRaftRequest } from "../../state/raft-request.ts";
 import type { PendingProposal, Proposals } from "./proposals.ts";
 
 interface OverwrittenProposal {
@@ -89,7 +89,10 @@ export class LostProposals {
 
   #findProposal({ type, data }: Entry): PendingProposal | undefined {
     if (data.length === 0 || this.#proposals.pendingCount === 0) return undefined;
-    if (type === "EntryNormal") return this.#proposals.findById(decodeRaftRequest(data).id, data);
+    if (type === "EntryNormal") {
+      const logged = tryDecodeRaftRequest(data);
+      return logged && this.#proposals.findById(logged.id, data);
+    }
     const { requestId } = decodeMemberChange(decodeConfChangeV1(data).context);
     return this.#proposals.findRegistered(requestId);
   }

@@ -107,6 +107,10 @@ async function compare(source: ArchiveSource, survivor: Survivor): Promise<Archi
       return { comparison: { state: "diverged", ...found, reason } };
     }
     const missingWrites = recovered.entries.filter(isWrite).length;
+    if (missingWrites > 0 && survivor.dropped !== undefined) {
+      const reason = "they are among the dropped entries";
+      return { comparison: { state: "ahead", ...found, missingWrites, reason } };
+    }
     return missingWrites === 0
       ? { comparison: { state: "current", ...found, missingWrites } }
       : { comparison: { state: "recoverable", ...found, missingWrites }, recovered };

@@ -129,11 +129,12 @@ export async function findSurvivors(
   deps: RescueDeps,
   locations: readonly DataLocation[],
   probe: ProbePeer,
+  dropFrom?: number,
 ): Promise<RecoverableData> {
   const survivors: Survivor[] = [];
   const corrupt: CorruptDirectory[] = [];
   for (const location of locations) {
-    const result = await readSurvivor(deps, location);
+    const result = await readSurvivor(deps, location, dropFrom);
     if ("reason" in result) corrupt.push(result);
     else survivors.push(result);
   }
@@ -143,6 +144,12 @@ export async function findSurvivors(
     throw new ValueError(`no member can start from ${reasons.join(", or from ")}`);
   }
   const ranking = rankSurvivors([first, ...others]);
+  const { dropped, lastEntry } = ranking.survivors[0];
+  if (dropped?.length === 0) {
+    throw new ValueError(
+      `the newest log ends at entry ${lastEntry.index}, before ${dropFrom}: check the index, and pass the directory of a member that has stopped at it`,
+    );
+  }
   const silent = await requireMembersStopped(ranking.survivors, probe);
   return { ...ranking, damaged: corrupt, silent };
 }

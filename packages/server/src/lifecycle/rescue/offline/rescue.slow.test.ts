@@ -1,11 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { AuthUserAddRequest, toPutRequest } from "@kvorum/proto";
+import { ANONYMOUS } from "../../../auth/caller.ts";
 import { readFile } from "../../../env/file-io.ts";
 import type { FileSystem } from "../../../env/file-system.ts";
 import { FaultFileSystem, MUTATING_KINDS } from "../../../env/testing/fault-file-system.ts";
 import { crc32c } from "../../../lib/crc32c.ts";
 import { checkNotFenced } from "../fence.ts";
 import { MemoryEngines } from "../../../storage/testing/memory-engine.ts";
+import { encodeRaftRequest, type RaftRequest } from "../../../state/raft-request.ts";
+import { appendCommitted } from "../../../wal/testing/append-committed.ts";
+import { summarizeEntry } from "../dropped-entries.ts";
 import { readWal } from "../../../wal/wal-reader.ts";
 import { etcdSnapshot, RestoreHost } from "../../../snapshot-restore/testing/restore-host.ts";
 import type { ProbePeer, ProbeResult } from "./require-members-stopped.ts";
@@ -67,20 +72,28 @@ test("a rescue leaves the newest member as the only one and fences the other sur
   });
 });
 
+/** Ends the rescue after `n` changes to files. Resolves to true if it needs no more. */
+function interruptRescue(
+  host: RestoreHost,
+  recoverable: RecoverableData,
+  n: number,
+): Promise<boolean> {
+  let changes = 0;
+  return new Promise((resolve, reject) => {
+    const fs = new FaultFileSystem(host.env.fs, ({ kind }) => {
+      const isLast = MUTATING_KINDS.has(kind) && changes++ === n;
+      return isLast ? { kind: "last", act: () => resolve(false) } : undefined;
+    });
+    const faultyDeps = { env: { ...host.env, fs }, engines: new MemoryEngines(fs) };
+    rescueNewest(faultyDeps, recoverable, noPeers).then(() => resolve(true), reject);
+  });
+}
+
 test("rerunning a rescue completes it, wherever it was interrupted", async () => {
   let isDone = false;
   for (let n = 0; !isDone; n++) {
     const host = await setUpTwoSurvivors();
-    const recoverable = await find(host);
-    let changes = 0;
-    isDone = await new Promise<boolean>((resolve, reject) => {
-      const fs = new FaultFileSystem(host.env.fs, ({ kind }) => {
-        const isLast = MUTATING_KINDS.has(kind) && changes++ === n;
-        return isLast ? { kind: "last", act: () => resolve(false) } : undefined;
-      });
-      const faultyDeps = { env: { ...host.env, fs }, engines: new MemoryEngines(fs) };
-      rescueNewest(faultyDeps, recoverable, noPeers).then(() => resolve(true), reject);
-    });
+    isDone = await interruptRescue(host, await find(host), n);
     const rerun = await find(host);
     assert.equal(rerun.survivors[0].self.name, "m0", `after ${n} changes`);
     const [{ members }, other] = rerun.survivors;
@@ -93,6 +106,58 @@ test("rerunning a rescue completes it, wherever it was interrupted", async () =>
     const { content } = await readWal(host.env.fs, survivors[0].walDir);
     const removed = content.entries.filter(({ type }) => type === "EntryConfChange");
     assert.equal(removed.length, 2, `each other member is removed once, after ${n} changes`);
+  }
+});
+
+const encode = (kind: RaftRequest["kind"], message: object): Uint8Array =>
+  encodeRaftRequest(1n, { kind, message, caller: ANONYMOUS } as RaftRequest);
+
+/** Both logs end in a put, an entry that cannot be decoded, and two more requests. */
+async function setUpBadEntry(): Promise<{ host: RestoreHost; bad: number }> {
+  const host = await setUpTwoSurvivors();
+  const put = encode("put", toPutRequest({ key: "k", value: "secret" }));
+  const user = AuthUserAddRequest.create({ name: "alice", hashedPassword: "secret" });
+  const requests = [put, Buffer.of(0x22, 9, 0), put, encode("authUserAdd", user)];
+  let first = 0;
+  for (const { walDir } of locations) first = await appendCommitted(host.env, walDir, requests);
+  return { host, bad: first + 1 };
+}
+
+test("entries are dropped only on request, and are listed without their secrets", async () => {
+  const { host, bad } = await setUpBadEntry();
+  const findFrom = (index?: number) => findSurvivors(host, locations, noPeers, index);
+  const advice = new RegExp(`log entry ${bad} in /m0 cannot be decoded: .* --drop-from ${bad}"`);
+  await assert.rejects(findFrom(), advice);
+  await assert.rejects(findFrom(bad + 1), advice);
+  await assert.rejects(findFrom(0), /\/m0 has applied entry 0, so nothing needs to be dropped/);
+  const intact = await setUpTwoSurvivors();
+  await assert.rejects(findSurvivors(intact, locations, noPeers, bad), /the newest log ends at/);
+  const { dropped } = (await findFrom(bad)).survivors[0];
+  assert.deepEqual(
+    dropped?.map(({ index, kind, subject }) => [index - bad, kind, subject]),
+    [
+      [0, "undecodable", undefined],
+      [1, "put", "k"],
+      [2, "authUserAdd", "alice"],
+    ],
+  );
+  assert.doesNotMatch(JSON.stringify(dropped), /secret/);
+});
+
+test("rerunning a rescue that drops entries completes it, wherever it was interrupted", async () => {
+  let isDone = false;
+  for (let n = 0; !isDone; n++) {
+    const { host, bad } = await setUpBadEntry();
+    const findFromBad = () => findSurvivors(host, locations, noPeers, bad);
+    isDone = await interruptRescue(host, await findFromBad(), n);
+    await rescueNewest(host, await findFromBad(), noPeers);
+    const { entries, hardState } = (await readWal(host.env.fs, locations[0]!.walDir)).content;
+    assert.deepEqual(
+      entries.filter(({ index }) => index >= bad - 1).map((entry) => summarizeEntry(entry).kind),
+      ["put", "revisionBump", "memberChange", "memberChange"],
+      `after ${n} changes`,
+    );
+    assert.equal(hardState.commit, bad + 2);
   }
 });
 

@@ -8,6 +8,8 @@
 import { ValueError } from "../../../lib/value-error.ts";
 import { type ContinuedLog, continueLog, reconcileLog } from "../../../member/continue-log.ts";
 import { recordRescue, type RecoveredEntries, removeOthers } from "../force-new-cluster.ts";
+import { createRevisionBumps, cutLog } from "../dropped-entries.ts";
+import { entriesAfter } from "../logged-members.ts";
 import { describeRescue, fenceMember, unfenceMember } from "../fence.ts";
 import { formatId } from "../../../membership/member.ts";
 import { openWal } from "../../../wal/open-wal.ts";
@@ -47,11 +49,21 @@ async function forceSingleMember(
   const { wal, ...content } = await openWal(env, survivor.walDir, { beforeWriting });
   try {
     const { nodeId: memberId, clusterId } = content.metadata;
-    const stableLog = await continueLog(wal, content, state.applied);
+    const first = survivor.dropped?.[0]?.index;
+    const kept = first === undefined ? content : cutLog(content, first);
+    const stableLog = await continueLog(wal, kept, state.applied);
     const member = { identity: { memberId, clusterId }, state, log: { wal, stableLog }, env };
     const fenced = others.map(({ self }) => formatId(self.id));
     await recordRescue({ ...member, dataDir: survivor.dataDir }, { isForced: false, fenced });
-    await removeOthers(member, recovered);
+    if (first === undefined) return await removeOthers(member, recovered);
+    // If the next write is torn, the stored commit index must not point beyond the shortened log.
+    await wal.append({ hardState: stableLog.initialState().hardState }, { sync: true });
+    const droppedCount = survivor.lastEntry.index - first + 1;
+    const log = { kept: entriesAfter(stableLog, state.applied.index), droppedCount };
+    await removeOthers(member, {
+      first,
+      entries: createRevisionBumps(state, log, env.clock.wallMs()),
+    });
   } finally {
     await wal.close();
   }

@@ -16,6 +16,7 @@ import { getMemberName } from "../../../state/member-names.ts";
 import { readSourceCluster, type SourceCluster } from "../../../state/source-cluster.ts";
 import { StartError } from "../../../member/bootstrap/bootstrap.ts";
 import { findRecordedArchive, readArchiveFlag, type RecordedArchive } from "../recorded-archive.ts";
+import { cutLog, type EntrySummary, findUndecodable, summarizeEntry } from "../dropped-entries.ts";
 import { readFence } from "../fence.ts";
 import { readRescueRecord } from "../rescue-record.ts";
 import type { LogPosition, StableLog } from "../../../member/log/stable-log.ts";
@@ -27,6 +28,7 @@ import { excludes } from "../../../membership/rescue.ts";
 import { EngineError } from "../../../storage/engine.ts";
 import { WalError } from "../../../wal/errors.ts";
 import { hasWal } from "../../../wal/open-wal.ts";
+import type { WalMetadata } from "../../../wal/segment-header.ts";
 import { readWal } from "../../../wal/wal-reader.ts";
 import {
   type DataLocation,
@@ -65,6 +67,8 @@ export interface Survivor extends DataLocation {
   /** True if a rescue would revoke invitations. */
   readonly hasInvitations: boolean;
   readonly log: Pick<StableLog, "entries" | "firstIndex" | "lastIndex" | "initialState">;
+  /** The entries that the operator has asked to drop. Only `lastEntry` takes them into account. */
+  readonly dropped?: readonly EntrySummary[] | undefined;
   /** The last entry of its log. */
   readonly lastEntry: LogPosition;
   /** The index of the last applied entry, which `revision` corresponds to. */
@@ -78,6 +82,10 @@ export interface Survivor extends DataLocation {
   readonly hasAutoJoin?: boolean;
 }
 
+interface SurvivingLog extends WalMetadata, Pick<Survivor, "lastEntry" | "dropped"> {
+  readonly stableLog: StableLog;
+}
+
 /** A corrupt directory that no member can start from. */
 export interface CorruptDirectory {
   readonly dataDir: string;
@@ -87,14 +95,18 @@ export interface CorruptDirectory {
 
 /**
  * Reads everything that startup would need, without writing. A corrupt directory is returned as a result, not
- * thrown. Rejects if the directory is in use, is not a member's, or is not readable by this user.
+ * thrown. Rejects if the directory is in use, is not a member's, is not readable by this user, or would keep an entry that
+ * cannot be decoded. `dropFrom` is the index of the first entry to leave out.
  */
 export async function readSurvivor(
   deps: RescueDeps,
   location: DataLocation,
+  dropFrom?: number,
 ): Promise<Survivor | CorruptDirectory> {
   try {
-    return await withDirectory(deps, location, (opened) => buildSurvivor(deps, location, opened));
+    return await withDirectory(deps, location, (opened) =>
+      buildSurvivor(deps, location, opened, dropFrom),
+    );
   } catch (error) {
     if (isLocked(error))
       throw new ValueError(`${error.message}: stop its member first`, { cause: error });
@@ -103,27 +115,64 @@ export async function readSurvivor(
   }
 }
 
-async function buildSurvivor(
+async function readLog(
   { env }: RescueDeps,
   location: DataLocation,
-  { store, state }: OpenedDirectory,
-): Promise<Survivor> {
+  { store, state: { applied } }: OpenedDirectory,
+  dropFrom: number | undefined,
+): Promise<SurvivingLog> {
   if (!(await hasWal(env.fs, location.walDir))) {
     throw new StartError(
       `there is no write-ahead log in ${location.walDir}; for a single data directory, use --wal-dir to specify its location`,
     );
   }
   const { content } = await readWal(env.fs, location.walDir);
-  const { applied, cluster, revisionMeta, logHash } = state;
   checkStoreNotStale(applied, content, { store, walDirectory: location.walDir });
-  const { stableLog } = reconcileLog(content, applied);
-  const { nodeId, clusterId } = content.metadata;
+  const { dataDir } = location;
+  if (dropFrom !== undefined && dropFrom <= applied.index) {
+    throw new ValueError(
+      `${dataDir} has applied entry ${dropFrom}, so nothing needs to be dropped: ` +
+        "check the index, or rescue that directory alone without --drop-from",
+    );
+  }
+  const whole = reconcileLog(content, applied).stableLog;
+  const index = whole.lastIndex();
+  const stableLog =
+    dropFrom === undefined ? whole : reconcileLog(cutLog(content, dropFrom), applied).stableLog;
+  const bad = findUndecodable(entriesAfter(stableLog, applied.index));
+  if (bad !== undefined) {
+    throw new ValueError(
+      `log entry ${bad.index} in ${dataDir} cannot be decoded: ${bad.error}; to keep everything before it, ` +
+        `run "kvorumctl cluster rescue --drop-from ${bad.index}" with all data directories`,
+    );
+  }
+  const dropped =
+    dropFrom === undefined
+      ? undefined
+      : entriesAfter(whole, stableLog.lastIndex()).map(summarizeEntry);
+  return { ...content.metadata, stableLog, lastEntry: { index, term: whole.term(index) }, dropped };
+}
+
+async function buildSurvivor(
+  deps: RescueDeps,
+  location: DataLocation,
+  opened: OpenedDirectory,
+  dropFrom: number | undefined,
+): Promise<Survivor> {
+  const [{ env }, { state }] = [deps, opened];
+  const { applied, cluster, revisionMeta, logHash } = state;
+  const { nodeId, clusterId, stableLog, lastEntry, dropped } = await readLog(
+    deps,
+    location,
+    opened,
+    dropFrom,
+  );
   const latest = latestMembers(state, stableLog, nodeId);
   const committed = committedMembers(state, stableLog);
   const self = latest.get(nodeId);
-  const index = stableLog.lastIndex();
   if (self === undefined) {
-    const problem = index === 0 ? "has received no data yet" : "was removed from its cluster";
+    const problem =
+      lastEntry.index === 0 ? "has received no data yet" : "was removed from its cluster";
     throw new StartError(`member ${formatId(nodeId)} ${problem}`);
   }
   const flagUrl = await readArchiveFlag(env.fs, location.dataDir);
@@ -153,7 +202,8 @@ async function buildSurvivor(
     hasLeftArchive: members.length === 1 && (isRescuePending || archive.timeline === ""),
     hasInvitations: revokeInvitations(state, unapplied, nodeId).length > 0,
     log: stableLog,
-    lastEntry: { index, term: stableLog.term(index) },
+    lastEntry,
+    dropped,
     appliedIndex: applied.index,
     revision: state.store.currentRevision,
     writtenMs: revisionMeta.lastWriteMs,

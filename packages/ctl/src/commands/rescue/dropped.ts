@@ -1,0 +1,38 @@
+/** Describes the log entries that `--drop-from` drops. */
+import type { Survivor } from "@kvorum/server/offline";
+import { sanitize } from "../../diagnosis/format-findings.ts";
+import { alignLines } from "../../printers/columns.ts";
+
+type Dropped = NonNullable<Survivor["dropped"]>;
+
+const ROWS_MAX = 20;
+
+export function formatDroppedRange(dropped: Dropped): string {
+  const [first, last] = [dropped[0]!.index, dropped.at(-1)!.index];
+  return first === last ? `log entry ${first}` : `log entries ${first} to ${last}`;
+}
+
+export function describeDropped(dropped: Dropped | undefined): readonly string[] {
+  if (dropped === undefined) return [];
+  const rows = dropped
+    .slice(0, ROWS_MAX)
+    .map(({ index, kind, user = "-", subject, error }) =>
+      [String(index), kind, user, subject ?? error ?? "-"].map((text) => sanitize(text)),
+    );
+  const table = alignLines(
+    [["INDEX", "KIND", "USER", "SUBJECT"], ...rows],
+    (column) => column === 0,
+  );
+  const omitted = dropped.length - rows.length;
+  return [
+    `The rescue drops ${formatDroppedRange(dropped)}:`,
+    ...table.map((line) => `  ${line}`),
+    ...(omitted > 0 ? [`  and ${omitted} more, which --dry-run -w json lists`] : []),
+    ...(dropped[0]!.kind === "unknown"
+      ? [
+          "A later release may have written the first of them. If so, upgrade instead, which drops nothing.",
+        ]
+      : []),
+    "It also raises the revision and compacts all earlier ones, so that watchers notice.",
+  ];
+}

@@ -1,0 +1,106 @@
+/** Drops the end of a survivor's log, from an entry that no member can apply. Only an operator decides that. */
+import { chooseRestoreRevision } from "@kvorum/proto";
+import { fromBytes } from "@kvorum/proto/go";
+import { isMember, MEMBER } from "../../auth/caller.ts";
+import { toError } from "../../lib/error-code.ts";
+import { decodeMemberChange, toChangeKind } from "../../membership/member-change.ts";
+import { formatId } from "../../membership/member.ts";
+import { decodeConfChangeV1 } from "../../raft/codec.ts";
+import type { Entry } from "../../raft/messages.ts";
+import {
+  decodeRaftRequest,
+  encodeRaftRequest,
+  type RaftRequest,
+} from "../../state/raft-request.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
+import type { WalContent } from "../../wal/wal-reader.ts";
+
+/** Describes a log entry without its values, passwords or tokens. */
+export interface EntrySummary {
+  readonly index: number;
+  /** The kind of request, or `memberChange`, `empty`, `unknown` or `undecodable`. */
+  readonly kind: string;
+  /** The key, lease, user, role or member that it names. For a transaction, that is the first key that it may write. */
+  readonly subject?: string | undefined;
+  readonly user?: string | undefined;
+  /** Why it cannot be decoded. */
+  readonly error?: string;
+}
+
+const SUBJECT_CHARS_MAX = 100;
+
+export function summarizeEntry({ index, type, data }: Entry): EntrySummary {
+  try {
+    if (type === "EntryConfChange") {
+      const change = decodeConfChangeV1(data);
+      const { member } = decodeMemberChange(change.context);
+      const subject = `${toChangeKind(change.type)} ${formatId(member.id)}`;
+      return { index, kind: "memberChange", subject };
+    }
+    if (type !== "EntryNormal") return { index, kind: "memberChange" };
+    if (data.length === 0) return { index, kind: "empty" };
+    const { request } = decodeRaftRequest(data);
+    if (request === undefined) return { index, kind: "unknown" };
+    const user = isMember(request.caller) ? "" : request.caller.user;
+    return { index, kind: request.kind, subject: findSubject(request), user: user || undefined };
+  } catch (error) {
+    return { index, kind: "undecodable", error: toError(error).message };
+  }
+}
+
+function findSubject({ kind, message }: RaftRequest): string | undefined {
+  const format = (name: Uint8Array | string | undefined): string | undefined =>
+    name === undefined ? undefined : fromBytes(Buffer.from(name.slice(0, SUBJECT_CHARS_MAX)));
+  if (kind === "put" || kind === "deleteRange") return format(message.key);
+  if (kind === "leaseGrant" || kind === "leaseRevoke") return message.ID.toString(16);
+  if (kind === "txn") {
+    const ops = [...message.success, ...message.failure];
+    return format(ops.flatMap((op) => op.requestPut ?? op.requestDeleteRange ?? [])[0]?.key);
+  }
+  if (!kind.startsWith("auth")) return undefined;
+  if ("user" in message) return format(message.user);
+  if ("name" in message) return format(message.name);
+  return "role" in message ? format(message.role) : undefined;
+}
+
+export function findUndecodable(entries: readonly Entry[]): EntrySummary | undefined {
+  return entries.map(summarizeEntry).find(({ error }) => error !== undefined);
+}
+
+/** Returns the log as it was before the entry `first` was appended, except that the term stays. */
+export function cutLog(content: WalContent, first: number): WalContent {
+  const commit = Math.min(content.hardState.commit, first - 1);
+  const entries = content.entries.filter(({ index }) => index < first);
+  return { ...content, entries, hardState: { ...content.hardState, commit } };
+}
+
+/**
+ * Returns the requests that raise the revision as a restore does. A member may have applied the dropped entries and told
+ * clients their revisions, and such a watcher must get the compacted error instead of other events at those revisions.
+ *
+ * A bump takes effect only at the compacted revision that it names, which the `kept` entries may still move. There is
+ * therefore one for each possible value, of which one takes effect.
+ */
+export function createRevisionBumps(
+  { store }: Pick<StateMachine, "store">,
+  { kept, droppedCount }: { readonly kept: readonly Entry[]; readonly droppedCount: number },
+  nowMs: number,
+): Uint8Array[] {
+  const compacted = new Set([store.compactRevision]);
+  let highest = store.currentRevision;
+  for (const { type, data } of kept) {
+    const request = type === "EntryNormal" ? decodeRaftRequest(data).request : undefined;
+    if (request === undefined) continue;
+    const { kind, message } = request;
+    const commit = kind === "liveRestore" ? message.commit : undefined;
+    if (kind === "compaction" || kind === "revisionBump") compacted.add(message.revision);
+    if (kind === "revisionBump") highest = Math.max(highest, message.revision);
+    if (commit !== undefined) compacted.add(commit.revisionMin + commit.bump);
+  }
+  // Without a usable clock the revision still exceeds the dropped ones, so there is nothing to warn of.
+  const revision = chooseRestoreRevision(highest + kept.length + droppedCount, nowMs, () => {});
+  return [...compacted].map((provisionalRevision) => {
+    const message = { provisionalRevision, revision };
+    return encodeRaftRequest(0n, { kind: "revisionBump", message, caller: MEMBER });
+  });
+}
