@@ -7,6 +7,7 @@
  *   --api v2                                          the v2 API of etcd 3.5 (--enable-v2)
  *   --transport                                       calls that violate the gRPC protocol
  *   --json                                            JSON gateway requests instead of gRPC calls
+ *   --access                                          changes of users, roles and passwords, and what each client may do
  *   --left kvorum                                     compare Kvorum with itself
  *   --logs                                            print the server logs with each difference
  *
@@ -14,6 +15,7 @@
  */
 import { parseArgs } from "node:util";
 import type { ServerKind } from "../harness/server-kind.ts";
+import { compareAccess } from "./access/compare-access.ts";
 import { formatDifference, runSeed, type SeedOptions } from "./differential.ts";
 import { generateSequence } from "./generate/sequence.ts";
 import { transportSequence } from "./generate/transport.ts";
@@ -33,6 +35,7 @@ const { values } = parseArgs({
     survey: { type: "boolean", default: false },
     transport: { type: "boolean", default: false },
     json: { type: "boolean", default: false },
+    access: { type: "boolean", default: false },
     logs: { type: "boolean", default: false },
   },
 });
@@ -84,6 +87,13 @@ for (const seed of seeds) {
     count(result.known);
     console.log(difference ?? `seed ${seed}: no differences`);
     if (difference !== undefined) failed++;
+    continue;
+  }
+  if (values.access) {
+    const { fault, counts } = await compareAccess(seed, options.calls);
+    count(counts);
+    console.log(fault ?? `seed ${seed}: no differences`);
+    if (fault !== undefined) failed++;
     continue;
   }
   if (values.json) {
