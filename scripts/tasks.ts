@@ -116,7 +116,7 @@ const test: Tasks = {
     programs: [["test/etcd/main.ts"]],
   },
   diff: {
-    usage: "[--calls N] [--seed N] [--seeds N] [--api v2] [--transport]",
+    usage: "[--calls N] [--seed N] [--seeds N] [--api v2] [--transport] [--access]",
     summary: "the same random requests against etcd and Kvorum; needs Go",
     needs: "compile",
     programs: [["test/diff/main.ts"]],

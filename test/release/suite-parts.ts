@@ -7,6 +7,7 @@ import { draw, type Part, type Scope, type Step } from "./step.ts";
 /** These suites are short versions of a task, which runs in their place. */
 export const REPLACED_BY_TASK: Readonly<Record<string, string>> = {
   "test/corruption/corruption.slow.test.ts": "corruption",
+  "test/diff/access.slow.test.ts": "diff --access",
   "test/diff/json-bodies.slow.test.ts": "diff --json",
   "test/diff/short.slow.test.ts": "diff",
   "test/e2e/kill.slow.test.ts": "kill",

@@ -58,6 +58,7 @@ function differential(scope: Scope): Step[] {
     task("golden", "", ...draw(scope, GOLDEN_SCENARIOS, 4).map(({ name }) => name)),
     ...onEngines(scope, diff("diff")),
     ...["diff --json", "diff --transport", "diff --api v2"].map(diff),
+    seeded(scope, "diff --access", `--calls 2000 --seeds ${size(scope, 4, 10)}`),
   ];
 }
 
