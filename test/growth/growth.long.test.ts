@@ -41,13 +41,14 @@ test("a follower with a small heap drops leaked watchers before it stops writes"
 
   const stream = openWatchStream(session);
   const frames = Buffer.concat(Array.from({ length: 100 }, () => watchFrame(PADDING)));
-  let rejections = 0;
-  stream.on("data", (chunk: Buffer) => (rejections += Number(chunk.includes("not enough memory"))));
+  let evictions = 0;
+  stream.on("data", (chunk: Buffer) => (evictions += Number(chunk.includes("not enough memory"))));
   const leak = async (): Promise<boolean> => {
-    await new Promise((resolve) => stream.write(frames, resolve));
-    return rejections > 0;
+    if (stream.writableLength === 0) stream.write(frames);
+    const metrics = await (await fetch(`${small.clientUrl}/metrics`)).text();
+    return /^kvorum_memory_rejections_total\{request="watch"\} [1-9]/m.test(metrics);
   };
-  await waitFor(leak, "a rejected watcher", LONG_WAIT);
+  await waitFor(leak, "a held watcher", LONG_WAIT);
   assert.match(await post(small, "/v3/kv/put", { key: "YQ==" }), /^200/);
   assert.match(await status(), /rejects new watchers/);
 
@@ -61,9 +62,8 @@ test("a follower with a small heap drops leaked watchers before it stops writes"
     await Promise.all([0, 1, 2, 3, 4].map(put));
     return false;
   };
-  const before = rejections;
   await waitFor(grow, "a rejected write", LONG_WAIT);
-  assert.ok(small.hasLogged("canceled the newest watchers") && rejections > before);
+  assert.ok(small.hasLogged("canceled the newest watchers") && evictions > 0);
   const rejected = /^429 .*not enough memory.*m1.*heap limit of 96 MiB/;
   for (const [path, request] of [
     ["/v3/kv/put", { key: "YQ==" }],

@@ -7,8 +7,11 @@ export function openWatchStream(session: ClientHttp2Session): ClientHttp2Stream 
   return session.request({ ...headers, ":path": "/etcdserverpb.Watch/Watch" });
 }
 
-export function watchFrame(key: string): Buffer {
-  const createRequest = WatchCreateRequest.create({ key: Buffer.from(key) });
+export function watchFrame(key: string, rangeEnd = ""): Buffer {
+  const createRequest = WatchCreateRequest.create({
+    key: Buffer.from(key),
+    rangeEnd: Buffer.from(rangeEnd),
+  });
   const message = WatchRequest.encode(WatchRequest.create({ createRequest }));
   const frame = Buffer.concat([Buffer.alloc(5), message]);
   frame.writeUInt32BE(message.length, 1);

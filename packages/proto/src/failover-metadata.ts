@@ -9,6 +9,9 @@ export const FAILOVER_REFUSAL = "kvorum: use another member: ";
 /** The start of the message of a refusal for lack of memory. Another member may accept a stream that was refused so. */
 export const MEMORY_REFUSAL = "kvorum: not enough memory: ";
 
+/** The message for a watcher that a member has no memory for. */
+export const WATCHER_REFUSAL: string = `${MEMORY_REFUSAL}this connection holds too many watchers; close unused watchers, or use another member`;
+
 /** The ID of the client's cluster, in hex. A member of another cluster refuses the call with `clusterIdMismatch`. */
 export const CLUSTER_ID_METADATA = "kvorum-cluster-id";
 

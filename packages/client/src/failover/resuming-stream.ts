@@ -8,6 +8,7 @@ import {
   MEMORY_REFUSAL,
   type MethodDefinition,
   type ResponseHeader,
+  WATCHER_REFUSAL,
 } from "@kvorum/proto";
 import { isTracing } from "../diagnostics/channels.ts";
 import { CallError } from "../diagnostics/errors.ts";
@@ -209,12 +210,15 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
     }
     const isFull =
       error.code === GrpcCode.ResourceExhausted && error.message.startsWith(MEMORY_REFUSAL);
-    if (isFull || (isProxyRejection(error) && !isBrokenStream(error))) {
+    const isRestrained =
+      error.code === GrpcCode.Unavailable &&
+      [WATCHER_REFUSAL, EtcdErrors.tooManyRequests.message].includes(error.message);
+    if (isFull || isRestrained || (isProxyRejection(error) && !isBrokenStream(error))) {
       // The member still serves this client's other calls, so it stays in use.
-      if (this.#tried.has(route.connection)) return false;
+      const hasOther = !this.#tried.has(route.connection) && this.#router.hasChoice(this.#options);
       this.#tried.add(route.connection);
       this.#failedAt = performance.now();
-      return this.#router.hasChoice(this.#options);
+      return hasOther || (isRestrained && this.#wasOpen);
     }
     if (!isBrokenStream(error) && !isEndpointFailure(error)) return false;
     this.#tried.add(route.connection);

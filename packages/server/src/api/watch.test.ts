@@ -1,7 +1,14 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
-import { Watch, WatchCreateRequest, type WatchRequest, WatchResponse } from "@kvorum/proto";
+import {
+  EtcdError,
+  EtcdErrors,
+  Watch,
+  WatchCreateRequest,
+  type WatchRequest,
+  WatchResponse,
+} from "@kvorum/proto";
 import { nodeClock } from "../env/node-env.ts";
 import {
   type ApiClient,
@@ -225,6 +232,17 @@ test("a stream that requires a leader is closed when the leader is lost", () =>
       assert.equal(memberStream.isClosed, true);
     },
     { metadata: { hasleader: "true" } },
+  ));
+
+test("credentials that cannot be verified without a leader end the stream with an error that clients retry", () =>
+  withWatch(
+    async ({ watch, member }) => {
+      member.verifyCredentials = () => Promise.reject(EtcdError.from(EtcdErrors.noLeader));
+      create(watch);
+      const text = "kvorum: cannot verify the credentials yet: etcdserver: no leader";
+      assert.deepEqual(await watch.ended, { code: 14, text });
+    },
+    { clock: { ...nodeClock, setTimer: (_, callback) => nodeClock.setTimer(0, callback) } },
   ));
 
 test("a stream that does not require a leader survives leader loss", () =>

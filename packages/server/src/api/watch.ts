@@ -1,19 +1,23 @@
 /**
  * The Watch service, which multiplexes watchers on one stream. This file handles create and cancel requests.
  * The member manages the watchers, event ordering and backpressure.
+ *
+ * A watcher is never rejected for a temporary reason, because etcd's grpc-proxy would not tell its client. It is held until it
+ * can be served, or its stream, if that has no other watcher, ends with Unavailable, which every client retries or reports.
  */
 import {
   EtcdError,
   GrpcCode,
   isError,
-  MEMORY_REFUSAL,
   Watch,
+  WATCHER_REFUSAL,
   type WatchCancelRequest,
   type WatchCreateRequest,
   type WatchRequest,
   WatchResponse,
 } from "@kvorum/proto";
-import type { Clock, Timer } from "../env/env.ts";
+import type { Clock } from "../env/env.ts";
+import { sleep } from "../env/sleep.ts";
 import { createDeferred, type Deferred } from "../lib/deferred.ts";
 import { WATCH_STREAM_BYTES } from "../lib/memory-sizes.ts";
 import type { MemberInterface, WatchStreamInterface } from "../member/interfaces.ts";
@@ -34,17 +38,18 @@ import { getCredentials } from "./caller-scope.ts";
 const NO_WATCH_ID = -1;
 /** kube-apiserver and Patroni retry a refused watch without a pause. */
 const REFUSAL_DELAY_MS = 1_000;
-/** A stream reads no further requests while this many refusals are delayed. */
-const REFUSALS_MAX = 1024;
-const TOO_MANY_WATCHERS = new EtcdError(
-  GrpcCode.ResourceExhausted,
-  `${MEMORY_REFUSAL}this connection holds too many watchers; close unused watchers, or use another member`,
-);
+const TOO_MANY_WATCHERS = new RpcError(GrpcCode.Unavailable, WATCHER_REFUSAL);
+/** A stream reads no further requests while its held ones take this much. */
+const HELD_BYTES_MAX = 256 * 1024;
+const HELD_REQUEST_BYTES = 1024;
 
-interface DelayedRefusals {
-  count: number;
-  readonly timer: Timer;
-  readonly sent: Deferred<void>;
+/** Clients match the responses to their create requests by order, so none may overtake a held one. */
+interface HeldResponse {
+  readonly response: WatchResponse;
+  readonly bytes: number;
+  readonly admitted: Promise<void> | undefined;
+  /** The watcher that starts to receive events after this response. */
+  watchId: number | undefined;
 }
 
 export function watchMethods(member: MemberInterface, clock: Clock): MethodRegistration[] {
@@ -85,7 +90,9 @@ class WatchSession implements RequestReceiver<WatchRequest> {
   readonly #watchers: WatchStreamInterface;
   readonly #clock: Clock;
   readonly #charge: Charge | undefined;
-  #refusals: DelayedRefusals | undefined;
+  readonly #held: HeldResponse[] = [];
+  #heldBytes = 0;
+  /** Resolves when the stream may read its next request. */
   #drained: Deferred<void> | undefined;
   #watcherCount = 0;
   #isHalfClosed = false;
@@ -118,19 +125,44 @@ class WatchSession implements RequestReceiver<WatchRequest> {
    * The response to a request is written even if the sink is full. Further requests are then blocked until the sink
    * drains.
    */
-  onMessage(request: WatchRequest): void | Promise<void> {
+  onMessage(request: WatchRequest, admitted?: Promise<void>): void | Promise<void> {
     const verified = this.#member.verifyCredentials();
-    if (verified === undefined) return this.#process(request);
-    return verified.then(() => this.#process(request));
+    if (verified === undefined) return this.#process(request, admitted);
+    return verified.then(
+      () => this.#process(request, admitted),
+      (error: unknown) => {
+        if (!(error instanceof EtcdError)) throw error;
+        // The message differs from `no leader`, after which etcd's Go client would end all watchers of the stream.
+        const message = `kvorum: cannot verify the credentials yet: ${error.message}`;
+        return this.#endLater(new RpcError(GrpcCode.Unavailable, message));
+      },
+    );
   }
 
-  #process(request: WatchRequest): void | Promise<void> {
-    this.#handle(request);
+  async #endLater(status: RpcError): Promise<void> {
+    await sleep(this.#clock, REFUSAL_DELAY_MS);
+    this.#call.abort(status);
+  }
+
+  /** A request of an unknown kind is ignored. */
+  #process(request: WatchRequest, admitted: Promise<void> | undefined): void | Promise<void> {
+    if (request.createRequest !== undefined) {
+      const isFirst = this.#watcherCount === 0;
+      const isRefused =
+        this.#charge !== undefined &&
+        this.#call.client.account!.refusesWatcher(this.#charge, isFirst);
+      if (isRefused && isFirst) return this.#endLater(TOO_MANY_WATCHERS);
+      this.#create(request.createRequest, admitted ?? (isRefused ? Promise.resolve() : undefined));
+    } else if (request.cancelRequest !== undefined) this.#cancel(request.cancelRequest);
+    else if (request.progressRequest !== undefined) this.#watchers.requestProgress();
     this.#updateCharge();
-    if (this.#refusals?.count === REFUSALS_MAX) return this.#refusals.sent.promise;
-    if (this.#sink.isWritable || this.#call.isCanceled) return this.#budget.spend();
+    if (this.#hasRoom || this.#call.isCanceled) return this.#budget.spend();
     this.#drained ??= createDeferred<void>();
     return this.#drained.promise;
+  }
+
+  get #hasRoom(): boolean {
+    return this.#sink.isWritable && this.#heldBytes < HELD_BYTES_MAX;
   }
 
   /** The client may half-close the stream and keep receiving events. */
@@ -146,96 +178,102 @@ class WatchSession implements RequestReceiver<WatchRequest> {
 
   /** jetcd opens a stream for each watcher and never resets it, so such streams would fill its connection. */
   #endIfExhausted(): void {
-    if (!this.#isHalfClosed || this.#watcherCount > 0 || this.#refusals !== undefined) return;
+    if (!this.#isHalfClosed || this.#watcherCount > 0 || this.#held.length > 0) return;
     this.#close();
     this.#sink.end();
   }
 
-  /** A request of an unknown kind is ignored. */
-  #handle(request: WatchRequest): void {
-    if (request.createRequest !== undefined) this.#create(request.createRequest);
-    else if (request.cancelRequest !== undefined) this.#cancel(request.cancelRequest);
-    else if (request.progressRequest !== undefined) this.#watchers.requestProgress();
-  }
-
-  #create(request: WatchCreateRequest): void {
-    const isRefused =
-      this.#charge !== undefined &&
-      this.#call.client.account!.refusesWatcher(this.#charge, this.#watcherCount === 0);
-    // Clients match the responses to their requests by order, so none may overtake a delayed one.
-    if (isRefused || this.#refusals !== undefined) return this.#refuseLater();
+  #create(request: WatchCreateRequest, admitted: Promise<void> | undefined): void {
+    const isHeld = admitted !== undefined || this.#held.length > 0;
+    const respond = (fields: Partial<WatchResponse>, watchId?: number): void => {
+      if (isHeld) this.#hold(fields, { admitted, watchId });
+      else this.#sink.write(this.#createResponse(fields));
+    };
+    const onCreated = (watchId: number): void => {
+      this.#watcherCount += 1;
+      respond({ watchId, created: true }, watchId);
+    };
     try {
-      this.#watchers.create(request, (watchId) => {
-        this.#watcherCount += 1;
-        this.#respond({ watchId, created: true });
-      });
+      this.#watchers.create(request, onCreated, isHeld);
     } catch (error) {
       const cancelReason = toCancelReason(error);
-      this.#respond({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
+      respond({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
     }
   }
 
-  #refuseLater(): void {
-    this.#refusals ??= {
-      count: 0,
-      timer: this.#clock.setTimer(REFUSAL_DELAY_MS, () => this.#sendRefusals()),
-      sent: createDeferred<void>(),
-    };
-    this.#refusals.count++;
+  /** The header is that of the present, because clients take it for the start of the watcher. */
+  #hold(fields: Partial<WatchResponse>, hold: Pick<HeldResponse, "admitted" | "watchId">): void {
+    const bytes = HELD_REQUEST_BYTES + this.#call.requestBytes;
+    this.#heldBytes += bytes;
+    this.#held.push({ response: this.#createResponse(fields), bytes, ...hold });
+    if (this.#held.length === 1) void this.#sendHeld();
   }
 
-  #sendRefusals(): void {
-    const { count, timer, sent } = this.#refusals!;
-    this.#refusals = undefined;
-    timer.cancel();
-    sent.resolve();
-    const cancelReason = TOO_MANY_WATCHERS.toRpcString();
-    for (let index = 0; index < count; index++) {
-      this.#respond({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
+  async #sendHeld(): Promise<void> {
+    while (this.#held.length > 0) {
+      const held = this.#held[0]!;
+      await held.admitted;
+      while (held.watchId !== undefined && !this.#call.isCanceled && this.#isStillRefused()) {
+        await sleep(this.#clock, REFUSAL_DELAY_MS);
+      }
+      if (this.#call.isCanceled) return;
+      this.#sink.write(held.response);
+      if (held.watchId !== undefined) this.#watchers.release(held.watchId);
+      this.#held.shift();
+      this.#heldBytes -= held.bytes;
+      this.#readIfRoom();
     }
-    // The client would leak the empty stream too.
-    if (this.#watcherCount > 0) return;
-    this.#close();
-    this.#sink.end(new RpcError(TOO_MANY_WATCHERS.code, TOO_MANY_WATCHERS.message));
+    this.#updateCharge();
+    this.#endIfExhausted();
+  }
+
+  #isStillRefused(): boolean {
+    const charge = this.#charge;
+    return charge !== undefined && this.#call.client.account!.refusesWatcher(charge, false, true);
   }
 
   #updateCharge(): void {
-    const bytes = WATCH_STREAM_BYTES + this.#watchers.watcherBytes;
+    const bytes = WATCH_STREAM_BYTES + this.#watchers.watcherBytes + this.#heldBytes;
     if (this.#charge !== undefined) this.#call.client.account!.resize(this.#charge, bytes);
   }
 
   #shed(bytes: number): void {
-    if (bytes < this.#watchers.watcherBytes && this.#watcherCount > 1) {
-      this.#watchers.evict(bytes, TOO_MANY_WATCHERS.toRpcString());
-      return this.#updateCharge();
-    }
-    if (this.#refusals !== undefined) this.#sendRefusals();
-    this.#call.abort(STREAM_EVICTED);
+    const hasOthers = this.#watcherCount - this.#held.length > 1;
+    if (bytes >= this.#watchers.watcherBytes || !hasOthers) return this.#call.abort(STREAM_EVICTED);
+    this.#watchers.evict(bytes, WATCHER_REFUSAL);
+    this.#updateCharge();
   }
 
   /** Unknown IDs are ignored, because the member may have just canceled the watcher. */
   #cancel({ watchId }: WatchCancelRequest): void {
     if (!this.#watchers.cancel(watchId)) return;
     this.#watcherCount -= 1;
-    this.#respond({ watchId, canceled: true });
+    const fields = { watchId, canceled: true };
+    const creation = this.#held.find((held) => held.watchId === watchId);
+    if (creation === undefined) return void this.#sink.write(this.#createResponse(fields));
+    creation.watchId = undefined;
+    this.#hold(fields, { admitted: undefined, watchId: undefined });
   }
 
-  #respond(response: Partial<WatchResponse>): void {
+  #createResponse(fields: Partial<WatchResponse>): WatchResponse {
     const header = this.#headers.create(this.#member.currentRevision);
-    this.#sink.write(WatchResponse.create({ header, ...response }));
+    return WatchResponse.create({ header, ...fields });
   }
 
   #resume(): void {
+    this.#readIfRoom();
+    this.#watchers.resume();
+  }
+
+  #readIfRoom(): void {
+    if (!this.#hasRoom) return;
     this.#drained?.resolve();
     this.#drained = undefined;
-    this.#watchers.resume();
   }
 
   #close(): void {
     this.#watchers.close();
     if (this.#charge !== undefined) this.#call.client.account!.release(this.#charge);
-    this.#refusals?.timer.cancel();
-    this.#refusals?.sent.resolve();
     this.#drained?.resolve();
   }
 }

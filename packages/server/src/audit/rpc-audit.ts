@@ -106,10 +106,10 @@ export class RpcAudit implements Interceptor {
       const receiver = handler(call, observed);
       return {
         ...(receiver.concurrency !== undefined && { concurrency: receiver.concurrency }),
-        onMessage: (request) => {
+        onMessage: (request, admitted) => {
           const { createRequest } = request as WatchRequest;
           target = createRequest && rangeTarget(createRequest);
-          return receiver.onMessage(request);
+          return receiver.onMessage(request, admitted);
         },
         onEnd: () => receiver.onEnd(),
       };

@@ -163,14 +163,19 @@ export interface WatchStreamInterface {
   /**
    * Creates a watcher and returns its id. `onCreated` is called with it before any event can be sent.
    * Throws `WatchCreateError` if the request cannot be served, and an `EtcdError` if the client may not
-   * read every watched key.
+   * read every watched key. A held watcher starts now, but gets nothing until `release`.
    */
-  create(request: WatchCreateRequest, onCreated: (watchId: number) => void): number;
+  create(
+    request: WatchCreateRequest,
+    onCreated: (watchId: number) => void,
+    isHeld?: boolean,
+  ): number;
+  release(watchId: number): void;
   /** Returns false if the stream has no such watcher. */
   cancel(watchId: number): boolean;
   /** The estimated heap of the stream's watchers. */
   readonly watcherBytes: number;
-  /** Cancels the newest watchers with this reason, to free up to about `bytes`. */
+  /** Cancels the newest watchers as compacted, with this reason, to free up to about `bytes`. */
   evict(bytes: number, reason: string): void;
   /** Sends a progress response with watch ID −1 once every watcher on the stream is synced. */
   requestProgress(): void;
@@ -351,6 +356,8 @@ export interface MemoryReport {
   readonly error?: string;
   /** True if an exhausted member still has room for updates of existing keys. This and the fields below are new in 0.7.0. */
   readonly acceptsUpdates?: boolean;
+  /** True if an exhausted member keeps memory for its clients. This field is new in 0.8.0. */
+  readonly isForClients?: boolean;
   /** The memory that a voter's replicated data needs, and its tighter budget. */
   readonly data?: MemorySizes;
   readonly budgetBytes?: number;

@@ -454,12 +454,21 @@ class CheckedWatchStream implements WatchStreamInterface {
     this.#check = check;
   }
 
-  create(request: WatchCreateRequest, onCreated: (watchId: number) => void): number {
+  create(
+    request: WatchCreateRequest,
+    onCreated: (watchId: number) => void,
+    isHeld = false,
+  ): number {
     this.#check(request.key.length === 0 ? { ...request, key: SMALLEST_KEY } : request);
-    return this.#stream.create(request, (watchId) => {
+    const onMetered = (watchId: number): void => {
       this.#metered?.add(watchId, request);
       onCreated(watchId);
-    });
+    };
+    return this.#stream.create(request, onMetered, isHeld);
+  }
+
+  release(watchId: number): void {
+    this.#stream.release(watchId);
   }
 
   cancel(watchId: number): boolean {

@@ -24,6 +24,7 @@ import { bumpRestoredRevision } from "./routines/bump-restored-revision.ts";
 import { Publisher } from "./routines/publisher.ts";
 import { ReleaseTracker } from "./routines/release-tracker.ts";
 import { measureData } from "./space/measure-data.ts";
+import { ClientReservation } from "./space/client-reservation.ts";
 import { MemoryGuard } from "./space/memory-guard.ts";
 import { MemoryReclaimer } from "./space/memory-reclaimer.ts";
 import { LOG_BYTES_MAX } from "./snapshots/checkpointer.ts";
@@ -183,6 +184,7 @@ export function createMemoryGuard(
     memberId,
     name: settings.name,
     local: deps.memory,
+    reservation: new ClientReservation(deps.env, `${opened.store.dataDirectory}/member`),
     reclaimer,
     isLearner: () => state.cluster.member(memberId)?.isLearner,
     measureData: () => measureData(state),

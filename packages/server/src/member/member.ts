@@ -129,7 +129,7 @@ export class Member<F extends Features = Features> {
     opened.state.startHistory();
     // Measure the size before serving any Status request, because etcdctl divides by it.
     await member.#space.measure();
-    await member.lastBackup.load();
+    await Promise.all([member.lastBackup.load(), member.memory.reservation.load()]);
     member.core.connect();
     for (const feature of member.#features) feature.start?.();
     if (settings.initialCorruptCheck === true) await member.#corruptionCheck.checkAtStart();

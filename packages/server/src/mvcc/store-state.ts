@@ -43,6 +43,8 @@ export class StoreState {
   lastRemoval = 0;
   /** Number of live keys. */
   keysTotal = 0;
+  /** Is called once `compactRevision` has risen, and before anything is removed, so that it can pin the previous one. */
+  onCompaction: ((previousRevision: number) => void) | undefined = undefined;
 
   readonly #recordWriter = new BinaryWriter(RECORD_BUFFER_BYTES);
 

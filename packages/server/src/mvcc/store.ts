@@ -254,6 +254,7 @@ export class Store {
     const previousRevision = state.compactRevision;
     writeCompactRevision(state.backend, scheduledCompactKey, revision);
     state.compactRevision = revision;
+    state.onCompaction?.(previousRevision);
     const isHashed = finished === scheduled;
     return this.#enqueueCompaction({ revision, previousRevision, isHashed });
   }

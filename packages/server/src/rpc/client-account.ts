@@ -37,7 +37,7 @@ export function dominantClass<Item extends { readonly bytes: number }>(
 /** The sum of all accounts. */
 export interface AccountTotals {
   add(bytes: number): void;
-  onWatcherRefused(): void;
+  onWatcherRefused(isRepeated: boolean): void;
 }
 
 export class ClientAccount {
@@ -84,16 +84,16 @@ export class ClientAccount {
   }
 
   /**
-   * Several applications can share a connection, as behind a proxy. So if its watchers leak, only its large streams are
-   * refused another one, and if its streams leak, only the new ones.
+   * Several applications can share a connection, as behind a proxy. So if its watchers leak, only its large streams may not
+   * add another one, and if its streams leak, only the new ones. `isRepeated` is for a watcher that has been refused before.
    */
-  refusesWatcher(charge: Charge, isFirst: boolean): boolean {
+  refusesWatcher(charge: Charge, isFirst: boolean, isRepeated = false): boolean {
     const restricted = this.#restrictedClass;
     if (restricted === undefined) return false;
     const isRefused = isFirst
       ? this.bytes > restricted * FEW_STREAMS
       : restricted >= LARGE_CHARGE_BYTES && charge.bytes >= restricted / 2;
-    if (isRefused) this.#totals?.onWatcherRefused();
+    if (isRefused) this.#totals?.onWatcherRefused(isRepeated);
     return isRefused;
   }
 

@@ -137,6 +137,28 @@ test("leaks of different sizes do not get the small connections closed", async (
   assert.deepEqual([...rejections], ["stream_memory"]);
 });
 
+test("a leak of watchers is shed before steady connections that take more than it", async () => {
+  const { memory, rejections, connect, settle } = createMember();
+  const steady = times(230, () => connect([6]));
+  const steadyBytes = memory.used.process;
+  const leaking = connect([700]);
+  await settle();
+  const { account } = getConnectionUsage(leaking.socket);
+  account!.resize(leaking.streams[0]!, 1600 * KIB);
+  await settle();
+  memory.setBudget({ heap: BUDGET, process: 0.92 * BUDGET });
+  await settle();
+  assert.deepEqual(
+    [[...rejections], memory.unrestrained?.process],
+    [["stream_memory"], steadyBytes],
+  );
+  assert.ok(steady.every(({ socket }) => !socket.destroyed));
+  leaking.socket.destroy();
+  await settle();
+  await settle();
+  assert.equal(memory.unrestrained, undefined);
+});
+
 test("a connection that is larger than many that leak is not refused", async () => {
   const { connect, settle } = createMember();
   const [other, [leaking]] = [connect([1100]), times(20, () => connect([300]))];

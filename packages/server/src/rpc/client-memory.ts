@@ -1,15 +1,15 @@
 /**
- * Keeps the connections, streams and watchers of a member's clients within the memory that its data leaves. It acts on the
+ * Keeps the connections, streams and watchers of a member's clients within the memory that it has for them. It acts on the
  * source of the pressure, which it finds by what each connection holds, because all clients may share one user and address.
  *
- * - If large connections take the most, they are refused new watchers, and above the budget they lose their newest.
+ * - If large connections take the most, or have grown, their new watchers wait, and above the budget they lose their newest.
  * - If many small connections do, some are closed above the budget. Their clients reconnect at once, so new connections
  *   from those hosts are then admitted at a limited rate.
  */
 import type { Socket } from "node:net";
 import type { ClientPressure } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
-import { type MemorySizes, usedFraction } from "../lib/memory-sizes.ts";
+import { bothKinds, type MemorySizes, usedFraction } from "../lib/memory-sizes.ts";
 import { type AccountTotals, ClientAccount, dominantClass, sizeClass } from "./client-account.ts";
 import { clientAddress, clientHost } from "./client-address.ts";
 import { getConnectionUsage, orderForEviction } from "./connection-usage.ts";
@@ -34,6 +34,8 @@ const SURVEY_INTERVAL_MS = 250;
 const SURVEY_MS_PER_CONNECTION = 0.05;
 /** A burst is surveyed early each time that it has taken this fraction of the budget. */
 const BURST_RATIO = 0.05;
+/** Large or small connections have grown once they have taken this further fraction of the used memory. */
+const GROWTH_RATIO = 0.04;
 /** Closing more than this in one event-loop iteration would stall it. */
 const SHED_BYTES_MAX = 8192 * KIB;
 /** A TLS handshake takes a millisecond or two, so this rate leaves most of the time to the other clients. */
@@ -62,6 +64,8 @@ interface WaitingConnection {
 export class ClientMemory {
   /** Defined while the budget is nearly exhausted. */
   pressure: ClientPressure | undefined = undefined;
+  /** Defined from the first refusal or eviction until the pressure ends: what the other clients hold. */
+  unrestrained: MemorySizes | undefined = undefined;
   refusedWatchers = 0;
   readonly #clock: Clock;
   readonly #onRejection: OnRejection;
@@ -73,10 +77,17 @@ export class ClientMemory {
   readonly #used = { heap: 0, process: 0 };
   readonly #totals: AccountTotals = {
     add: (bytes) => this.#add(bytes, bytes * RESIDENT_PER_HEAP_BYTE),
-    onWatcherRefused: () => void this.refusedWatchers++,
+    onWatcherRefused: (isRepeated) => {
+      this.refusedWatchers += Number(!isRepeated);
+      if (this.unrestrained !== undefined) return;
+      this.#growth!.isLarge = true;
+      this.#excludeFromUnrestrained(this.#restricted);
+    },
   };
   #budget: MemorySizes = { heap: Infinity, process: Infinity };
   #restricted: ConnectionAccount[] = [];
+  /** The memory of the large and the small connections when either last grew under pressure, and which did. */
+  #growth: { large: number; small: number; isLarge: boolean } | undefined = undefined;
   /** The usage that starts a survey without waiting for the timer. */
   #surveyRatio = RESTRICT_RATIO;
   #hasTimer = false;
@@ -155,7 +166,7 @@ export class ClientMemory {
     if (before >= RESTRICT_RATIO) {
       this.#restrainSource();
     } else {
-      this.pressure = undefined;
+      this.pressure = this.unrestrained = this.#growth = undefined;
       this.#pacedHosts.clear();
     }
     const ratio = this.#ratio;
@@ -183,7 +194,7 @@ export class ClientMemory {
     // Large connections count together, because several that leak at different rates fall into different classes.
     const large = accounts.filter(({ bytes }) => bytes >= LARGE_BYTES);
     const largeBytes = large.reduce((sum, { bytes }) => sum + bytes, 0);
-    const isLarge = 2 * largeBytes * RESIDENT_PER_HEAP_BYTE > this.#used.process;
+    const isLarge = this.#isSourceLarge(largeBytes * RESIDENT_PER_HEAP_BYTE);
     const dominant = dominantClass(isLarge ? large : accounts, ({ overhead }) => overhead.process);
     const source = accounts.filter(({ bytes }) => sizeClass(bytes) === dominant);
     const shareBytes = SHARE_MAX * Math.min(this.#budget.heap, this.#budget.process);
@@ -193,11 +204,31 @@ export class ClientMemory {
     const ratio = this.#ratio;
     const excessBytes = ratio > 1 ? this.#used.process * (1 - SHED_TO_RATIO / ratio) : 0;
     const bytes = Math.min(excessBytes, SHED_BYTES_MAX);
+    if (bytes > 0) this.#excludeFromUnrestrained(source);
     this.pressure =
       dominant >= LARGE_BYTES
         ? this.#shedCalls(source, bytes)
         : this.#shedConnections(source, bytes);
     for (const account of this.#restricted) account.setRestricted(true);
+  }
+
+  /** A leak of watchers stays the source while it is shed, or the steady connections beside it would be next. */
+  #isSourceLarge(large: number): boolean {
+    const small = this.#used.process - large;
+    const step = this.#used.process * GROWTH_RATIO;
+    const before = this.#growth ?? { large, small, isLarge: large > small };
+    const hasGrown = Math.max(large - before.large, small - before.small) > step;
+    const isLarge = large - before.large > small - before.small;
+    this.#growth = hasGrown ? { large, small, isLarge } : before;
+    return large > small || (this.#growth.isLarge && large > step);
+  }
+
+  #excludeFromUnrestrained(source: readonly ConnectionAccount[]): void {
+    this.unrestrained = bothKinds((kind) => {
+      const factor = kind === "heap" ? 1 : RESIDENT_PER_HEAP_BYTE;
+      const held = source.reduce((sum, each) => sum + each.bytes * factor + each.overhead[kind], 0);
+      return Math.min(this.unrestrained?.[kind] ?? Infinity, this.#used[kind] - held);
+    });
   }
 
   #shedCalls(source: ConnectionAccount[], bytes: number): ClientPressure {

@@ -136,8 +136,11 @@ export interface ResponseSink<Response> {
 export interface RequestReceiver<Request> {
   /** Default 1. */
   readonly concurrency?: number;
-  /** Byte fields of the request are views of a larger buffer; copy any that you retain. */
-  onMessage(request: Request): void | AsyncResult<void>;
+  /**
+   * Byte fields of the request are views of a larger buffer; copy any that you retain. `admitted` comes only with a new
+   * watcher that a traffic limit delays, which must not be served before that resolves. It never rejects.
+   */
+  onMessage(request: Request, admitted?: Promise<void>): void | AsyncResult<void>;
   /**
    * Called once the client has half-closed and all its requests have been processed. The handler decides
    * whether to end the call.

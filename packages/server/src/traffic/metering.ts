@@ -2,13 +2,8 @@
  * Counts every call, and applies limits and blocks before its handler runs. It wraps the handlers, so it serves gRPC and
  * the JSON gateway alike.
  */
-import {
-  type AuthenticateRequest,
-  type EtcdError,
-  GrpcCode,
-  Watch,
-  WatchResponse,
-} from "@kvorum/proto";
+import { type AuthenticateRequest, EtcdErrors, GrpcCode, Watch } from "@kvorum/proto";
+import { sleep } from "../env/sleep.ts";
 import type { AsyncResult, Reply } from "../lib/reply.ts";
 import type { MemberInterface } from "../member/interfaces.ts";
 import { ServerCall } from "../rpc/call.ts";
@@ -25,9 +20,11 @@ import type { RequestKind, RequestMeter } from "./request-meter.ts";
 import type { TrafficControl } from "./traffic-control.ts";
 import { getCredentials } from "../api/caller-scope.ts";
 import { type Classifier, getClassifier } from "./request-kinds.ts";
-import { ResponseHeaders } from "../api/response-headers.ts";
 
 const CANCELED = new RpcError(GrpcCode.Canceled, "context canceled");
+/** etcd's Go client ends a watch for good after any other code, and its grpc-proxy then tells nobody. */
+const WATCH_BLOCKED = new RpcError(GrpcCode.Unavailable, EtcdErrors.tooManyRequests.message);
+const WATCH_RETRY_MS = 1_000;
 
 function getMeter(call: Call): RequestMeter | undefined {
   return call.meter as RequestMeter | undefined;
@@ -41,12 +38,10 @@ function isSimple(meter: RequestMeter): boolean {
 export class Metering {
   readonly #member: MemberInterface;
   readonly #control: TrafficControl;
-  readonly #headers: ResponseHeaders;
 
   constructor(member: MemberInterface, control: TrafficControl) {
     this.#member = member;
     this.#control = control;
-    this.#headers = new ResponseHeaders(member);
   }
 
   /** Must precede the interceptors that reject calls, so that those calls count too. */
@@ -102,17 +97,28 @@ export class Metering {
       if (wait === undefined || method.path !== Watch.watch.path) {
         return this.#serve(wait, call, handle);
       }
-      // Failing the stream would also end the watchers that it already has.
-      const refuse = (error: unknown): void => {
-        if (classifier.kind(request) !== "watch") throw error;
-        const header = this.#headers.create(this.#member.currentRevision);
-        const cancelReason = (error as EtcdError).toRpcString();
-        const fields = { header, watchId: -1, created: true, canceled: true, cancelReason };
-        sink.write(WatchResponse.create(fields));
-      };
-      return wait.then(() => (call.isCanceled ? undefined : this.#time(call, handle)), refuse);
+      const admitted = this.#admitWatch(wait, call, () => this.#admit(classifier, request, call));
+      if (classifier.kind(request) !== "watch") return this.#serve(admitted, call, handle);
+      return this.#time(call, () => receiver.onMessage(request, admitted));
     };
     return { concurrency: receiver.concurrency ?? 1, onMessage, onEnd: () => receiver.onEnd() };
+  }
+
+  /** A limit only delays a request on a watch stream, because no rejection of one watcher reaches every client. */
+  async #admitWatch(
+    first: AsyncResult<void>,
+    call: Call,
+    admit: () => AsyncResult<void> | undefined,
+  ): Promise<void> {
+    for (let wait: AsyncResult<void> | undefined = first; ; wait = admit()) {
+      try {
+        return await wait;
+      } catch {
+        if (getMeter(call)!.isBlocked) return call.abort(WATCH_BLOCKED);
+      }
+      await sleep(this.#control.clock, WATCH_RETRY_MS);
+      if (call.isCanceled) return;
+    }
   }
 
   #admit(classifier: Classifier, request: unknown, call: Call): AsyncResult<void> | undefined {

@@ -74,6 +74,10 @@ export class RequestMeter implements CallMeter {
     return ranges.length > 1 || !isSingleKey(ranges[0]!);
   }
 
+  get isBlocked(): boolean {
+    return this.#control.blocks.has(this.user, this.connection.host);
+  }
+
   /** Names the user. Returns false if the credentials are unknown to this member, which may be lagging. */
   identify(credentials: Credentials): boolean {
     const { connection } = this;
@@ -98,7 +102,7 @@ export class RequestMeter implements CallMeter {
     bytes: number,
   ): Reply<void> | undefined {
     const { connection, user } = this;
-    const { usage, accounts, blocks, limiter, throttle } = this.#control;
+    const { usage, accounts, limiter, throttle } = this.#control;
     this.#kind = kind;
     this.ranges = ranges;
     const isExempt =
@@ -108,7 +112,7 @@ export class RequestMeter implements CallMeter {
     if (connection.loginMs > 0) this.#settleLogin(kind, isExempt);
     let wait: Reply<void> | undefined;
     let ms = REQUEST_MS + bytes * BYTE_MS;
-    if (!isExempt && blocks.has(user, connection.host)) {
+    if (!isExempt && this.isBlocked) {
       wait = throttle.rejectBlocked(bytes);
     } else if (!isExempt && kind !== "renewal" && kind !== "control") {
       const limits = limiter.match(user, ranges);

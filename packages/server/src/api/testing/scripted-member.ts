@@ -49,6 +49,8 @@ export class ScriptedWatchStream implements WatchStreamInterface {
 
   readonly watcherBytes = 0;
 
+  release(): void {}
+
   evict(): void {}
 
   requestProgress(): void {

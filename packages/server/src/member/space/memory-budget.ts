@@ -1,12 +1,14 @@
 /**
- * Divides a member's memory. Replicated data comes first. Clients get what it leaves, and caches what both leave. Data and
+ * Divides a member's memory. Replicated data and clients each get what the other leaves, and caches what both leave. Data and
  * clients are counted rather than sampled, so garbage, caches and allocator slack never cause a rejection.
  */
 import type { MemoryUsage } from "@kvorum/proto";
 import {
   bothKinds,
+  MEMORY_KINDS,
   type MemoryKind,
   type MemorySizes,
+  NO_MEMORY,
   tighterKind,
   usedFraction,
 } from "../../lib/memory-sizes.ts";
@@ -37,14 +39,27 @@ export class MemoryBudget {
   /** The runtime and the data. */
   readonly needed: MemorySizes;
   readonly budgets: MemorySizes;
+  readonly reserved: MemorySizes;
 
-  constructor(limits: MemorySizes, data: MemorySizes) {
+  /**
+   * `reserved` is for the clients (`client-reservation.ts`). They can only reserve up to `STEADY_FRACTION`, and the data
+   * may go on to a higher sum, so that the growth of clients alone never exhausts its budget.
+   */
+  constructor(limits: MemorySizes, data: MemorySizes, reserved: MemorySizes = NO_MEMORY) {
+    this.reserved = reserved;
     this.limits = limits;
     this.data = data;
     this.needed = bothKinds(
       (kind) => data[kind] + Math.min(RUNTIME_BYTES[kind], limits[kind] * RUNTIME_FRACTION_MAX),
     );
-    this.budgets = bothKinds((kind) => limits[kind] * BUDGET_FRACTION[kind]);
+    this.budgets = bothKinds((kind) =>
+      Math.max(1, limits[kind] * BUDGET_FRACTION[kind] - this.#aboveMinimum(reserved, kind)),
+    );
+  }
+
+  /** Reports whether a reservation takes anything from the data's budget. */
+  isReducedBy(reserved: MemorySizes): boolean {
+    return MEMORY_KINDS.some((kind) => this.#aboveMinimum(reserved, kind) >= 1);
   }
 
   /** The used fraction of the tighter budget. */
@@ -58,10 +73,13 @@ export class MemoryBudget {
     return { kind, neededBytes: this.needed[kind], budgetBytes, limitBytes };
   }
 
+  /** Data that nothing could refuse, such as a non-voter's, displaces even a reservation before it ends the member. */
   get forClients(): MemorySizes {
-    return bothKinds((kind) =>
-      Math.max(this.#steadyBytes(kind), this.limits[kind] * CLIENT_FRACTION_MIN[kind]),
-    );
+    return bothKinds((kind) => {
+      const limit = this.limits[kind];
+      const reserved = Math.min(this.reserved[kind], limit * PEAK_FRACTION - this.needed[kind]);
+      return Math.max(this.#steadyBytes(kind), limit * CLIENT_FRACTION_MIN[kind], reserved);
+    });
   }
 
   forCaches(clients: MemorySizes): MemorySizes {
@@ -75,6 +93,10 @@ export class MemoryBudget {
       const freeBytes = limit * PEAK_FRACTION - this.needed[kind] - clients[kind];
       return Math.max(freeBytes, limit * SPARE_FRACTION_MIN);
     });
+  }
+
+  #aboveMinimum(reserved: MemorySizes, kind: MemoryKind): number {
+    return Math.max(0, reserved[kind] - this.limits[kind] * CLIENT_FRACTION_MIN[kind]);
   }
 
   #steadyBytes(kind: MemoryKind): number {

@@ -10,8 +10,11 @@ import {
 } from "@kvorum/proto";
 import type { MemorySample, ProcessMemory } from "../../env/process-memory.ts";
 import { silentLog } from "../../env/silent-log.ts";
-import { type MemorySizes, NO_MEMORY } from "../../lib/memory-sizes.ts";
+import { ManualClock } from "../../env/testing/manual-clock.ts";
+import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
+import { type MemorySizes, NO_MEMORY, usedFraction } from "../../lib/memory-sizes.ts";
 import type { MemoryReport, PeerRequests } from "../interfaces.ts";
+import { ClientReservation } from "./client-reservation.ts";
 import { MemoryGuard } from "./memory-guard.ts";
 import { fitsSecondStore, MemoryReclaimer } from "./memory-reclaimer.ts";
 
@@ -25,9 +28,11 @@ const sizes = (heap: number, process: number): MemorySizes => ({
 class TestMember implements ProcessMemory {
   readonly heapBytesMax = 500 * MIB;
   readonly guard: MemoryGuard;
+  readonly fs: MemoryFileSystem;
   readonly trim = (): void => undefined;
   readonly clients = {
     used: NO_MEMORY,
+    unrestrained: undefined as MemorySizes | undefined,
     budget: NO_MEMORY,
     pressure: undefined,
     refusedWatchers: 0,
@@ -51,6 +56,7 @@ class TestMember implements ProcessMemory {
   resident: number | undefined;
 
   constructor(id: number, members: readonly TestMember[], limit = 1000) {
+    this.fs = members[id]?.fs ?? new MemoryFileSystem({ clock: new ManualClock() });
     const other = (): TestMember | undefined => members[1 - id];
     const exchangeMemory = async (report: MemoryReport): Promise<MemoryReport> => {
       this.exchanges++;
@@ -61,6 +67,7 @@ class TestMember implements ProcessMemory {
       memberId: BigInt(id),
       name: `m${id}`,
       local: { process: this, limits, clients: this.clients, onSpare: () => undefined },
+      reservation: new ClientReservation({ fs: this.fs, log: silentLog }, ""),
       reclaimer: new MemoryReclaimer({
         process: this,
         cachedBytesMax: 150 * MIB,
@@ -132,9 +139,9 @@ test("garbage, buffers, clients and memory that the allocator keeps never stop w
   assert.equal(a.garbage, 0);
 });
 
-test("data displaces caches and then clients, and both get their memory back", async () => {
+test("data displaces caches, which get their memory back", async () => {
   const { a, run } = createPair();
-  a.clients.used = sizes(50, 100);
+  a.clients.used = sizes(20, 80);
   a.index = 560;
   await run();
   assert.deepEqual([a.cacheFraction, a.clients.budget.process / MIB], [0.25, 100]);
@@ -142,6 +149,83 @@ test("data displaces caches and then clients, and both get their memory back", a
   Object.assign(a, { index: 0, garbage: 100 });
   await run();
   assert.deepEqual([a.cacheFraction, a.clients.budget.process / MIB, a.garbage], [1, 620, 0]);
+});
+
+/** Adds data through `writer` for as long as that accepts it. */
+function growData(
+  writer: TestMember,
+  members: readonly TestMember[],
+  field: "index" | "leases" = "index",
+) {
+  return (): void => {
+    if (writer.guard.writeError === undefined) for (const member of members) member[field] += 6;
+  };
+}
+
+const usage = ({ clients }: TestMember): number => usedFraction(clients.used, clients.budget);
+
+test("data that grows through another member is refused before it restricts steady clients", async () => {
+  for (const field of ["index", "leases"] as const) {
+    const { a, b, members, run } = createPair();
+    a.clients.used = sizes(150, 340);
+    await run();
+    assert.equal(b.guard.shortage, undefined);
+    await run(growData(b, members, field));
+    assert.match(b.guard.writeError!, /"m0" is near .*, of which its clients need \d+ MiB/);
+    assert.ok(usage(a) < 0.9);
+    // Further clients are restrained, which does not open the memory of the earlier ones to the data.
+    const { budget } = a.clients;
+    Object.assign(a.clients, { used: budget, unrestrained: NO_MEMORY });
+    await run(growData(b, members, field));
+    assert.deepEqual(a.clients.budget, budget);
+    Object.assign(a.clients, { used: NO_MEMORY, unrestrained: undefined });
+    await run();
+    assert.throws(() => b.guard.checkWrite());
+    for (let i = 0; i < 3; i++) await run();
+    b.guard.checkWrite();
+  }
+});
+
+test("steady clients find their memory again after a restart", async () => {
+  const { a, b, members, run } = createPair();
+  const used = (a.clients.used = sizes(150, 340));
+  await run();
+  await run(growData(b, members));
+  await a.guard.stop();
+  a.isUp = false;
+  await run(growData(b, members));
+  const restarted = Object.assign(new TestMember(0, members), { index: a.index });
+  await restarted.guard.reservation.load();
+  members[0] = restarted;
+  await run(growData(b, members));
+  restarted.clients.used = used;
+  assert.ok(usage(restarted) < 0.9);
+  restarted.isUp = false;
+  for (let i = 0; i < 4; i++) await run();
+  b.guard.checkWrite();
+});
+
+test("clients that grow into their limit stop no writes, and the data displaces them", async () => {
+  const { a, b, members, run } = createPair();
+  a.index = b.index = 200;
+  await run(() => {
+    a.clients.used = sizes(0, Math.min(a.clients.used.process / MIB + 10, 420));
+    assert.equal(b.guard.shortage, undefined);
+  });
+  a.clients.unrestrained = sizes(0, 50);
+  await run(growData(b, members));
+  assert.ok(b.index >= 570);
+  assert.equal(a.clients.budget.process / MIB, 100);
+});
+
+test("data that nothing refuses displaces steady clients before it ends the member", async () => {
+  const { a, b, run } = createPair();
+  b.isLearner = true;
+  b.clients.used = sizes(150, 340);
+  await run();
+  a.index = b.index = 500;
+  await run(() => a.guard.checkWrite());
+  assert.deepEqual([b.clients.budget.process / MIB, b.isHalted], [220, false]);
 });
 
 test("a voter's data stops the writes of all members at either limit", async () => {

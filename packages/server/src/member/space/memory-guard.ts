@@ -1,7 +1,8 @@
 /**
  * Rejects the writes that would make a voter's replicated data outgrow its memory. It does so before they are proposed,
- * because apply must not depend on local state. Nothing else stops the cluster's writes: a member restrains its own clients
- * (`rpc/client-memory.ts`), and a non-voter that is too small stops serving.
+ * because apply must not depend on local state. The data must leave room for steady clients (`client-reservation.ts`).
+ * Nothing else stops the cluster's writes: a member restrains clients that grow (`rpc/client-memory.ts`), and
+ * a non-voter that is too small stops serving.
  */
 import {
   type ClientPressure,
@@ -22,6 +23,7 @@ import { formatId } from "../../membership/member.ts";
 import type { MetricFamily } from "../../metrics/metric-family.ts";
 import type { DeletionSize } from "../../mvcc/txn/deletion-size.ts";
 import type { MemoryReport } from "../interfaces.ts";
+import type { ClientReservation, ClientUsage } from "./client-reservation.ts";
 import { MemoryBudget } from "./memory-budget.ts";
 import { memoryMetrics } from "./memory-metrics.ts";
 import type { MemoryPressure } from "./memory-pressure.ts";
@@ -52,8 +54,7 @@ const REWRITE_COPIES = 3;
 export interface LocalMemory {
   readonly process: ProcessMemory;
   readonly limits: MemorySizes;
-  readonly clients: {
-    readonly used: MemorySizes;
+  readonly clients: ClientUsage & {
     readonly pressure: ClientPressure | undefined;
     readonly refusedWatchers: number;
     setBudget(budget: MemorySizes): void;
@@ -67,6 +68,7 @@ export interface MemoryGuardOptions extends PeerMemoryOptions {
   readonly name: string;
   /** Without it, the member heeds only its peers. */
   readonly local: LocalMemory | undefined;
+  readonly reservation: ClientReservation;
   readonly reclaimer: Pick<MemoryReclaimer, "tick"> | undefined;
   /** Undefined until the member has applied its own addition. */
   readonly isLearner: () => boolean | undefined;
@@ -82,6 +84,7 @@ export interface MemoryGuardOptions extends PeerMemoryOptions {
 export class MemoryGuard implements MemoryPressure {
   /** Set once this non-voter has stopped, which only a restart undoes. */
   fault: MemberFault | undefined = undefined;
+  readonly reservation: ClientReservation;
   readonly #options: MemoryGuardOptions;
   readonly #peers: PeerMemory;
   readonly #outgrown = createDeferred<void>();
@@ -98,6 +101,7 @@ export class MemoryGuard implements MemoryPressure {
 
   constructor(options: MemoryGuardOptions) {
     this.#options = options;
+    this.reservation = options.reservation;
     this.#peers = new PeerMemory(options);
     this.#own = { id: formatId(options.memberId), level: "ok" };
     this.#update();
@@ -213,7 +217,14 @@ export class MemoryGuard implements MemoryPressure {
     }
     this.#update();
     this.#peers.tick(nowMs, this.#own);
-    if (local && this.#budget) reclaimer?.tick(nowMs, this.#budget, local.clients.used);
+    if (local === undefined) return;
+    const unreserved = new MemoryBudget(local.limits, this.#budget!.data);
+    this.reservation.update(nowMs, unreserved, local.clients);
+    reclaimer?.tick(nowMs, unreserved, local.clients.used);
+  }
+
+  stop(): Promise<void> {
+    return this.reservation.stop();
   }
 
   metrics(): MetricFamily[] {
@@ -253,7 +264,7 @@ export class MemoryGuard implements MemoryPressure {
     const { local, log } = this.#options;
     const voters = this.#peers
       .list()
-      .flatMap(({ peer, report, isConnected }) => (isConnected && !peer.isLearner ? [report] : []));
+      .flatMap(({ peer, report, isCurrent }) => (isCurrent && !peer.isLearner ? [report] : []));
     if (local !== undefined) this.#measure(local, voters);
     this.#shortVoters = [this.#own, ...voters].filter(({ level }) => level !== "ok");
     const error = this.#shortVoters.find(({ level }) => level === "exhausted")?.error;
@@ -265,22 +276,26 @@ export class MemoryGuard implements MemoryPressure {
 
   #measure({ limits, clients, onSpare }: LocalMemory, voters: readonly MemoryReport[]): void {
     const { measureData, isLearner } = this.#options;
-    const budget = new MemoryBudget(limits, measureData());
-    this.#budget = budget;
-    this.#setLevel(budget);
-    clients.setBudget(budget.forClients);
-    const spare = budget.spare(clients.used);
-    onSpare(spare.process);
     const lists = voters.flatMap((report) => (report.voters ? [report.voters] : []));
     const isNonVoter =
       (isLearner() ?? lists.length > 0) && !lists.some((ids) => ids.includes(this.#own.id));
+    const unreserved = new MemoryBudget(limits, measureData());
+    const reserved = new MemoryBudget(limits, unreserved.data, this.reservation.bytes);
+    const budget = isNonVoter ? unreserved : reserved;
+    this.#budget = budget;
+    this.#setLevel(budget, unreserved);
+    clients.setBudget(reserved.forClients);
+    const spare = budget.spare(clients.used);
+    onSpare(spare.process);
     const report = isNonVoter ? this.#judgeNonVoter(budget, voters) : this.#report(budget, spare);
     if (differs(report, this.#own)) this.#own = report;
   }
 
-  #setLevel({ ratio, tightest }: MemoryBudget): void {
+  #setLevel({ ratio, tightest }: MemoryBudget, unreserved: MemoryBudget): void {
     const before = this.#level;
-    const isLow = reaches(ratio, WARNING_RATIO, before !== "ok");
+    // Low memory starts early compactions, which the growth of clients must not cause.
+    const isForData = before !== "ok" || this.reservation.isDataGrowing;
+    const isLow = reaches(isForData ? ratio : unreserved.ratio, WARNING_RATIO, before !== "ok");
     this.#level = reaches(ratio, 1, before === "exhausted") ? "exhausted" : isLow ? "low" : "ok";
     if (this.#level !== "low" || before !== "ok") return;
     this.#options.log.warn("memory is running low", {
@@ -305,7 +320,9 @@ export class MemoryGuard implements MemoryPressure {
       voters,
     };
     if (this.#level !== "exhausted") return report;
-    return { ...report, error: this.#describe(tightest), acceptsUpdates: ratio < UPDATE_RATIO_MAX };
+    const acceptsUpdates = ratio < UPDATE_RATIO_MAX;
+    const isForClients = this.#reservedBytes > 0;
+    return { ...report, error: this.#describe(tightest), acceptsUpdates, isForClients };
   }
 
   #judgeNonVoter(budget: MemoryBudget, voters: readonly MemoryReport[]): MemoryReport {
@@ -339,7 +356,15 @@ export class MemoryGuard implements MemoryPressure {
   }
 
   #describe(usage: MemoryUsage, remedy = "delete keys or revoke leases, then compact"): string {
-    return `${MEMORY_REFUSAL}member ${quote(this.#options.name)} is near its ${describeLimit(usage)}; ${remedy}, or ${describeRestart(usage)}`;
+    const mib = Math.ceil(this.#reservedBytes / MIB);
+    const clients = mib > 0 ? `, of which its clients need ${mib} MiB` : "";
+    return `${MEMORY_REFUSAL}member ${quote(this.#options.name)} is near its ${describeLimit(usage)}${clients}; ${remedy}, or ${describeRestart(usage)}`;
+  }
+
+  /** Is 0 unless the clients have lowered the data's budget. */
+  get #reservedBytes(): number {
+    const budget = this.#budget;
+    return budget?.isReducedBy(budget.reserved) ? budget.reserved[budget.tightest.kind] : 0;
   }
 }
 

@@ -77,6 +77,11 @@ export class LargeRevision {
     return this.#readers > 2 ? 0 : this.#runBytes;
   }
 
+  /** False once a compaction has stopped waiting for the readers. */
+  get isPinned(): boolean {
+    return this.#timer !== undefined;
+  }
+
   async measure(runs: readonly ChangeRun[], slicer: Slicer): Promise<void> {
     const listed: ListedChange[] = [];
     for (let next = 0; next < runs.length || listed.length > 0; ) {

@@ -22,6 +22,10 @@ export class RevisionReader {
     revision.retain();
   }
 
+  get isPinned(): boolean {
+    return this.#revision.isPinned;
+  }
+
   /** Returns a message of `head` and the next `bytes` of events. The messages must be consumed in order. */
   createMessage(head: Uint8Array, bytes: number): LazyMessage {
     const revision = this.#revision;

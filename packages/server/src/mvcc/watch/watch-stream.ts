@@ -14,6 +14,8 @@ import type { LongMessage } from "../../lib/long-message.ts";
 import type { Change } from "../change.ts";
 import type { CorruptRecordError } from "../records/corrupt-records.ts";
 import { type Requester, UNKNOWN_REQUESTER } from "../../lib/client-share.ts";
+import type { StoreState } from "../store-state.ts";
+import type { CompactionGrace, LaggingStream } from "./compaction-grace.ts";
 import type { LargeRevision } from "./large-revision.ts";
 import { RevisionReader } from "./revision-reader.ts";
 import type { Throttled, WatchThrottle } from "./watch-throttle.ts";
@@ -30,6 +32,8 @@ const PROGRESS_WATCH_ID = -1;
 /** Watchers checked for periodic progress notifications per event-loop iteration. */
 const NOTIFY_BATCH = 500;
 const EVICTIONS_MAX = 4096;
+/** A client that resumes its watchers one at a time is expected to send the next one within this time. */
+const NEXT_RESUME_MS = 1000;
 /** The measured memory of a watcher, and of each of its keys without the bytes, which its traffic meter copies. */
 const WATCHER_BYTES = 400;
 const KEY_BYTES = 300;
@@ -50,6 +54,7 @@ export interface WatchSink {
 
 /** The store, as its streams use it. */
 export interface StreamOwner {
+  readonly state: StoreState;
   readonly currentRevision: number;
   readonly encoder: ResponseEncoder;
   readonly fragmentBytes: number;
@@ -58,6 +63,7 @@ export interface StreamOwner {
   eventsTotal: number;
   addWatcher(watcher: Watcher): void;
   removeWatcher(watcher: Watcher): void;
+  catchUp(watcher: Watcher): void;
   /** Runs a callback in a later event-loop iteration. */
   defer(callback: () => void): void;
   setTimer(delayMs: number, callback: () => void): Timer;
@@ -72,9 +78,11 @@ export class WatchCreateError extends Error {
   override readonly name = "WatchCreateError";
 }
 
-export class WatchStream implements WatcherStream, Throttled {
+export class WatchStream implements WatcherStream, Throttled, LaggingStream {
   readonly blocked: FifoQueue<Watcher> = new FifoQueue();
+  readonly graces: Set<CompactionGrace> = new Set();
   unsyncedCount = 0;
+  drains = 0;
   watcherBytes = 0;
   requester: Requester = UNKNOWN_REQUESTER;
   #getRequester: (() => Requester) | undefined;
@@ -85,6 +93,9 @@ export class WatchStream implements WatcherStream, Throttled {
   /** The readers of the large revisions that the sink has not consumed yet. */
   #readers: Set<RevisionReader> | undefined = undefined;
   #nextId = 0;
+  #heldCount = 0;
+  /** Set after a held watcher has resumed, because etcd's Go client has had to hold back the ones behind it. */
+  #resumeTimer: Timer | undefined = undefined;
   #isPaused = false;
   #isThrottled = false;
   #isClosed = false;
@@ -124,11 +135,33 @@ export class WatchStream implements WatcherStream, Throttled {
     return this.#isClosed;
   }
 
+  get compactRevision(): number {
+    if (this.graces.size === 0) return this.#store.state.compactRevision;
+    return this.graces.values().next().value!.previousRevision;
+  }
+
+  /** The member sets the pace of a large revision, which detects a stalled client by itself. */
+  get waitsForClient(): boolean {
+    return this.#isPaused && ![...(this.#readers ?? [])].some(({ isPinned }) => isPinned);
+  }
+
+  needsHistoryBelow(revision: number): boolean {
+    if (this.#isClosed) return false;
+    if (this.#resumeTimer !== undefined) return true;
+    if (this.unsyncedCount + this.#heldCount === 0) return false;
+    for (const watcher of this.watchers) if (watcher.needsHistoryBelow(revision)) return true;
+    return false;
+  }
+
   /**
    * Creates a watcher and returns its ID. `onCreated` receives the ID before any event is sent. The caller
-   * must have checked permissions. Throws `WatchCreateError`.
+   * must have checked permissions. Throws `WatchCreateError`. A held watcher starts now, but gets nothing until `release`.
    */
-  create(request: WatchCreateRequest, onCreated: (watchId: number) => void): number {
+  create(
+    request: WatchCreateRequest,
+    onCreated: (watchId: number) => void,
+    isHeld = false,
+  ): number {
     const spec = toWatcherSpec(request);
     if (this.#isClosed || (spec.end !== undefined && spec.start >= spec.end)) {
       throw new WatchCreateError("mvcc: watcher range is empty");
@@ -138,12 +171,27 @@ export class WatchStream implements WatcherStream, Throttled {
     const id = this.#allocateId(request.watchId);
     onCreated(id);
     const watcher = new Watcher(this, id, spec);
+    watcher.isHeld = isHeld;
+    if (this.#resumeTimer === undefined)
+      watcher.compactedAtStart = this.#store.state.compactRevision;
+    this.#heldCount += Number(isHeld);
     this.#watchers.set(id, watcher);
     this.watcherBytes += estimateBytes(watcher);
     this.#progressWatchers += Number(spec.progressNotify);
     if (this.#progressTimer === undefined) this.#scheduleProgress();
     this.#store.addWatcher(watcher);
     return id;
+  }
+
+  release(watchId: number): void {
+    const watcher = this.#watchers.get(watchId);
+    if (watcher?.isHeld !== true || this.#isClosed) return;
+    watcher.isHeld = false;
+    this.#heldCount--;
+    if (watcher.state === "held") this.#store.catchUp(watcher);
+    if (watcher.startRevision === 0) return;
+    this.#resumeTimer?.cancel();
+    this.#resumeTimer = this.#store.setTimer(NEXT_RESUME_MS, () => (this.#resumeTimer = undefined));
   }
 
   /** Returns false if there is no such watcher. */
@@ -174,6 +222,7 @@ export class WatchStream implements WatcherStream, Throttled {
   resume(): void {
     if (this.#isPaused) {
       this.#isPaused = false;
+      this.drains++;
       this.#unblockIfReady();
     }
   }
@@ -254,13 +303,25 @@ export class WatchStream implements WatcherStream, Throttled {
     this.#sendCancel(watcher, { cancelReason: error.toRpcString() });
   }
 
-  /** Cancels the newest watchers, because the oldest predate a leak. */
+  /**
+   * Cancels the newest watchers, because the oldest predate a leak. They end as compacted, which is the only cancellation
+   * that etcd's Go client reports and that its grpc-proxy passes on. A new watcher at that revision misses nothing.
+   */
   evict(bytes: number, cancelReason: string): void {
     const targetBytes = this.watcherBytes - bytes;
+    const { currentRevision } = this.#store;
     for (const watcher of [...this.watchers].slice(-EVICTIONS_MAX).reverse()) {
       if (this.watcherBytes <= targetBytes || this.#isClosed) return;
-      this.#sendCancel(watcher, { cancelReason });
+      const next = watcher.state === "synced" ? Infinity : watcher.nextRevision;
+      if (!watcher.isHeld)
+        this.sendCompacted(watcher, Math.min(next, currentRevision), cancelReason);
     }
+  }
+
+  onSynced(): void {
+    if (this.unsyncedCount > 0) return;
+    for (const grace of this.graces) grace.review(this);
+    this.trySendProgress();
   }
 
   trySendProgress(): void {
@@ -300,7 +361,8 @@ export class WatchStream implements WatcherStream, Throttled {
   #notifyIdle(watcher: Watcher): void {
     const revision = this.#store.currentRevision;
     const isDue = !watcher.wasActive && watcher.state === "synced" && !this.#isPaused;
-    if (isDue && revision >= watcher.startRevision) this.#sendProgress(watcher.id, revision);
+    if (isDue && !watcher.isHeld && revision >= watcher.startRevision)
+      this.#sendProgress(watcher.id, revision);
     watcher.wasActive = false;
   }
 
@@ -336,6 +398,7 @@ export class WatchStream implements WatcherStream, Throttled {
 
   #remove(watcher: Watcher): void {
     this.#watchers.delete(watcher.id);
+    this.#heldCount -= Number(watcher.isHeld);
     this.watcherBytes -= estimateBytes(watcher);
     this.#progressWatchers -= Number(watcher.progressNotify);
     this.#store.removeWatcher(watcher);

@@ -125,7 +125,7 @@ export class WatchSync {
       this.#block(watcher);
       return false;
     }
-    if (watcher.nextRevision < watcher.getCompactRevision(store.state)) {
+    if (watcher.nextRevision < watcher.compactRevision) {
       watcher.stream.sendCompacted(watcher, store.compactRevision);
       return false;
     }
@@ -190,8 +190,7 @@ export class WatchSync {
   }
 
   #getCompactRevision(watchers: readonly Watcher[]): number {
-    const { state } = this.#options.store;
-    return Math.min(...watchers.map((watcher) => watcher.getCompactRevision(state)));
+    return Math.min(...watchers.map((watcher) => watcher.compactRevision));
   }
 
   /** Collects changes from the window and returns the revision up to which they are complete. */

@@ -235,13 +235,16 @@ test("a full stream receives no events until it resumes, and then all that it mi
 
 test("a watcher below the compact revision is canceled as soon as its stream has capacity", async () => {
   // etcd #17529: events were lost when a compaction overtook a slow watcher.
-  const w = await TestWatch.open();
+  const clock = new ManualClock();
+  const w = await TestWatch.open({ clock });
   const client = w.client(1);
   client.watch("a");
   w.t.put("a", "1");
   w.t.put("a", "2");
   w.t.put("a", "3");
-  await w.t.store.compact(4);
+  const compacted = w.t.store.compact(4);
+  for (let i = 0; i < 30; i++) clock.advance(100);
+  await compacted;
   await w.settle();
   assert.equal(client.responses.length, 1);
   client.drain();

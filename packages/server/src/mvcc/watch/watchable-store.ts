@@ -4,7 +4,7 @@
  * A synced watcher receives changes synchronously with the write. The cost of finding the watchers of a change depends
  * on the number of matches, not on the total number of watchers. A watcher whose stream is full retains only its next
  * revision and catches up from history when the stream resumes, like a watcher that starts at an old revision. If that
- * history has been compacted, the watcher is canceled with that reason. Events are never skipped.
+ * history is gone (`compaction-grace.ts`), the watcher is canceled as compacted. Events are never skipped.
  */
 import type { Clock, Log, Random, Timer } from "../../env/env.ts";
 import { assert } from "../../lib/assert.ts";
@@ -14,10 +14,12 @@ import type { Change } from "../change.ts";
 import type { Requester } from "../../lib/client-share.ts";
 import { Scheduler } from "../scheduler.ts";
 import type { Store } from "../store.ts";
+import type { StoreState } from "../store-state.ts";
 import { TimeSlicer } from "../time-slicer.ts";
 import type { ChangeSet } from "../txn/change-set.ts";
 import { getWatchLimits, type WatchLimits } from "./watch-limits.ts";
 import { ChangeWindow } from "./change-window.ts";
+import { CompactionGrace } from "./compaction-grace.ts";
 import type { ChangeSource } from "./find-changes.ts";
 import { type HeaderFields, ResponseEncoder } from "./watch-response.ts";
 import { type StreamOwner, type WatchSink, WatchStream } from "./watch-stream.ts";
@@ -120,6 +122,11 @@ export class WatchableStore implements StreamOwner {
     this.#store.setRestoreListener(() => {
       this.#onRestore();
     });
+    this.#followCompactions();
+  }
+
+  get state(): StoreState {
+    return this.#store.state;
   }
 
   get currentRevision(): number {
@@ -169,8 +176,13 @@ export class WatchableStore implements StreamOwner {
       watcher.advanceTo(this.currentRevision + 1);
       this.#enterSynced(watcher);
     } else {
-      this.#sync.add(watcher);
+      this.catchUp(watcher);
     }
+  }
+
+  catchUp(watcher: Watcher): void {
+    if (watcher.isHeld) watcher.setState("held");
+    else this.#sync.add(watcher);
   }
 
   removeWatcher(watcher: Watcher): void {
@@ -181,6 +193,7 @@ export class WatchableStore implements StreamOwner {
         this.#synced.delete(watcher);
         break;
       case "unsynced":
+      case "held":
         break;
       case "blocked":
         watcher.stream.blocked.delete(watcher);
@@ -285,17 +298,17 @@ export class WatchableStore implements StreamOwner {
     const { stream } = watcher;
     // An earlier delivery may have closed the stream.
     if (watcher.state !== "synced" || stream.isClosed) return;
-    if (!stream.canSendLive(revision)) {
+    if (!watcher.isHeld && !stream.canSendLive(revision)) {
       this.#leaveSynced(watcher, revision);
       watcher.setState("blocked");
       stream.blocked.push(watcher);
     } else if (
+      watcher.isHeld ||
       changes === undefined ||
       (watcher.withPrevious && changes.some((change) => change.lacksPrevious))
     ) {
       this.#leaveSynced(watcher, revision);
-      this.#sync.add(watcher);
-      watcher.pin(this.#store.state);
+      this.catchUp(watcher);
     } else {
       watcher.advanceTo(revision + 1);
       stream.sendEvents(watcher, revision, changes);
@@ -310,7 +323,15 @@ export class WatchableStore implements StreamOwner {
   #enterSynced(watcher: Watcher): void {
     watcher.setState("synced");
     this.#synced.add(watcher);
-    watcher.stream.trySendProgress();
+    watcher.stream.onSynced();
+  }
+
+  #followCompactions(): void {
+    const { state } = this;
+    state.onCompaction = (previousRevision) => {
+      const grace = new CompactionGrace(state, previousRevision, this.#options.clock);
+      for (const stream of this.#streams) grace.offer(stream);
+    };
   }
 
   /**
@@ -318,11 +339,13 @@ export class WatchableStore implements StreamOwner {
    * ahead of the old one.
    */
   #onRestore(): void {
-    for (const { watchers } of this.#streams) {
-      for (const watcher of watchers) {
+    this.#followCompactions();
+    for (const stream of this.#streams) {
+      for (const grace of stream.graces) grace.remove(stream);
+      for (const watcher of stream.watchers) {
         if (watcher.state === "synced") {
           this.#leaveSynced(watcher, this.#notifiedRevision + 1);
-          this.#sync.add(watcher);
+          this.catchUp(watcher);
         }
       }
     }

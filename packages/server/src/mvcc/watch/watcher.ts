@@ -2,7 +2,6 @@ import type { FifoQueue, QueueItem } from "../../lib/fifo-queue.ts";
 import type { Change } from "../change.ts";
 import type { CorruptRecordError } from "../records/corrupt-records.ts";
 import type { Requester } from "../../lib/client-share.ts";
-import type { StoreState } from "../store-state.ts";
 import type { LargeRevision } from "./large-revision.ts";
 
 /**
@@ -11,11 +10,12 @@ import type { LargeRevision } from "./large-revision.ts";
  *     synced    has been sent all events up to the store's revision; receives changes as they happen
  *     unsynced  is lagging; the sync loop reads history for it
  *     blocked   is lagging and its stream is full or throttled; resumes when the stream does
+ *     held      is lagging and its client has not been told of its creation yet; resumes when it is released
  *     closed    canceled, or not yet added
  *
  *     create ─→ synced ⇄ unsynced ⇄ blocked        a change that the stream cannot accept: synced → blocked
  */
-export type WatcherState = "synced" | "unsynced" | "blocked" | "closed";
+export type WatcherState = "synced" | "unsynced" | "blocked" | "held" | "closed";
 
 /** The keys in [start, end), or only `start`. */
 export interface WatchedRange {
@@ -36,6 +36,8 @@ export interface WatcherStream {
   /** True if the sink is full. */
   readonly isPaused: boolean;
   readonly isClosed: boolean;
+  /** The store's compact revision, or an earlier one whose history is kept for this stream. */
+  readonly compactRevision: number;
   canSendLive(revision: number): boolean;
   /** Sends changes at or above the watcher's next revision. */
   sendEvents(watcher: Watcher, revision: number, changes: readonly Change[]): void;
@@ -45,8 +47,8 @@ export interface WatcherStream {
   sendCompacted(watcher: Watcher, compactRevision: number, cancelReason?: string): void;
   /** Cancels a watcher whose next change is corrupt. */
   sendCorrupt(watcher: Watcher, error: CorruptRecordError): void;
-  /** Responds to a pending progress request if all watchers are synced. */
-  trySendProgress(): void;
+  /** Call this when one of the watchers has become synced. */
+  onSynced(): void;
 }
 
 export interface WatcherFilters {
@@ -80,7 +82,10 @@ export class Watcher implements WatchedRange, QueueItem {
   lastSpan = 0;
   /** The watcher's position in the `FifoQueue` that holds it. */
   queueIndex = 0;
-  #pin: { readonly state: StoreState; readonly revision: number } | undefined = undefined;
+  /** Nothing may be sent for the watcher while this is set. */
+  isHeld = false;
+  /** The history that was compacted before the watcher's creation is not kept for it. */
+  compactedAtStart = -1;
 
   constructor(stream: WatcherStream, id: number, spec: WatcherSpec) {
     this.stream = stream;
@@ -113,28 +118,17 @@ export class Watcher implements WatchedRange, QueueItem {
     this.stream.unsyncedCount += Number(isLagging(state)) - Number(isLagging(this.#state));
     this.#state = state;
     this.readers = undefined;
-    const pin = this.#pin;
-    if (pin === undefined) return;
-    this.#pin = undefined;
-    if (state === "unsynced") this.pin(pin.state);
-    pin.state.pins.unpin(pin.revision);
   }
 
-  /**
-   * Keeps the unsent events readable while the watcher is unsynced. It is for a watcher that lags only because the
-   * member has put off a delivery, which a compaction in the next entry must not cancel.
-   */
-  pin(state: StoreState): void {
-    this.#pin = { state, revision: this.nextRevision - 1 };
-    state.pins.pin(this.#pin.revision);
+  /** The lowest revision that can be read for this watcher. */
+  get compactRevision(): number {
+    return Math.max(this.compactedAtStart, this.stream.compactRevision);
   }
 
-  /** Returns the lowest revision that can be read for this watcher. */
-  getCompactRevision(state: StoreState): number {
-    return Math.min(
-      state.compactRevision,
-      this.#pin?.state === state ? this.#pin.revision : Infinity,
-    );
+  /** True if the watcher has yet to read changes, or their previous versions, that a compaction to `revision` removes. */
+  needsHistoryBelow(revision: number): boolean {
+    if (this.#state === "synced" || this.nextRevision < this.compactRevision) return false;
+    return this.nextRevision - Number(this.withPrevious) < revision;
   }
 
   /** True if the watcher should receive a change to a key in its range. */

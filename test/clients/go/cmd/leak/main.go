@@ -31,6 +31,8 @@ const (
 	pipelineDepth = 256
 	retryDelay    = 250 * time.Millisecond
 	keyBytes      = 512
+	// A member holds the watchers that it has no memory for, so a response that takes this long counts as a refusal.
+	heldDelay = 5 * time.Second
 	// A little above this, Kvorum makes further streams wait, which would end the leak.
 	streamsPerConnection = 16000
 )
@@ -170,7 +172,10 @@ func (l *leaker) leakWatchers(conn *grpc.ClientConn) error {
 			// Recv reports the error.
 			_ = stream.Send(l.createRequest())
 		}
+		refused := pending
+		timer := time.AfterFunc(heldDelay, func() { l.add(&l.lost, refused) })
 		response, err := stream.Recv()
+		timer.Stop()
 		if err != nil {
 			l.add(&l.lost, held)
 			return err

@@ -47,7 +47,7 @@ export interface ReversionTarget extends DataLocation {
 const SEGMENT = segmentName(0, 0);
 /** Matches Kvorum's files in `member` besides the stores, so that an operator's own files stay. */
 const OWN_FILES =
-  /^(history|history-ages|compaction-ages|backup-spool|last-backup|adopting|reserve|retained-log|etcd-snapshot|moves(-finished)?\.json|PROBE|AUTO-JOIN|REMOVED|BACKUP-TO|FORCED|RESCUES|(RESET-ROOT|LIST-MEMBERS)(-RESULT)?)(\.tmp)?$/;
+  /^(history|history-ages|compaction-ages|backup-spool|last-backup|client-memory|adopting|reserve|retained-log|etcd-snapshot|moves(-finished)?\.json|PROBE|AUTO-JOIN|REMOVED|BACKUP-TO|FORCED|RESCUES|(RESET-ROOT|LIST-MEMBERS)(-RESULT)?)(\.tmp)?$/;
 
 /** Steps 1 and 2. The caller holds the store's lock, and has removed the files of an earlier attempt. */
 export async function beginReversion(
