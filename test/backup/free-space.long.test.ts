@@ -115,7 +115,8 @@ for (const flag of ["--compress", "--compress=false"]) {
     const save = (keep: number) => sh(`"$@" snapshot save ${disk}/saved/ ${flag} --keep ${keep}`);
     for (let run = 0; run < 3; run++) await save(14);
     leaveFree(disk, NEED_MIB - 1.5 * DATA_MIB);
-    for (const keep of [14, 1]) await assert.rejects(save(keep), /or else save to another disk/);
+    for (const keep of [14, 1])
+      await assert.rejects(save(keep), /or else (add --compress, or )?save to another disk/);
     leaveFree(disk, NEED_MIB - DATA_MIB / 2);
     for (const keep of [14, 3]) await assert.rejects(save(keep), /lower --keep to 2,/);
     assert.equal(readdirSync(`${disk}/saved`).length, 3);

@@ -61,6 +61,10 @@ async function checkUnit(host: Host): Promise<void> {
 
   const free = Number(await runOn(host, "df -m --output=avail /var/lib | tail -1"));
   await runOn(host, `fallocate -l ${free - 45}M /var/lib/filler`);
+  await runJob(host);
+  // A snapshot of 2 MB must leave more than is free.
+  const putLarge = `head -c 750000 /dev/urandom | base64 | ${CONTEXTS} kvorumctl put`;
+  for (const key of ["b", "c"]) await runOn(host, `${putLarge} ${key}`);
   await assert.rejects(runJob(host), /MiB missing, because the member with PID/);
   await put();
   await runJob(host, "KVORUM_MIN_FREE_BYTES=0");

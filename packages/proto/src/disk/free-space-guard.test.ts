@@ -51,6 +51,58 @@ test("small files, and disks without a member or a size, are not limited", async
   }
 });
 
+test("a file that is too small to matter is written beside a healthy member", async () => {
+  for (const [freeMib, totalMib] of [
+    [43, 128],
+    [19, 128],
+    [260, 1024 * 1024],
+  ] as const) {
+    for (const options of [{}, { isTemporary: true }]) {
+      const { guard } = createDisk(freeMib, {}, totalMib);
+      for (const announced of [12_000, 0]) {
+        const writer = guard(options);
+        await writer.reserve(announced);
+        await writer.add(12_000);
+      }
+      await assert.rejects(guard(options).reserve(12 * MIB), /missing/);
+    }
+  }
+});
+
+test("repeated files of any size stop above the member's threshold, by many times their size", async () => {
+  for (const bytes of [12_000, 300_000, 900_000, 5 * MIB]) {
+    for (const announced of [bytes, 0]) {
+      const { space, guard } = createDisk(70, {}, 128);
+      const fill = async (): Promise<void> => {
+        for (; space.freeBytes > 0; space.freeBytes -= bytes) {
+          const writer = guard();
+          await writer.reserve(announced);
+          await writer.add(bytes);
+        }
+      };
+      await assert.rejects(fill(), /missing/);
+      assert.ok(space.freeBytes >= lowDiskBytes(space) + Math.min(32 * MIB, 2 * MIB + 16 * bytes));
+    }
+  }
+});
+
+test("a shortage names the space that makes a file of another size fit", async () => {
+  const { space, guard } = createDisk(17, {}, 128);
+  const reclaim: FreeSpaceOptions["reclaim"] = async ({ getMissingBytes }) =>
+    void (space.freeBytes += getMissingBytes(MIB));
+  await guard({ reclaim }).reserve(0);
+  await guard().reserve(MIB);
+  await assert.rejects(guard().reserve(MIB + 1), /missing/);
+});
+
+test("data that is written unannounced is measured by the space that the disk loses", async () => {
+  const { space, guard } = createDisk(30);
+  const watcher = guard({ isTemporary: true, isUnannounced: true });
+  await watcher.reserve(0);
+  space.freeBytes -= MIB;
+  await assert.rejects(watcher.reserve(0), /needs 32 MiB/);
+});
+
 test("the variable replaces the member's need", async () => {
   const reserve = (value: string, overrides = {}) =>
     createDisk(100, { env: { KVORUM_MIN_FREE_BYTES: value }, ...overrides })

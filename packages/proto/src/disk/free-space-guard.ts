@@ -8,14 +8,18 @@ const VARIABLE = "KVORUM_MIN_FREE_BYTES";
 const CHECK_BYTES = MIB;
 /** A member's WAL can grow by this much before a checkpoint releases segments. So can etcd's, with six segments. */
 const GROWTH_BYTES_MAX = 384 * MIB;
+/** Even the smallest file leaves this much above a member's low-disk threshold. */
+const MARGIN_BYTES = 2 * MIB;
+/** A file is too small to matter if the space that it leaves above that margin is this many times its size. */
+const SIZE_FACTOR = 16;
 const SEARCH_INTERVAL_MS = 10_000;
 
-/** Both sizes include the data that is already written. */
+/** The sizes of the file include the data that is already written. */
 export interface Shortage {
-  /** The space that the file may take. It is negative if the disk is short even without the file. */
-  readonly roomBytes: number;
   /** The file takes at least this much. */
   readonly bytesMin: number;
+  /** Returns the space to free for a file of this size, which is not positive if the file fits. */
+  readonly getMissingBytes: (fileBytes: number) => number;
 }
 
 export interface FreeSpaceOptions {
@@ -27,6 +31,8 @@ export interface FreeSpaceOptions {
   readonly isTemporary?: boolean | undefined;
   /** True to protect a member in this process too. */
   readonly includesSelf?: boolean | undefined;
+  /** True if the data is written unannounced. All the space that the disk loses then counts as its size. */
+  readonly isUnannounced?: boolean | undefined;
   /** Deletes expendable files. It is called at most once, and only if the data would not fit otherwise. */
   readonly reclaim?: ((shortage: Shortage) => Promise<void>) | undefined;
 }
@@ -51,10 +57,14 @@ async function findMember(path: string, options: FreeSpaceOptions): Promise<stri
   return directory && `the member in ${directory}`;
 }
 
-/** A member that has run low accepts writes again at twice its threshold. */
-function memberNeed(space: DiskSpace, isTemporary: boolean): number {
+/**
+ * Returns the space that a file must leave to a member. It rises with the file's size, up to twice the threshold, at
+ * which a member that has run low accepts writes again, plus the room for its growth.
+ */
+function memberNeed(space: DiskSpace, fileBytes: number, isTemporary: boolean): number {
   const growth = isTemporary ? 0 : Math.min(GROWTH_BYTES_MAX, space.totalBytes / 8);
-  return 2 * lowDiskBytes(space) + growth;
+  const threshold = lowDiskBytes(space);
+  return threshold + Math.min(threshold + growth, MARGIN_BYTES + SIZE_FACTOR * fileBytes);
 }
 
 const formatMib = (bytes: number): string => `${Math.ceil(bytes / MIB)} MiB`;
@@ -67,7 +77,9 @@ export class FreeSpaceGuard {
   #uncheckedBytes = 0;
   /** The part of the announced size that has yet to be written. */
   #expectedBytes = 0;
+  #hasReserved = false;
   #hasReclaimed = false;
+  #firstFreeBytes: number | undefined;
   #member: string | undefined;
   #searchedAtMs = -Infinity;
 
@@ -81,15 +93,19 @@ export class FreeSpaceGuard {
   /** Rejects with `DiskSpaceError` unless `bytes` more would fit. Pass 0 if the size is unknown. */
   reserve(bytes: number): Promise<void> {
     this.#expectedBytes = bytes;
+    this.#hasReserved = true;
     return this.#check(bytes, bytes > 0);
   }
 
-  /** Call this before each write. It never rejects a small file, such as a certificate. */
+  /** Call this before each write. Without `reserve`, it never rejects a small file, such as a certificate. */
   async add(bytes: number): Promise<void> {
     const expected = this.#expectedBytes;
     this.#expectedBytes = Math.max(0, expected - bytes);
     this.#uncheckedBytes += bytes;
-    if (this.#uncheckedBytes >= CHECK_BYTES) {
+    // The need rises with the size, so a file of unknown size is also checked whenever it has doubled.
+    const hasDoubled =
+      this.#hasReserved && bytes > expected && this.#uncheckedBytes >= this.#writtenBytes / 2;
+    if (this.#uncheckedBytes >= CHECK_BYTES || hasDoubled) {
       await this.#check(Math.max(bytes, expected), expected >= bytes);
       this.#uncheckedBytes = 0;
     }
@@ -103,9 +119,19 @@ export class FreeSpaceGuard {
     const space = await this.#host.measure(this.#path).catch(() => undefined);
     if (space === undefined || space.totalBytes === 0) return;
     const left = space.freeBytes - bytes;
-    const need = configured ?? (await this.#findNeed(space, left));
-    const bytesMin = this.#writtenBytes + bytes;
-    const shortage = { roomBytes: bytesMin + left - need, bytesMin };
+    this.#firstFreeBytes ??= space.freeBytes;
+    const lostBytes = this.#options.isUnannounced === true ? this.#firstFreeBytes - left : 0;
+    const bytesMin = Math.max(this.#writtenBytes + bytes, lostBytes);
+    const { isTemporary = false } = this.#options;
+    const getNeed = (fileBytes: number): number =>
+      configured ?? memberNeed(space, fileBytes, isTemporary);
+    // The search for a member is slow, so it runs only on a disk that is nearly full.
+    const isLimited =
+      configured !== undefined || (left < getNeed(bytesMin) && (await this.#hasMember()));
+    const need = isLimited ? getNeed(bytesMin) : 0;
+    const getMissingBytes = (fileBytes: number): number =>
+      fileBytes + (isLimited ? getNeed(fileBytes) : 0) - (bytesMin + left);
+    const shortage = { bytesMin, getMissingBytes };
     if (reclaim && !this.#hasReclaimed && left < Math.max(need, CHECK_BYTES)) {
       this.#hasReclaimed = true;
       await reclaim(shortage);
@@ -123,16 +149,12 @@ export class FreeSpaceGuard {
     );
   }
 
-  /** Searches for a member only on a disk that is nearly full. */
-  async #findNeed(space: DiskSpace, leftBytes: number): Promise<number> {
-    const { isTemporary = false } = this.#options;
-    const need = memberNeed(space, isTemporary);
-    if (leftBytes >= need) return 0;
+  async #hasMember(): Promise<boolean> {
     if (performance.now() - this.#searchedAtMs >= SEARCH_INTERVAL_MS) {
       this.#member = await this.#host.findMember(this.#path, this.#options);
       this.#searchedAtMs = performance.now();
     }
-    return this.#member === undefined ? 0 : need;
+    return this.#member !== undefined;
   }
 
   #readVariable(): number | undefined {

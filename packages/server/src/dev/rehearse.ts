@@ -40,7 +40,12 @@ export async function rehearse(flags: FlagSet, onLog: (line: string) => void): P
     const options = await parseOptions(flags);
     await directory.create(env.clock.wallMs());
     const name = `a rehearsal in ${tmpdir()}`;
-    const space = new FreeSpaceGuard(tmpdir(), { name, remedy: OTHER_DISK, isTemporary: true });
+    const space = new FreeSpaceGuard(tmpdir(), {
+      name,
+      remedy: OTHER_DISK,
+      isTemporary: true,
+      isUnannounced: true,
+    });
     monitor(space).catch(ended.reject);
     const report = await restoreCopy(options, { member, space, onStopped });
     for (const warning of report.warnings) await print(process.stderr, `Warning: ${warning}`);

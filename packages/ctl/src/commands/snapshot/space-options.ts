@@ -5,16 +5,19 @@ import { humanizeBytes } from "../../go/humanize.ts";
 import type { Retention } from "./retention.ts";
 import { removeLeftovers, type SnapshotDirectory } from "./snapshot-directory.ts";
 
+/** The advice to compress is withheld if the snapshot would have to shrink by more than this. */
+const COMPRESSION_RATIO_MAX = 10;
+
 export function createSpaceOptions(
   directory: SnapshotDirectory,
   retention: Retention | undefined,
   saved: SnapshotProvenance,
   totalBytes: number,
 ): FreeSpaceOptions {
-  const estimateMissing = async ({ roomBytes, bytesMin }: Shortage): Promise<number> => {
+  const estimateMissing = async ({ getMissingBytes, bytesMin }: Shortage): Promise<number> => {
     const estimate = (await retention?.estimateBytes(saved, totalBytes)) ?? totalBytes;
     // A file that has outgrown its estimate may not compress at all.
-    return (bytesMin > estimate ? Math.max(bytesMin, totalBytes) : estimate) - roomBytes;
+    return getMissingBytes(bytesMin > estimate ? Math.max(bytesMin, totalBytes) : estimate);
   };
   return {
     reclaim: async (shortage) => {
@@ -23,9 +26,10 @@ export function createSpaceOptions(
     },
     remedy: async (shortage) => {
       const keep = await retention?.findLowerKeep(saved, await estimateMissing(shortage));
+      const mayFitCompressed = shortage.getMissingBytes(totalBytes / COMPRESSION_RATIO_MAX) <= 0;
       const options = [
         ...(keep === undefined ? [] : [`lower --keep to ${keep}`]),
-        ...(saved.isCompressed === true || shortage.roomBytes <= 0 ? [] : ["add --compress"]),
+        ...(saved.isCompressed === true || !mayFitCompressed ? [] : ["add --compress"]),
         "save to another disk",
       ];
       const size = ` (the snapshot has ${humanizeBytes(totalBytes)} before compression)`;

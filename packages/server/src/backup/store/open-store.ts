@@ -17,11 +17,12 @@ function guardArchive(path: string, url: string): GuardOf {
     remedy:
       "keep fewer snapshots (backup-retention-count, kvorumctl backup prune --retention-count), or set backup-to to another disk",
   };
-  const snapshots = new FreeSpaceGuard(path, options);
+  // The log's files share a guard, because together they are one file that keeps growing.
   const log = new FreeSpaceGuard(path, { ...options, isTemporary: true });
   return (name) => {
     if (name.includes("/log/")) return log;
-    return name.includes("/snapshots/") && !name.endsWith(".json") ? snapshots : undefined;
+    const isSnapshot = name.includes("/snapshots/") && !name.endsWith(".json");
+    return isSnapshot ? new FreeSpaceGuard(path, options) : undefined;
   };
 }
 
