@@ -61,10 +61,10 @@ export async function openMemberWithUsers(
     kind: RaftRequest["kind"],
     message: unknown,
     caller: RaftRequest["caller"],
-  ): Promise<void> => {
+  ): Promise<unknown> => {
     checkNotCanceled(caller.call);
     await beforeApply?.(kind);
-    applyRequest(state, { kind, message, caller } as RaftRequest, true);
+    return applyRequest(state, { kind, message, caller } as RaftRequest, true);
   };
   const parts = {
     rules: NATIVE_RULES,
