@@ -40,12 +40,13 @@ async function setUp() {
   const counts = { proposed: 0, reads: 0 };
   let rejection: (() => void) | undefined;
   const messages: unknown[] = [];
-  const submit = async (_kind: string, message: unknown): Promise<void> => {
+  const submit = async (_kind: string, message: unknown): Promise<object> => {
     messages.push(message);
     counts.proposed += 1;
     const rejectOnce = rejection;
     rejection = undefined;
     rejectOnce?.();
+    return { header: {} };
   };
   /** Makes the next proposal fail, after running `meanwhile` to simulate entries applied before it. */
   const rejectNext = (status: EtcdStatus, meanwhile: () => void): void => {
