@@ -172,7 +172,7 @@ async function runStep(server: AuthServer, step: Step): Promise<void> {
     const listed = [...read, ...write, "/*"];
     const pick = (path: string | number): string =>
       typeof path === "string" ? path : listed[path % listed.length]!;
-    const resolve = (paths: typeof step.grant | typeof step.revoke): Paths => ({
+    const resolve = (paths: Record<Access, readonly (string | number)[]>): Paths => ({
       read: paths.read.map(pick),
       write: paths.write.map(pick),
     });
