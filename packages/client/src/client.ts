@@ -7,6 +7,7 @@ import { BackupClient } from "./rpc/backup-client.ts";
 import { MaintenanceClient } from "./rpc/maintenance-client.ts";
 import { TrafficClient } from "./rpc/traffic-client.ts";
 import { Invoker } from "./failover/invoker.ts";
+import { TIMER_MS_MAX } from "./transport/call-scope.ts";
 import { checkOptions } from "./transport/check-options.ts";
 import type { CallOptions, ClientLog, RetryPolicy, TransportOptions } from "./transport/options.ts";
 import { toEtcdError } from "./transport/to-etcd-error.ts";
@@ -54,7 +55,8 @@ export class Client extends Namespace {
     this.traffic = new TrafficClient(invoker);
     const { authToken, autoSyncIntervalMs = 0, log } = options;
     if (autoSyncIntervalMs > 0) {
-      this.#syncTimer = setInterval(() => void this.#autoSync(log), autoSyncIntervalMs).unref();
+      const intervalMs = Math.min(autoSyncIntervalMs, TIMER_MS_MAX);
+      this.#syncTimer = setInterval(() => void this.#autoSync(log), intervalMs).unref();
     }
     if (authToken !== undefined) invoker.useTokens((endpoint) => authToken(this, endpoint));
   }

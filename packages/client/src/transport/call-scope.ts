@@ -194,6 +194,10 @@ export class CallScope {
 
   /** Resolves after the delay, or as soon as the scope is aborted or expires. Never rejects. */
   sleep(milliseconds: number): Promise<void> {
+    if (this.isAborted) return Promise.resolve();
+    if (Math.min(milliseconds, this.remainingMs) > TIMER_MS_MAX) {
+      return this.sleep(TIMER_MS_MAX).then(() => this.sleep(milliseconds - TIMER_MS_MAX));
+    }
     return new Promise((resolve) => {
       const finish = (): void => {
         clearTimeout(timer);
@@ -203,7 +207,6 @@ export class CallScope {
       const timer = setTimeout(finish, Math.min(milliseconds, this.remainingMs));
       if (this.#isBackground) timer.unref();
       const unsubscribe = this.onAbort(finish);
-      if (this.isAborted) finish();
     });
   }
 }

@@ -8,6 +8,7 @@ import { CLUSTER_ID_METADATA, GrpcCode, LOG_POSITION_METADATA } from "@kvorum/pr
 import { channels, type ConnectionMessage } from "../diagnostics/channels.ts";
 import { parseAddress, type Endpoint } from "../net/endpoint.ts";
 import { proxyFor } from "../net/proxy.ts";
+import { TIMER_MS_MAX } from "./call-scope.ts";
 import { EarlyQuery, findSession } from "./early-query.ts";
 import type { GrpcJs } from "./grpc-js.ts";
 import { LogPosition } from "./log-position.ts";
@@ -47,6 +48,12 @@ export class Channel {
   /** The duration of the TLS and HTTP/2 handshakes, which take at least one round trip. */
   handshakeMs = 0;
   lacksHealthService = false;
+  openCalls = 0;
+  /**
+   * A connection has 2^30 stream IDs, and grpc-js fails every call after the last one. Half of them are left for its
+   * own retries.
+   */
+  callsLeft: number = 2 ** 29;
   /** The ping interval for later channels, if the server has ended this one because of too many pings. */
   nextKeepaliveMs: number | undefined;
   readonly #options: TransportOptions;
@@ -225,8 +232,9 @@ function channelOptions(
   };
   const { keepaliveTimeMs = KEEPALIVE_MS, keepaliveTimeoutMs = KEEPALIVE_TIMEOUT_MS } = options;
   if (keepaliveTimeMs > 0) {
-    settings["grpc.keepalive_time_ms"] = Math.max(keepaliveTimeMs, KEEPALIVE_MS_MIN);
-    settings["grpc.keepalive_timeout_ms"] = keepaliveTimeoutMs;
+    const intervalMs = Math.max(keepaliveTimeMs, KEEPALIVE_MS_MIN);
+    settings["grpc.keepalive_time_ms"] = Math.min(intervalMs, TIMER_MS_MAX);
+    settings["grpc.keepalive_timeout_ms"] = Math.min(keepaliveTimeoutMs, TIMER_MS_MAX);
   }
   const serverName = options.tls?.serverName ?? endpoint.serverName;
   if (endpoint.isSecure && serverName !== undefined) {

@@ -72,6 +72,8 @@ export class Connection {
   #channel: Channel;
   /** Replaces `#channel` if it is ready first. */
   #hedge: Channel | undefined;
+  /** Earlier channels that have run out of stream IDs. Each closes after its last call. */
+  readonly #exhausted = new Set<Channel>();
   #hedgeAt = Infinity;
   #hedges = 0;
   #calls = 0;
@@ -296,6 +298,7 @@ export class Connection {
     this.#isClosed = true;
     this.#channel.close();
     this.#hedge?.close();
+    for (const channel of this.#exhausted) channel.close();
   }
 
   /** Closes after the last call. On a closed channel, the next keepalive ping would fail the calls that remain. */
@@ -310,13 +313,28 @@ export class Connection {
 
   /** Counts a call. Returns a function to call when it has ended. */
   #retain(scope: CallScope): () => void {
-    const sockets = scope.isBackground ? undefined : this.#channel.sockets;
+    const channel = this.#channel;
+    const sockets = scope.isBackground ? undefined : channel.sockets;
     sockets?.ref();
     this.#calls++;
+    channel.openCalls++;
+    channel.callsLeft--;
     return () => {
       sockets?.unref();
+      channel.openCalls--;
+      if (channel.callsLeft <= 0) this.#retire(channel);
       if (--this.#calls === 0 && this.#isClosed) this.close();
     };
+  }
+
+  /** To the listeners, this looks like the loss of the connection, so they check the server of the next one. */
+  #retire(channel: Channel): void {
+    if (channel === this.#channel && !this.#isClosed) {
+      this.#exhausted.add(channel);
+      this.#replaceChannel();
+      this.#onChannelChange();
+    }
+    if (channel.openCalls === 0 && this.#exhausted.delete(channel)) channel.close();
   }
 
   #isSilent(): boolean {
