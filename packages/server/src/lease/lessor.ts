@@ -11,6 +11,7 @@ import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { DueQueue } from "../lib/due-queue.ts";
 import { FairQueue } from "../lib/fair-queue.ts";
+import { LargeMap } from "../lib/large-map.ts";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { entryBatches } from "../storage/entry-batches.ts";
@@ -89,7 +90,7 @@ export class Lessor {
    */
   #expired = new FairQueue<Lease>(0);
   #backend: Backend;
-  #leases = new Map<bigint, Lease>();
+  #leases = new LargeMap<bigint, Lease>();
   #attachments = new Attachments();
   #isPrimary = false;
   /** Incremented on each promotion. */
@@ -113,12 +114,12 @@ export class Lessor {
 
   /** Reads the leases in `backend`, for example a received snapshot. The current leases stay in use until `adopt`. */
   async load(backend: Backend): Promise<LoadedLeases> {
-    const leases = new Map<bigint, Lease>();
+    const leases = new LargeMap<bigint, Lease>();
     const attachments = new Attachments();
     for await (const entries of entryBatches(backend.iterate(buckets.lease))) {
       for (const [, value] of entries) {
         const lease = decodeLease(value, this.#options.minTtlSeconds);
-        leases.set(lease.id, lease);
+        leases.add(lease.id, lease);
       }
     }
     return {
@@ -181,7 +182,7 @@ export class Lessor {
     if (ttlSeconds > LEASE_TTL_SECONDS_MAX) throw EtcdError.from(EtcdErrors.leaseTtlTooLarge);
     if (this.#leases.has(id)) throw EtcdError.from(EtcdErrors.leaseExists);
     const lease = new Lease(id, this.grantedTtl(ttlSeconds), 0);
-    this.#leases.set(id, lease);
+    this.#leases.add(id, lease);
     this.counts.granted += 1;
     lease.sequence = this.counts.granted;
     lease.owner = grantee?.user || (grantee?.client?.address ?? "");
