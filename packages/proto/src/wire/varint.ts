@@ -5,12 +5,11 @@ export const VARINT_BYTES_MAX = 8;
 
 const INT_MAX = 0x7fff_ffff;
 
-/** The encoded length of a value below 2^32. */
 export function varintLength(value: number): number {
   if (value < 1 << 7) return 1;
   if (value < 1 << 14) return 2;
   if (value < 1 << 21) return 3;
-  return value < 1 << 28 ? 4 : 5;
+  return value < 1 << 28 ? 4 : 4 + varintLength(Math.floor(value / 2 ** 28));
 }
 
 /** Writes `value` at `start` and returns the offset after it. The caller ensures that it fits. */
