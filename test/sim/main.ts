@@ -6,6 +6,7 @@
  *   pnpm test sim --plant         inject bugs, which the checks must detect
  *   pnpm test sim --backup        give every seed continuous backup and live restores
  *   pnpm test sim --links         give every seed slow links, and check progress under load
+ *   pnpm test sim --old           start every seed with its counters just below their limits
  *   pnpm test sim --write-ids     send only writes with IDs, and add authentication and rescues
  *
  * The last line is `N passed, N failed`.
@@ -26,12 +27,13 @@ const { values } = parseArgs({
     seed: { type: "string" },
     plant: { type: "boolean", default: false },
     links: { type: "boolean", default: false },
+    old: { type: "boolean", default: false },
     "write-ids": { type: "boolean", default: false },
     backup: { type: "boolean", default: false },
   },
 });
 
-const forced = { forcesBackup: values.backup, forcesLinks: values.links };
+const forced = { forcesBackup: values.backup, forcesLinks: values.links, forcesAge: values.old };
 const simulate = values["write-ids"] ? runWriteIdSeed : runSeed;
 const totals = new Map<string, number>();
 

@@ -4,12 +4,13 @@ import { runSeed } from "../../../packages/server/src/testing/sim/run-seed.ts";
 import { runWriteIdSeed } from "../../../packages/server/src/testing/sim/write-ids/run-write-id-seed.ts";
 import type { Mutation } from "./mutations.ts";
 
-const SEEDS_MAX = { raft: 5_000, links: 60, "write-ids": 150 };
+const SEEDS_MAX = { raft: 5_000, links: 60, old: 30, "write-ids": 150 };
 type Simulation = keyof typeof SEEDS_MAX;
 const RAFT_STEPS = 2_500;
 
 async function findViolation(kind: Simulation, seed: number): Promise<unknown> {
   if (kind === "links") return (await runSeed({ seed, forcesLinks: true })).violation;
+  if (kind === "old") return (await runSeed({ seed, forcesAge: true })).violation;
   if (kind === "write-ids") return (await runWriteIdSeed({ seed })).violation;
   try {
     new RandomCluster(seed).run(RAFT_STEPS);

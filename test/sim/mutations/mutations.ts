@@ -11,10 +11,11 @@ export interface Edit {
 export interface Mutation {
   readonly name: string;
   /**
-   * `raft` runs the core alone, including joint configurations. `links` runs whole members on slow links, and `write-ids`
-   * under resent writes. `client` runs the client library against a real member, behind an unreliable proxy.
+   * `raft` runs the core alone, including joint configurations. `links` runs whole members on slow links, `old` with
+   * counters near their limits, and `write-ids` under resent writes. `client` runs the client library against a real
+   * member, behind an unreliable proxy.
    */
-  readonly simulation: "raft" | "links" | "write-ids" | "client";
+  readonly simulation: "raft" | "links" | "old" | "write-ids" | "client";
   readonly edits: readonly Edit[];
   /** Matches the violation that the simulation must report. */
   readonly symptom: RegExp;
@@ -23,6 +24,7 @@ export interface Mutation {
 }
 
 const LEADER_READS = "raft/leader-reads.ts";
+const RECORD_PAGE = "mvcc/records/record-page.ts";
 const QUORUM = 'jointVoteResult(raft.tracker.config.voters, witnesses) === "VoteWon"';
 
 function staleRead(name: string, ...edits: Edit[]): Mutation {
@@ -136,6 +138,24 @@ export const MUTATIONS: readonly Mutation[] = [
       },
     ],
     symptom: /serves no linearizable read/,
+  },
+  {
+    name: "obsolete-record-has-revision-zero",
+    simulation: "old",
+    edits: [
+      {
+        file: RECORD_PAGE,
+        find: "putUint32(this.#page, start + 12, 0);",
+        replace: "putUint64(this.#page, start, 0);",
+      },
+      {
+        file: RECORD_PAGE,
+        find: "getUint32(this.#page, start + 12) === 0;",
+        replace: "getUint64(this.#page, start) === 0;",
+      },
+      { file: RECORD_PAGE, find: "isMatch && !this.#isObsolete(start)", replace: "isMatch" },
+    ],
+    symptom: /has prev_kv .*, expected none/,
   },
   ...WRITE_ID_MUTATIONS,
 ];

@@ -19,3 +19,11 @@ test("IDs increase, and differ across members and restarts", () => {
   }
   assert.ok(first.every((id) => id >> 48n === 0x1234n));
 });
+
+test("IDs stay distinct and the member's own when they wrap around", () => {
+  const ids = new RequestIds(0xffffn, 2 ** 41 - 1);
+  const all = Array.from({ length: 512 }, () => ids.next());
+  assert.ok(all.at(-1)! < all[0]!);
+  assert.equal(new Set(all).size, all.length);
+  assert.ok(all.every((id) => ids.isOwn(id) && id >> 48n === 0xffffn));
+});

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { KeyIndex } from "../index/key-index.ts";
 import { TestWatch } from "../testing/test-watch.ts";
-import { PAGE_NUMBERS, RecordCache } from "./record-cache.ts";
+import { RecordCache } from "./record-cache.ts";
 import { SLOTS_PER_PAGE } from "./record-page.ts";
 
 const createRecord = (main: number, bytes: number): Buffer => Buffer.alloc(bytes, main);
@@ -48,7 +48,7 @@ test("the cache returns the stored record or nothing, and stays within its limit
 });
 
 test("no handle resolves to another key's record, also while the page numbers wrap around", () => {
-  const cache = new RecordCache(4000, PAGE_NUMBERS - 2);
+  const cache = new RecordCache(4000);
   const keys = Array.from({ length: 7 }, () => new KeyIndex());
   const [unwritten, uncached, deleted] = [new KeyIndex(), new KeyIndex(), new KeyIndex()];
   uncached.put(2, 0);
@@ -65,7 +65,7 @@ test("no handle resolves to another key's record, also while the page numbers wr
       for (other.cacheHandle of handles) assert.equal(cache.get(other), undefined);
     }
   }
-  assert.ok(handles.has(0) && handles.has((PAGE_NUMBERS - 1) * SLOTS_PER_PAGE));
+  assert.ok(handles.has(0) && handles.has(2 ** 31 - SLOTS_PER_PAGE));
 });
 
 test("a returned record stays intact after eviction", () => {

@@ -21,7 +21,7 @@ const BYTES_MIN = 4 * 1024 * 1024;
 /** The size limit falls by this fraction of the bytes that are added. */
 const DECAY = 1 / 8;
 /** Page numbers wrap around here, so that the page number and slot together fit in 31 bits. */
-export const PAGE_NUMBERS: number = 2 ** 31 / SLOTS_PER_PAGE;
+const PAGE_NUMBERS = 2 ** 31 / SLOTS_PER_PAGE;
 
 export class RecordCache {
   readonly #bytesMax: number;
@@ -30,16 +30,15 @@ export class RecordCache {
   #limitBytes: number;
   readonly #pageBytes: number;
   readonly #pages = new RingBuffer<RecordPage>(PAGE_NUMBERS);
-  /** Number of the oldest page. */
-  #firstPageNumber: number;
+  /** Number of the oldest page. The second page wraps around, so that every test covers what would otherwise take hours. */
+  #firstPageNumber = PAGE_NUMBERS - 1;
   #lastPage: RecordPage | undefined = undefined;
   /** Nominal size of all pages, including released ones, so that releasing memory does not delay eviction. */
   #bytes = 0;
   #allocatedBytes = 0;
   #bytesSinceLookup = 0;
 
-  constructor(bytesMax: number, firstPageNumber = 1) {
-    this.#firstPageNumber = firstPageNumber;
+  constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
     this.#ceilingBytes = bytesMax;
     this.#bytesMin = Math.min(BYTES_MIN, bytesMax);

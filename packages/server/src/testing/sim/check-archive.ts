@@ -74,11 +74,12 @@ async function checkWrittenObjects(check: ArchiveCheck): Promise<void> {
 function checkFrame({ entries, model }: ArchiveCheck, name: string, frame: LogBatch): void {
   const { first, index, revision } = frame;
   const expected = entries
-    .slice(first - 1, index)
+    .filter(({ entry }) => first <= entry.index && entry.index <= index)
     .flatMap(({ entry }) => toArchivedEntry(entry) ?? []);
   const format = (all: LogBatch["entries"]): string[] =>
     all.map((entry) => `${entry.index} ${Buffer.from(entry.data).toString("latin1")}`);
-  if (index > entries.length || !isDeepStrictEqual(format(frame.entries), format(expected))) {
+  const lastIndex = entries.at(-1)!.entry.index;
+  if (index > lastIndex || !isDeepStrictEqual(format(frame.entries), format(expected))) {
     throw new Violation(`${name} differs from the committed entries ${first} to ${index}`);
   }
   if (model.restores.some((restore) => first <= restore.index && restore.index < index)) {

@@ -76,6 +76,21 @@ export function checkWatches(history: History, model: ReferenceModel): void {
     checkPrefix(watch, expected);
     checkRevisionsNotSplit(watch, expected);
     checkCompacted(watch, expected);
+    checkPrevKvs(watch, model);
+  }
+}
+
+/** Checks that each `prev_kv` is the key's version before the event. It may be absent once that has been compacted. */
+function checkPrevKvs(watch: WatchRecord, model: ReferenceModel): void {
+  for (const { key, revision, prevKv, isCompacted } of watch.events) {
+    const request = RangeRequest.create({ key: Buffer.from(key), revision: revision - 1 });
+    const expected = watch.wantsPrevKv ? model.range(request)[0] : undefined;
+    if (prevKv === undefined && isCompacted) continue;
+    const [got, wanted] = [prevKv, expected].map((kv) => (kv ? formatKv(kv) : "none"));
+    if (got === wanted) continue;
+    throw new Violation(
+      `watch of ${watch.key}: the event of ${key} at ${revision} has prev_kv ${got}, expected ${wanted}`,
+    );
   }
 }
 
@@ -84,7 +99,8 @@ function isWatched(watch: WatchRecord, key: string): boolean {
 }
 
 function checkPrefix(watch: WatchRecord, expected: readonly SeenEvent[]): void {
-  watch.events.forEach((event, position) => {
+  watch.events.forEach(({ revision, isDelete, key, value }, position) => {
+    const event = { revision, isDelete, key, value };
     const expectedEvent = expected[position];
     const matches =
       expectedEvent !== undefined &&

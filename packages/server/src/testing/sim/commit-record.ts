@@ -16,16 +16,25 @@ export interface CommittedEntry {
 }
 
 export class CommitRecorder {
-  /** `#entries[i]` is the entry at index i + 1. */
+  /** The index of the entry before the first one. */
+  readonly #baseIndex: number;
   readonly #entries: CommittedEntry[] = [];
   readonly #leaders = new Map<number, bigint>();
+
+  constructor(baseIndex = 0) {
+    this.#baseIndex = baseIndex;
+  }
+
+  get lastIndex(): number {
+    return this.#baseIndex + this.#entries.length;
+  }
 
   get entries(): readonly CommittedEntry[] {
     return this.#entries;
   }
 
   recordApplied(member: bigint, entry: Entry, nowMs: number): void {
-    const existing = this.#entries[entry.index - 1];
+    const existing = this.#entries[entry.index - this.#baseIndex - 1];
     if (existing !== undefined) {
       const matches =
         existing.entry.term === entry.term && Buffer.compare(existing.entry.data, entry.data) === 0;
@@ -37,15 +46,15 @@ export class CommitRecorder {
       }
       return;
     }
-    if (entry.index !== this.#entries.length + 1) {
-      throw new Violation(`applied ${entry.index} after ${this.#entries.length}`);
+    if (entry.index !== this.lastIndex + 1) {
+      throw new Violation(`applied ${entry.index} after ${this.lastIndex}`);
     }
     this.#entries.push({ entry, firstAppliedMs: nowMs });
   }
 
   /** Forgets the entries after `index`, because a rescue continues from one member's log. */
   truncate(index: number): void {
-    this.#entries.length = index;
+    this.#entries.length = index - this.#baseIndex;
   }
 
   recordLeader(member: bigint, term: number): void {

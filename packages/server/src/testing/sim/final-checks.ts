@@ -13,6 +13,7 @@ import {
   checkWatches,
   checkWrites,
 } from "./checkers.ts";
+import type { ClusterAge } from "./cluster-age.ts";
 import { type CommitRecorder, type CommittedEntry, Violation } from "./commit-record.ts";
 import type { ContinuousBackup } from "./continuous-backup.ts";
 import type { History } from "./history.ts";
@@ -35,6 +36,7 @@ export interface FinalChecksParts {
   readonly record: CommitRecorder;
   readonly history: History;
   readonly members: readonly SimMember[];
+  readonly age?: ClusterAge | undefined;
   readonly healthyMembers: () => readonly SimMember[];
 }
 
@@ -48,10 +50,16 @@ interface Features {
 export async function replayLog(
   entries: readonly CommittedEntry[],
   writeIds: WriteLedger | undefined,
+  age?: ClusterAge,
 ): Promise<ReferenceModel> {
   const time = new SimTime();
   const log = new LogFacts();
-  const built = ReferenceModel.build(entries, time.createClock(), writeIds && log.add.bind(log));
+  const built = ReferenceModel.build(
+    entries,
+    time.createClock(),
+    writeIds && log.add.bind(log),
+    age,
+  );
   const model = await time.settle(built, CHECK_MS);
   if (writeIds !== undefined) checkWriteIds(writeIds, log, model);
   return model;
@@ -72,7 +80,7 @@ export class FinalChecks {
     const { history } = this.#parts;
     const entries = [...this.#parts.record.entries];
     // The cluster must not advance beyond the model before the archive is checked.
-    const model = await replayLog(entries, writeIds);
+    const model = await replayLog(entries, writeIds, this.#parts.age);
     checkWrites(history, model);
     checkUnappliedWrites(history, model);
     checkReads(history, model);

@@ -1,5 +1,5 @@
 /** The requests made by the clients of a run, and their responses. */
-import type { RangeRequest, RangeResponse, TxnRequest, TxnResponse } from "@kvorum/proto";
+import type { KeyValue, RangeRequest, RangeResponse, TxnRequest, TxnResponse } from "@kvorum/proto";
 
 /** An acknowledged write. `requestText` is the value written, which is unique to the request. */
 export interface AcknowledgedWrite {
@@ -30,12 +30,19 @@ export interface SeenEvent {
   readonly value: string;
 }
 
+export interface WatchedEvent extends SeenEvent {
+  readonly prevKv: KeyValue | undefined;
+  /** True if the member had compacted the revision before the event when the event arrived. */
+  readonly isCompacted: boolean;
+}
+
 /** One watch on one member, starting at `startRevision`. */
 export interface WatchRecord {
   readonly key: string;
   readonly rangeEnd: string;
   readonly startRevision: number;
-  readonly events: SeenEvent[];
+  readonly wantsPrevKv: boolean;
+  readonly events: WatchedEvent[];
   /** The compact revision reported by a cancellation, or undefined if there was none. */
   compactRevision: number | undefined;
 }

@@ -18,7 +18,7 @@ import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import { rangeSync } from "../../mvcc/testing/range-sync.ts";
 import { TxnModel } from "../../mvcc/testing/txn-model.ts";
-import type { Entry } from "../../raft/messages.ts";
+import { createConfState, type Entry } from "../../raft/messages.ts";
 import { encodeApplied } from "../../state/applied.ts";
 import { applyRequest } from "../../state/entry-kinds.ts";
 import { AcceptedCommit } from "../../state/restore-store.ts";
@@ -31,6 +31,7 @@ import type { Backend } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { MemoryEngines } from "../../storage/testing/memory-engine.ts";
 import { openStoreDir } from "../../storage/store-dir.ts";
+import { type ClusterAge, writeOldKeys } from "./cluster-age.ts";
 import { type CommittedEntry, Violation } from "./commit-record.ts";
 import type { SeenEvent } from "./history.ts";
 
@@ -64,7 +65,7 @@ export class ReferenceModel {
   /** The state before each restore, and the final one. */
   readonly #states: StateMachine[] = [];
   readonly #writeRevisions = new Map<string, number>();
-  readonly #entryRevisions: number[] = [];
+  readonly #entryRevisions = new Map<number, number>();
   readonly #keysByRevision = new Map<number, readonly KeyValue[]>();
   #compactRevision = 0;
 
@@ -77,14 +78,16 @@ export class ReferenceModel {
     entries: readonly CommittedEntry[],
     clock: Clock,
     onEntry?: (entry: Entry, state: StateMachine) => void,
+    age?: ClusterAge,
   ): Promise<ReferenceModel> {
     const model = new ReferenceModel(clock);
-    await model.#load(await emptyBackend(clock));
+    const backend = await emptyBackend(clock);
+    await (age === undefined ? model.#load(backend) : model.#loadOld(backend, age));
     for (const committed of entries) {
       onEntry?.(committed.entry, model.state);
       const restoring = model.#apply(committed);
       if (restoring !== undefined) await restoring;
-      model.#entryRevisions.push(model.state.store.currentRevision);
+      model.#entryRevisions.set(committed.entry.index, model.state.store.currentRevision);
     }
     return model;
   }
@@ -99,7 +102,7 @@ export class ReferenceModel {
   }
 
   revisionAfter(index: number): number | undefined {
-    return this.#entryRevisions[index - 1];
+    return this.#entryRevisions.get(index);
   }
 
   /** Throws for a revision that never existed, such as one that a restore skipped. */
@@ -202,6 +205,17 @@ export class ReferenceModel {
     const timelineId = deriveTimelineId(id, index);
     this.restores.push({ index, appliedMs, timelineId, previousRevision, revision, fileRevision });
     this.#writeRevisions.set(`restore-${id}`, revision);
+  }
+
+  async #loadOld(backend: Backend, age: ClusterAge): Promise<void> {
+    writeOldKeys(backend, age);
+    await backend.checkpoint(() => encodeApplied({ ...age, confState: createConfState() }));
+    await this.#load(backend);
+    this.#compactRevision = age.revision;
+    for (const kv of this.keysAt(age.revision)) {
+      const [key, value] = [Buffer.from(kv.key).toString(), Buffer.from(kv.value).toString()];
+      this.events.push({ revision: kv.modRevision, isDelete: false, key, value });
+    }
   }
 
   async #load(backend: Backend): Promise<void> {

@@ -8,6 +8,7 @@ import { Prng } from "../../lib/testing/prng.ts";
 import type { BootstrapOptions } from "../../member/bootstrap/bootstrap.ts";
 import type { MemberSettings } from "../../member/member-options.ts";
 import { BusyLeases } from "./busy-leases.ts";
+import { type ClusterAge, drawClusterAge } from "./cluster-age.ts";
 import {
   CLUSTER_TOKEN,
   initialMember,
@@ -50,6 +51,8 @@ export interface SeedOptions {
   readonly forcesBackup?: boolean;
   /** Gives each link a profile, and checks progress under load. Otherwise only some seeds do. */
   readonly forcesLinks?: boolean;
+  /** Starts the counters just below their limits, as only some seeds do otherwise. */
+  readonly forcesAge?: boolean;
 }
 
 export interface SeedResult {
@@ -77,6 +80,8 @@ const REPLICA_SHARE = 0.4;
 const RESTORE_SHARE = 0.25;
 const LINKS_SHARE = 0.15;
 const WRITE_ID_SHARE = 0.5;
+/** The seeds 1, 4, 7 and so on start as old clusters. */
+const OLD_EVERY = 3;
 /** Enough for the members that join during a run. Further links reuse them. */
 const LINK_PROFILES = 6;
 /** In a run with link profiles, the links are the bottleneck. */
@@ -94,7 +99,8 @@ class Simulation {
   readonly #time = new SimTime();
   readonly #clock: SimClock = this.#time.createClock();
   readonly #network: SimNetwork;
-  readonly #record = new CommitRecorder();
+  readonly #age: ClusterAge | undefined;
+  readonly #record: CommitRecorder;
   readonly #history = new History();
   readonly #log: EventLog;
   readonly #members: SimMember[] = [];
@@ -112,6 +118,10 @@ class Simulation {
   constructor(options: SeedOptions) {
     this.#options = options;
     this.#prng = new Prng(options.seed);
+    const { seed, forcesAge, forcesLinks } = options;
+    const isOld = forcesAge === true || (seed % OLD_EVERY === 1 && forcesLinks !== true);
+    this.#age = isOld ? drawClusterAge(new Prng(seed + 2 ** 27)) : undefined;
+    this.#record = new CommitRecorder(this.#age?.index);
     this.#network = new SimNetwork(this.#prng, this.#clock);
     this.#log = new EventLog(options.print);
     this.#checks = new FinalChecks({
@@ -121,6 +131,7 @@ class Simulation {
       record: this.#record,
       history: this.#history,
       members: this.#members,
+      age: this.#age,
       healthyMembers: () => this.#healthyMembers(),
     });
     // A separate generator keeps these choices from changing the runs that have neither feature.
@@ -184,6 +195,7 @@ class Simulation {
     for (let i = 0; i < size; i++) {
       this.#addMember(settings, { initialCluster, name: initialMember(i).name, state: "new" });
     }
+    if (this.#age !== undefined) await this.#makeOld(this.#age);
     for (const member of this.#members) member.start();
     await this.#runWithFaults(settings, size);
     await this.#waitForConvergence();
@@ -209,11 +221,18 @@ class Simulation {
     };
   }
 
+  async #makeOld(age: ClusterAge): Promise<void> {
+    await this.#runUntilSettled(Promise.all(this.#members.map((one) => one.writeOldDisk(age))));
+    await this.#time.run(age.uptimeMs);
+    this.#report(`an old cluster: ${JSON.stringify(age)}`);
+  }
+
   async #runWithFaults(settings: MemberSettings, size: number): Promise<void> {
     const clock = this.#clock;
     const prng = this.#prng;
     const members = (): readonly SimMember[] => this.#liveMembers();
-    const workload = new Workload({ members, clock, prng, history: this.#history });
+    const watchesPrevKv = this.#options.forcesLinks !== true;
+    const workload = new Workload({ members, clock, prng, history: this.#history, watchesPrevKv });
     const report = (event: string): void => this.#report(event);
     const join: JoinCluster = (name, peerURL, cluster) => {
       const initialCluster = [...cluster, { name, peerURLs: [peerURL] }];
@@ -251,7 +270,7 @@ class Simulation {
     if (this.#restores !== undefined) all.push(this.#restores.run(() => nemesis.strikeSoon()));
     const done = Promise.all(all).catch((error: unknown) => this.#recordViolation(error as Error));
     await this.#time.run(
-      Math.min(slowdown, 2) * FAULT_PHASE_MS,
+      this.#time.nowMs + Math.min(slowdown, 2) * FAULT_PHASE_MS,
       () => this.#violation !== undefined,
     );
     nemesis.stop();
@@ -385,7 +404,7 @@ class Simulation {
   }
 
   #isConverged(): boolean {
-    const last = this.#record.entries.length;
+    const last = this.#record.lastIndex;
     return this.#healthyMembers().every((member) => {
       const { api, isStopping } = member;
       return (
@@ -411,7 +430,7 @@ class Simulation {
         const status = api?.status();
         const state = isRetired
           ? "gone"
-          : `applied ${status?.raftAppliedIndex} of ${this.#record.entries.length}`;
+          : `applied ${status?.raftAppliedIndex} of ${this.#record.lastIndex}`;
         return `${name} ${state}, leader ${api?.leaderId.toString(16)}`;
       })
       .join("; ");
@@ -454,6 +473,7 @@ class Simulation {
       settings: {
         ...settings,
         ...this.#writeIds?.configure(name),
+        ...(this.#age && { cacheBytesMax: this.#age.cacheBytesMax }),
         name,
         leaderPriority,
         clientURLs: [`http://${name}:2379`],
@@ -471,6 +491,7 @@ class Simulation {
       clockReadMs: this.#prng.chance(0.3) ? this.#prng.nextFloat() : 0,
       skipsWalSync: this.#options.plant === "skips-wal-sync",
       keepsStagedStores: this.#options.plant === "keeps-staged-stores",
+      age: this.#age,
       backup: this.#backup?.configure(name),
       deps: () => ({ fitsSecondStore: () => !hasLittleMemory }),
       report: (event) => this.#report(event),

@@ -23,7 +23,7 @@ function isEarlier(a: SimEvent, b: SimEvent): boolean {
 }
 
 /** An arbitrary date, the same in every run. */
-const START_WALL_MS = 1_800_000_000_000;
+export const START_WALL_MS = 1_800_000_000_000;
 
 export class SimTime {
   readonly #events = new Heap<SimEvent>(isEarlier);

@@ -6,6 +6,7 @@ import type { PasswordHasher } from "../../auth/passwords.ts";
 import { DiskSpaceMonitor } from "../../env/disk-space-monitor.ts";
 import type { Env, Log, LogFields, LogLevel } from "../../env/env.ts";
 import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
+import { silentLog } from "../../env/testing/silent-log.ts";
 import { Prng } from "../../lib/testing/prng.ts";
 import { type BootstrapOptions, StartError } from "../../member/bootstrap/bootstrap.ts";
 import { MemberApi } from "../../member/member-api.ts";
@@ -13,9 +14,12 @@ import type { MemberSettings, MemberStore } from "../../member/member-options.ts
 import type { BackupTarget } from "../../backup/archiver/backup-target.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import { RestartForSnapshotError } from "../../member/snapshots/snapshot-transfer.ts";
+import type { Store } from "../../mvcc/store.ts";
+import type { Engines } from "../../storage/engine.ts";
 import { withBlobFiles } from "../../storage/blobs/blob-engine.ts";
 import { MemoryEngines } from "../../storage/testing/memory-engine.ts";
 import { openStoreDir } from "../../storage/store-dir.ts";
+import { type ClusterAge, writeOldDisk } from "./cluster-age.ts";
 import type { CommitRecorder } from "./commit-record.ts";
 import { startWithoutWriteIds } from "./older-release.ts";
 import type { SimClock, SimTime } from "./sim-clock.ts";
@@ -49,6 +53,8 @@ export interface SimMemberOptions {
   readonly keepsStagedStores?: boolean;
   /** The disk of an earlier member on the same machine. By default the member gets an empty one. */
   readonly files?: MemoryFileSystem;
+  /** Sets the counters that a process starts with. Those on the disk need `writeOldDisk`. */
+  readonly age?: ClusterAge | undefined;
   /** Called at each start, to replace some of the dependencies of the new process. */
   readonly deps?: (clock: SimClock, defaults: KvorumDeps) => Partial<KvorumDeps>;
   /** Gives `api` all permissions, for a cluster with authentication. */
@@ -82,7 +88,8 @@ const PLAIN_PASSWORDS: PasswordHasher = {
 };
 
 /** The client API, and the features' services, which tests call without their RPC handlers. */
-export type SimApi = MemberInterface & Pick<KvorumMember, "features">;
+export type SimApi = MemberInterface &
+  Pick<KvorumMember, "features"> & { readonly store: Pick<Store, "compactRevision"> };
 
 export class SimMember {
   readonly name: string;
@@ -114,7 +121,7 @@ export class SimMember {
     if (member === undefined) return undefined;
     const api =
       this.#options.isTrusted === true ? MemberApi.internal(member) : MemberApi.forClients(member);
-    return Object.assign(api, { features: member.features });
+    return Object.assign(api, { features: member.features, store: member.core.state.store });
   }
 
   get member(): KvorumMember | undefined {
@@ -154,6 +161,15 @@ export class SimMember {
     await this.#incarnation?.clock.whenIdle();
   }
 
+  /** Call before the first start of an initial member. */
+  writeOldDisk(age: ClusterAge): Promise<void> {
+    const { time, bootstrap, settings } = this.#options;
+    const env = { clock: time.createClock(), fs: this.#disk, log: silentLog };
+    const engines = this.#withBlobFiles(new MemoryEngines(env.fs), env);
+    const { walDirectory } = settings;
+    return writeOldDisk({ env, engines, dataDir: "/data", walDirectory, bootstrap }, age);
+  }
+
   start(): void {
     if (this.#isRetired) return;
     const { time, report, onViolation, skipsWalSync, clockReadMs } = this.#options;
@@ -169,6 +185,8 @@ export class SimMember {
     start(this.#options.settings, deps).then(
       (member) => {
         incarnation.member = member;
+        const { age } = this.#options;
+        if (age !== undefined) member.core.state.scheduler.completed[0] = age.completedWrites;
         member.ready.then(
           () => (incarnation.isReady = true),
           () => undefined,
@@ -310,6 +328,13 @@ export class SimMember {
     });
   }
 
+  #withBlobFiles(inner: Engines, { clock, fs }: Pick<Env, "clock" | "fs">): Engines {
+    // Every second member keeps all of its blocks in blob files, as members on RocksDB do.
+    const holdsAllBlocks = /[02468]$/.test(this.name);
+    // The limits are low, so that the simulation's small values fill blob files.
+    return withBlobFiles(inner, { clock, fs, fileBytes: 2048, batchBytesMin: 256, holdsAllBlocks });
+  }
+
   #createDeps(incarnation: Incarnation): KvorumDeps {
     const { network, record, prng, bootstrap, onViolation, report, time, applyMs } = this.#options;
     const fs = incarnation.disk;
@@ -320,15 +345,11 @@ export class SimMember {
       fs,
       log: new SimLog(this.name, report, onViolation),
     };
-    // The limits are low, so that the simulation's small values fill blob files.
-    const blobOptions = { clock: env.clock, fs, fileBytes: 2048, batchBytesMin: 256 };
-    // Every second member keeps all of its blocks in blob files, as members on RocksDB do.
-    const holdsAllBlocks = /[02468]$/.test(this.name);
     const { readLatencyMs = 0 } = this.#options;
     const inner = withReadDelay(new MemoryEngines(fs), async () => {
       if (readLatencyMs > 0) await incarnation.clock.sleep(prng.nextFloat() * readLatencyMs);
     });
-    const engines = withBlobFiles(inner, { ...blobOptions, holdsAllBlocks });
+    const engines = this.#withBlobFiles(inner, env);
     const diskMonitor = new DiskSpaceMonitor({ env, directory: "/data" });
     let id = 0n;
     const guard = (action: () => void): void => {

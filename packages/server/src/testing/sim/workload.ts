@@ -36,6 +36,8 @@ export interface WorkloadOptions {
   readonly clock: SimClock;
   readonly prng: Prng;
   readonly history: History;
+  /** If false, no watch asks for `prev_kv`. */
+  readonly watchesPrevKv: boolean;
 }
 
 const KEYS = 8;
@@ -218,26 +220,31 @@ export class Workload {
   }
 
   #watch(api: SimApi): WatchStreamInterface {
-    const { prng, history } = this.#options;
+    const { prng, history, watchesPrevKv } = this.#options;
     const startRevision = Math.max(1, api.currentRevision + 10 - prng.nextInt(40));
     const allKeys = prng.chance(0.5);
     const key = allKeys ? "k" : this.#randomKey();
     const rangeEnd = allKeys ? "l" : "";
+    const wantsPrevKv = watchesPrevKv && startRevision % 4 !== 0;
     const record: WatchRecord = {
       key,
       rangeEnd,
       startRevision,
+      wantsPrevKv,
       events: [],
       compactRevision: undefined,
     };
     const receive = receiveEvents((events, response) => {
       if (response.canceled) record.compactRevision = response.compactRevision;
       for (const event of events) {
+        const revision = event.kv?.modRevision ?? 0;
         record.events.push({
-          revision: event.kv?.modRevision ?? 0,
+          revision,
           isDelete: event.type === 1,
           key: Buffer.from(event.kv?.key ?? []).toString(),
           value: Buffer.from(event.kv?.value ?? []).toString(),
+          prevKv: event.prevKv,
+          isCompacted: revision <= api.store.compactRevision,
         });
       }
     });
@@ -251,6 +258,7 @@ export class Workload {
       key: bytes(key),
       rangeEnd: bytes(rangeEnd),
       startRevision,
+      prevKv: wantsPrevKv,
     });
     stream.create(request, () => history.watches.push(record));
     this.#resumePeriodically(stream);

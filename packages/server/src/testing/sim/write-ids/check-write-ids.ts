@@ -145,7 +145,7 @@ class WriteCheck {
 
   /** True if the user lacked the permission during the whole attempt. A lease grant needs none. */
   #isRevoked({ user, sentIndex, endIndex }: Attempt): boolean {
-    const states = this.#run.log.states.slice(sentIndex, endIndex + 1);
+    const states = this.#run.log.statesAfter(sentIndex, endIndex);
     const needsPermission = this.#write.request.kind !== "leaseGrant";
     return (
       needsPermission &&
@@ -158,7 +158,7 @@ class WriteCheck {
     const { log, model } = this.#run;
     const { revision } = response.header!;
     const purges =
-      log.states[sentIndex]?.purges.filter((purge) => purge.revision >= revision) ?? [];
+      log.statesAfter(sentIndex)[0]?.purges.filter((purge) => purge.revision >= revision) ?? [];
     return (
       purges.length > 0 &&
       listKvs(response).some((kv) => {
@@ -175,7 +175,8 @@ class WriteCheck {
     const { ledger, log } = this.#run;
     const { epoch, index } = parsePosition(this.#write.id);
     const start = log.epochStarts.get(epoch) ?? 0;
-    const countWrites = (at: number): number => log.states[at]?.writes ?? log.applications.size;
+    const countWrites = (at: number): number =>
+      log.statesAfter(at)[0]?.writes ?? log.applications.size;
     const causes = {
       "the end of the epoch":
         (this.#end?.index ?? Infinity) <= endIndex ||
@@ -204,7 +205,7 @@ class WriteCheck {
     const cases = {
       "repeated response": isRepeated,
       "repeated response in a later term":
-        isRepeated && log.states[sentIndex]!.term > application.term,
+        isRepeated && log.statesAfter(sentIndex)[0]!.term > application.term,
       "repeated rejection": attempt.isRecorded && typeof first === "string",
       "copy before the commit": sentIndex < application.index && first !== undefined,
       "copy minutes late": sentMs - this.#write.attempts[0]!.sentMs > 2 * MINUTE_MS,

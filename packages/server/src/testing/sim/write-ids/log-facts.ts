@@ -40,16 +40,24 @@ export class LogFacts {
   readonly epochRequests: number[] = [];
   /** Lacks the restores, because only the reference model knows which commits were accepted. */
   readonly boundaries: Boundary[] = [];
-  /** `states[i]` is the state between the entries i and i + 1. */
-  readonly states: StateBefore[] = [];
+  /** The state before each entry. */
+  readonly #states: StateBefore[] = [];
   readonly #removed = new Set<bigint>();
+  #baseIndex: number | undefined;
+
+  /** Returns the states that follow the entries from `first` to `last`, as far as another entry follows them. */
+  statesAfter(first: number, last: number = first): StateBefore[] {
+    const base = this.#baseIndex ?? 0;
+    return this.#states.slice(Math.max(0, first - base), Math.max(0, last - base + 1));
+  }
 
   /** Takes the reference model's state before the entry. Throws if the entry is a duplicate. */
   add(entry: Entry, state: StateMachine): void {
     const { index, term, type, data } = entry;
     const { auth, purges } = state;
     const revokedUsers = auth.userNames.filter((name) => auth.user(name).roles.length === 0);
-    this.states.push({ term, purges: purges.all, revokedUsers, writes: this.applications.size });
+    this.#baseIndex ??= index - 1;
+    this.#states.push({ term, purges: purges.all, revokedUsers, writes: this.applications.size });
     if (type !== "EntryNormal") return this.#addMemberChange(entry);
     if (data.length === 0) return;
     const { id, request } = decodeRaftRequest(data);

@@ -51,7 +51,7 @@ export class ReleaseOperator {
         `${machine.name} cannot be rolled back, because its data needs ${needed}`,
       );
     }
-    ledger.rollbackIndex = Math.min(ledger.rollbackIndex, record.entries.length);
+    ledger.rollbackIndex = Math.min(ledger.rollbackIndex, record.lastIndex);
     this.#rolledBack.set(machine, identity.memberId);
     this.#network.releases.set(identity.memberId, RELEASE_WITHOUT_WRITE_IDS);
     this.#restart(machine, "rollback");

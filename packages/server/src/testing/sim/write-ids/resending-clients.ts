@@ -16,7 +16,7 @@ export interface WriteIdParts {
   readonly members: () => readonly SimMember[];
   readonly clock: SimClock;
   readonly prng: Prng;
-  readonly record: Pick<CommitRecorder, "entries">;
+  readonly record: Pick<CommitRecorder, "lastIndex">;
   readonly ledger: WriteLedger;
   /** The names in the clients' certificates. Without authentication, the only name is empty. */
   readonly users: readonly string[];
@@ -87,7 +87,7 @@ export class ResendingClients {
     user: string = write.user,
   ): Promise<Attempt> {
     const { clock, prng, record, onViolation } = this.#parts;
-    const sent = { kind, user, sentMs: clock.monotonicMs(), sentIndex: record.entries.length };
+    const sent = { kind, user, sentMs: clock.monotonicMs(), sentIndex: record.lastIndex };
     const attempt: Attempt = { ...sent, endIndex: Infinity, result: undefined, isRecorded: false };
     write.attempts.push(attempt);
     // A late copy can be a first attempt that a proxy or a frozen member has held.
@@ -108,7 +108,7 @@ export class ResendingClients {
       if (!(error instanceof EtcdError) && !reads.isStopped) onViolation(error);
       return error;
     });
-    attempt.endIndex = record.entries.length;
+    attempt.endIndex = record.lastIndex;
     return attempt;
   }
 
