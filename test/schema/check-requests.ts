@@ -1,20 +1,21 @@
 /**
- * Three members receive requests that are derived from the schema. They must survive and agree, and their state must
+ * Three members with mTLS receive requests that are derived from the schema. They must survive and agree, and their state must
  * come through a restart, a Raft snapshot, a snapshot file and the replay of their archive.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { type Client, createClient, passwordToken } from "@kvorum/client";
+import type { Client } from "@kvorum/client";
 import { Auth, Cluster as ClusterService, KV } from "@kvorum/proto";
 import { Prng } from "../../packages/server/src/lib/testing/prng.ts";
 import { ArchiveCommands, bootstrapFlags, waitUntilArchived } from "../backup/archive-commands.ts";
 import { directoryLocation } from "../backup/archive-location.ts";
-import { Cluster } from "../harness/cluster.ts";
-import { kvorumctl } from "../harness/ctl.ts";
+import type { Cluster } from "../harness/cluster.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import type { Member } from "../harness/member.ts";
+import { createSecureCluster, type SecureCluster } from "../harness/secure-cluster.ts";
 import { engineFlags } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
+import { connect, readTls } from "../soak/deployment.ts";
 import { assertSame, readData, readStore, type State, waitForAgreement } from "./cluster-state.ts";
 import { type Case, listCases, RequestRun, type Target } from "./request-run.ts";
 import { ROOT, settle } from "./upkeep.ts";
@@ -48,21 +49,32 @@ function drawCases({ seed, oneIn, rpc = "" }: CheckOptions): Case[] {
 }
 
 class SchemaCheck {
+  readonly #secure: SecureCluster;
   readonly #cluster: Cluster;
   readonly #archive: ArchiveCommands;
   readonly #clients = new Map<Member, Client>();
 
-  constructor(cluster: Cluster, archive: ArchiveCommands) {
-    this.#cluster = cluster;
+  constructor(secure: SecureCluster, archive: ArchiveCommands) {
+    this.#secure = secure;
+    this.#cluster = secure.cluster;
     this.#archive = archive;
   }
 
   #clientOf(member: Member): Client {
-    const authToken = (client: Client) => passwordToken(client, ROOT, 30_000);
+    const { caFile, issue } = this.#secure;
     const client =
-      this.#clients.get(member) ?? createClient({ endpoints: [member.endpoint], authToken });
+      this.#clients.get(member) ??
+      connect([`https://${member.endpoint}`], caFile, issue(ROOT.name));
     this.#clients.set(member, client);
     return client;
+  }
+
+  async #newMember(name: string): Promise<Member> {
+    const member = await this.#cluster.newMember(name);
+    for (const [flag, value] of Object.entries(member.flags)) {
+      member.flags[flag] = value.replaceAll("http:", "https:");
+    }
+    return member;
   }
 
   async prepare(): Promise<Target> {
@@ -74,8 +86,9 @@ class SchemaCheck {
     await client.call(Auth.userAdd, ROOT);
     await client.call(Auth.userGrantRole, { user: ROOT.name, role: "root" });
     const founders = (await client.call(ClusterService.memberList, {})).members.map(({ ID }) => ID);
-    const spareUrls = (await freePorts(3)).map((port) => `http://127.0.0.1:${port}`);
-    return { cluster, clients, founders, spareUrls };
+    const spareUrls = (await freePorts(3)).map((port) => `https://127.0.0.1:${port}`);
+    const tls = readTls(this.#secure.caFile, this.#secure.issue(""));
+    return { cluster, clients, tls, founders, spareUrls };
   }
 
   async checkCopies({ clients, founders }: Target): Promise<void> {
@@ -85,14 +98,14 @@ class SchemaCheck {
     const expected = await waitForAgreement(clients, readData);
     await waitUntilArchived(client, header!.revision);
     const file = join(this.#cluster.dir, "snapshot.db");
-    const ctl = kvorumctl(this.#cluster.member(0).endpoint);
+    const { ctl } = this.#secure;
     const results = await Promise.allSettled([
       this.#checkRestored("from-archive", expected, async (flags) => {
         await this.#archive.verify();
         await this.#archive.json("restore", ...flags);
       }),
       ctl
-        .out("snapshot", "save", file, `--user=${ROOT.name}:${ROOT.password}`)
+        .out("snapshot", "save", file)
         .then(() =>
           this.#checkRestored("from-file", expected, (flags) =>
             ctl.out("snapshot", "restore", file, ...flags),
@@ -109,7 +122,7 @@ class SchemaCheck {
     expected: State,
     restore: (flags: string[]) => Promise<unknown>,
   ): Promise<void> {
-    const member = await this.#cluster.newMember(name);
+    const member = await this.#newMember(name);
     delete member.flags["backup-to"];
     member.flags["initial-cluster-token"] = name;
     await restore([...bootstrapFlags(member), ...engineFlags()]);
@@ -131,9 +144,12 @@ class SchemaCheck {
 
   async #checkRaftSnapshot(clients: readonly Client[], expected: State): Promise<void> {
     const client = clients[0]!;
-    const member = await this.#cluster.newMember("from-leader");
+    const member = await this.#newMember("from-leader");
     const add = () =>
-      client.call(ClusterService.memberAdd, { peerURLs: [member.peerUrl], isLearner: true });
+      client.call(ClusterService.memberAdd, {
+        peerURLs: [member.flags["listen-peer-urls"]!],
+        isLearner: true,
+      });
     const { ID } = (await waitFor(add, "the addition of a member")).member!;
     member.flags["initial-cluster"] += `,${this.#cluster.member(0).flags["initial-cluster"]}`;
     member.flags["initial-cluster-state"] = "existing";
@@ -158,16 +174,18 @@ class SchemaCheck {
 export async function checkRequests(options: CheckOptions): Promise<RequestRun["outcomes"]> {
   const { seed, log } = options;
   const location = directoryLocation();
-  const cluster = await Cluster.start({
+  const secure = await createSecureCluster({
     size: 3,
-    kind: "kvorum",
     flags: { ...FLAGS, "backup-to": location.url },
   });
-  const check = new SchemaCheck(cluster, new ArchiveCommands(location));
+  const { cluster } = secure;
+  await cluster.startAll();
+  const check = new SchemaCheck(secure, new ArchiveCommands(location));
   let run: RequestRun | undefined;
   try {
     const target = await check.prepare();
     run = new RequestRun(target, seed);
+    await run.prepare();
     const cases = drawCases(options);
     for (const [index, item] of cases.entries()) {
       if (index === cases.length >> 1) await run.setAuth(true);

@@ -31,7 +31,7 @@ const caller = { user: "ann", authRevision: 7, client: { address: "127.0.0.1", n
 for (const [kind, type] of Object.entries(TYPES)) {
   for (const [protocol, decode] of Object.entries(DECODERS)) {
     test(`every ${kind} that is decoded from ${protocol} is decoded from the log unchanged`, async () => {
-      const source = { prng: new Prng(1), vocabulary: new Vocabulary([]) };
+      const source = { prng: new Prng(1), vocabulary: new Vocabulary() };
       let compared = 0;
       for (const { name, apply, bounds = [0n, 0n] as const } of listVariations(type)) {
         const ordinary = source.vocabulary.drawMessage(source.prng, type);

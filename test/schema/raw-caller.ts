@@ -1,6 +1,12 @@
 /** Sends a request tree to one member over gRPC or JSON, and checks that the response is well formed. */
 import assert from "node:assert/strict";
-import { type ApiMethod, BinaryReader, Election, GrpcCode, Lock } from "@kvorum/proto";
+import { once } from "node:events";
+import type { IncomingMessage } from "node:http";
+import { connect } from "node:http2";
+import { Agent, request as post } from "node:https";
+import { text as readText } from "node:stream/consumers";
+import type { SecureContextOptions } from "node:tls";
+import { type ApiMethod, BinaryReader, Election, GrpcCode, Health, Lock } from "@kvorum/proto";
 import { RawChannel } from "../diff/raw-grpc.ts";
 import { toJson, toProtobuf, type Tree } from "./message-tree.ts";
 
@@ -28,12 +34,16 @@ function isOpenEnded(method: ApiMethod): boolean {
 }
 
 export class RawCaller {
-  readonly #endpoint: string;
+  readonly #origin: string;
+  readonly #tls: SecureContextOptions;
   readonly #channel: RawChannel;
+  readonly #agent: Agent;
 
-  constructor(endpoint: string) {
-    this.#endpoint = endpoint;
-    this.#channel = new RawChannel(endpoint);
+  constructor(endpoint: string, tls: SecureContextOptions) {
+    this.#origin = `https://${endpoint}`;
+    this.#tls = tls;
+    this.#channel = new RawChannel(endpoint, tls);
+    this.#agent = new Agent({ ...tls, keepAlive: true });
   }
 
   async grpc(method: ApiMethod, request: Tree, metadata: Metadata): Promise<Outcome> {
@@ -63,11 +73,14 @@ export class RawCaller {
 
   async json(method: ApiMethod, request: Tree, headers: Metadata): Promise<Outcome> {
     const signal = AbortSignal.timeout(isOpenEnded(method) ? WAIT_MS : HANG_MS);
-    const url = `http://${this.#endpoint}${method.options.routes[0]}`;
+    const options = { method: "POST", agent: this.#agent, headers, signal };
+    const call = post(this.#origin + method.options.routes[0]!, options);
+    // The abortion of a response is also reported here, after `once` has removed its listener.
+    call.on("error", () => undefined);
     let body: string;
     try {
-      const response = await fetch(url, { method: "POST", body: toJson(request), headers, signal });
-      body = await response.text();
+      const [response] = await once(call.end(toJson(request)), "response");
+      body = await readText(response as IncomingMessage);
     } catch (error) {
       if (!signal.aborted) return { code: "connection lost", text: String(error) };
       return isOpenEnded(method) ? WAITING : { code: HUNG, text: "" };
@@ -79,7 +92,21 @@ export class RawCaller {
     return { code, text: message };
   }
 
+  /** Returns the position with which a write ID starts. */
+  async readLogPosition(): Promise<string> {
+    const session = connect(this.#origin, this.#tls);
+    try {
+      const headers = { ":method": "POST", ":path": Health.check.path, "kvorum-write-id": "?" };
+      const stream = session.request({ ...headers, "content-type": "application/grpc" });
+      const [response] = await once(stream.end(Buffer.alloc(5)), "response");
+      return (response as Record<string, string>)["kvorum-log-position"] ?? "";
+    } finally {
+      session.destroy();
+    }
+  }
+
   close(): void {
+    this.#agent.destroy();
     this.#channel.close();
   }
 }

@@ -1,10 +1,18 @@
 /** Sends the variations of every RPC's request to three members. */
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { connect } from "node:http2";
+import type { SecureContextOptions } from "node:tls";
 import type { Client } from "@kvorum/client";
-import { type ApiMethod, Auth, GrpcCode, Health, listMethods, takesWriteId } from "@kvorum/proto";
+import {
+  type ApiMethod,
+  Auth,
+  GrpcCode,
+  Invitations,
+  listMethods,
+  takesWriteId,
+} from "@kvorum/proto";
+import { parseJoinToken } from "../../packages/server/src/lib/join-token.ts";
 import { Prng } from "../../packages/server/src/lib/testing/prng.ts";
+import { createCertificateRequest } from "../../packages/server/src/tls/certificate-request.ts";
 import type { Cluster } from "../harness/cluster.ts";
 import { readStore, waitForAgreement } from "./cluster-state.ts";
 import { toJson, type Tree } from "./message-tree.ts";
@@ -15,8 +23,10 @@ import { pick, Vocabulary } from "./vocabulary.ts";
 
 export interface Target {
   readonly cluster: Cluster;
-  /** A client of each member, which logs in as root when it has to. */
+  /** A client of each member, with a certificate for root. */
   readonly clients: readonly Client[];
+  /** A certificate without a name, since the JSON gateway accepts no other while authentication is enabled. */
+  readonly tls: SecureContextOptions;
   readonly founders: readonly bigint[];
   /** Addresses that the test has reserved, for members that never start. */
   readonly spareUrls: readonly string[];
@@ -51,7 +61,7 @@ export class RequestRun {
   readonly #target: Target;
   readonly #prng: Prng;
   readonly #callers: readonly RawCaller[];
-  readonly #vocabulary: Vocabulary;
+  readonly #vocabulary = new Vocabulary();
   readonly #accepted = new Map<ApiMethod, Tree>();
   #token: string | undefined;
   #logPosition = "";
@@ -59,8 +69,29 @@ export class RequestRun {
   constructor(target: Target, seed: number) {
     this.#target = target;
     this.#prng = new Prng(seed);
-    this.#callers = target.cluster.members.map(({ endpoint }) => new RawCaller(endpoint));
-    this.#vocabulary = new Vocabulary(target.spareUrls);
+    this.#callers = target.cluster.members.map(
+      ({ endpoint }) => new RawCaller(endpoint, target.tls),
+    );
+  }
+
+  /** Members connect to peer URLs, so the only URLs in requests are those that the test has reserved. */
+  async prepare(): Promise<void> {
+    const { spareUrls } = this.#target;
+    const { csr, publicKey } = await createCertificateRequest("joiner");
+    this.#vocabulary.give({
+      peerURLs: spareUrls,
+      peer_urls: spareUrls,
+      hosts: ["127.0.0.1"],
+      csr: [csr],
+      public_key: [publicKey.export({ type: "spki", format: "der" })],
+    });
+    await this.#invite();
+  }
+
+  async #invite(): Promise<void> {
+    const { token } = await this.#target.clients[0]!.call(Invitations.create, { ttl: 86_400 });
+    const { invitation, secret, clusterId } = parseJoinToken(token);
+    this.#vocabulary.give({ invitation: [invitation], secret: [secret], cluster_id: [clusterId] });
   }
 
   async setAuth(isEnabled: boolean): Promise<void> {
@@ -72,6 +103,7 @@ export class RequestRun {
   }
 
   async run({ method, variation }: Case): Promise<void> {
+    this.#vocabulary.give({ time: [BigInt(Date.now())] });
     const seed = this.#prng.nextUint32();
     const isJson = method.options.routes.length > 0 && this.#prng.chance(0.4);
     const ordinary = await this.#drawOrdinary(method);
@@ -129,6 +161,11 @@ export class RequestRun {
       await waitForAgreement(clients, readStore);
       await repair(clients[0]!, founders);
     }
+    if (method.path === Invitations.join.path) {
+      // The requests may have reached the limit on invitations.
+      await this.#invite().catch(() => undefined);
+      this.#accepted.delete(method);
+    }
     return outcome;
   }
 
@@ -145,7 +182,7 @@ export class RequestRun {
         ...metadata,
       });
     if (!takesWriteId(method.path) || !this.#prng.chance(0.25)) return send();
-    this.#logPosition ||= await readLogPosition(this.#target.cluster.member(0).clientUrl);
+    this.#logPosition ||= await this.#callers[0]!.readLogPosition();
     const nonce = Buffer.from(this.#prng.bytes(12)).toString("hex");
     const id = { "kvorum-write-id": `${this.#logPosition}.${nonce}` };
     const first = await send({ ...id, "kvorum-cluster-id": "first" });
@@ -169,17 +206,5 @@ export class RequestRun {
 
   close(): void {
     for (const caller of this.#callers) caller.close();
-  }
-}
-
-async function readLogPosition(url: string): Promise<string> {
-  const session = connect(url);
-  try {
-    const headers = { ":method": "POST", ":path": Health.check.path, "kvorum-write-id": "?" };
-    const stream = session.request({ ...headers, "content-type": "application/grpc" });
-    const [response] = await once(stream.end(Buffer.alloc(5)), "response");
-    return (response as Record<string, string>)["kvorum-log-position"] ?? "";
-  } finally {
-    session.destroy();
   }
 }

@@ -66,6 +66,7 @@ const HINDERING_SETTINGS = [
 /** What to undo after an RPC, by its path. */
 export const REPAIRS: ReadonlyMap<string, Repair> = new Map<string, Repair>([
   [Cluster.memberAdd.path, removeAddedMembers],
+  [rpc.Invitations.join.path, removeAddedMembers],
   [Replicas.add.path, removeAddedMembers],
   [Maintenance.alarm.path, disarm],
   [Traffic.limitSet.path, unsetEnforcedLimits],

@@ -23,31 +23,35 @@ export function pick<T>(prng: Prng, items: readonly T[]): T {
 
 /** Fields whose names end alike, such as `ID` and `member_id`, share their values. */
 function toTopic({ name, kind }: FieldInfo): string {
-  const [suffix = name] = /(id|revision|url|key|time)(?=s?$)/.exec(name.toLowerCase()) ?? [];
+  const [suffix = name] = /(id|revision|key)(?=s?$)/.exec(name.toLowerCase()) ?? [];
   return `${kind === "string" || kind === "bytes" ? kind : "integer"} ${suffix}`;
 }
 
 export class Vocabulary {
-  readonly #given: ReadonlyMap<string, readonly Value[]>;
+  readonly #given = new Map<string, readonly Value[]>([
+    ["flag", toBuffers(SETTINGS)],
+    ["unset", toBuffers(SETTINGS)],
+    ["value", QUANTITIES],
+  ]);
   readonly #learned = new Map<string, Value[]>();
 
-  /** Members connect to the `peerUrls`, so the test must own them. */
-  constructor(peerUrls: readonly string[]) {
-    this.#given = new Map([
-      ["string url", toBuffers(peerUrls)],
-      ["string flag", toBuffers(SETTINGS)],
-      ["string unset", toBuffers(SETTINGS)],
-      ["string value", QUANTITIES],
-    ]);
+  /** Sets the values of the fields with these names, for what no generator could guess. */
+  give(words: Readonly<Record<string, readonly (bigint | string | Uint8Array)[]>>): void {
+    for (const [name, values] of Object.entries(words)) {
+      this.#given.set(
+        name,
+        values.map((value) => (typeof value === "bigint" ? value : Buffer.from(value))),
+      );
+    }
   }
 
-  /** Remembers the IDs, revisions, times and keys of a response for later requests. */
+  /** Remembers the IDs, revisions and keys of a response for later requests. */
   learn(type: MessageType<unknown>, response: unknown): void {
     for (const info of type.fields()) {
       const values = [(response as Record<string, unknown>)[info.localName] ?? []].flat();
       for (const value of values.slice(0, LEARNED_MAX)) {
         if (info.messageType !== undefined) this.learn(info.messageType, value);
-        else if (/ (id|revision|key|time)$/.test(toTopic(info))) this.#remember(info, value);
+        else if (/ (id|revision|key)$/.test(toTopic(info))) this.#remember(info, value);
       }
     }
   }
@@ -85,8 +89,10 @@ export class Vocabulary {
       return this.drawMessage(prng, info.messageType, nesting + 1);
     if (info.enumType !== undefined) return BigInt(pick(prng, Object.values(info.enumType)));
     if (info.kind === "bool") return BigInt(prng.chance(0.4));
-    const known = this.#given.get(toTopic(info)) ?? this.#learned.get(toTopic(info));
-    if (known !== undefined && prng.chance(0.6)) return pick(prng, known);
+    const given = this.#given.get(info.name);
+    if (given !== undefined && prng.chance(0.9)) return pick(prng, given);
+    const learned = this.#learned.get(toTopic(info));
+    if (learned !== undefined && prng.chance(0.6)) return pick(prng, learned);
     if (info.kind === "bytes") return pick(prng, KEYS);
     if (info.kind !== "string") return pick(prng, INTEGERS);
     return prng.chance(0.8) ? pick(prng, NAMES) : Buffer.from(`n${prng.nextUint32()}`);
