@@ -200,9 +200,12 @@ export async function checkRequests(options: CheckOptions): Promise<RequestRun["
     return run.outcomes;
   } catch (error) {
     const requests = run?.recent.join("\n") ?? "";
-    throw new Error(`seed ${seed} failed after:\n${requests}\n${cluster.logs(8)}`, {
-      cause: error,
-    });
+    throw new Error(
+      `seed ${seed}: ${String(error)}\nThe last requests:\n${requests}\n${cluster.logs(8)}`,
+      {
+        cause: error,
+      },
+    );
   } finally {
     run?.close();
     await check.close();

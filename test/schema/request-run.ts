@@ -13,6 +13,7 @@ import {
 import { parseJoinToken } from "../../packages/server/src/lib/join-token.ts";
 import { Prng } from "../../packages/server/src/lib/testing/prng.ts";
 import { createCertificateRequest } from "../../packages/server/src/tls/certificate-request.ts";
+import { TEST_KEY } from "../backup/test-key.ts";
 import type { Cluster } from "../harness/cluster.ts";
 import { readStore, waitForAgreement } from "./cluster-state.ts";
 import { toJson, type Tree } from "./message-tree.ts";
@@ -82,6 +83,7 @@ export class RequestRun {
       peerURLs: spareUrls,
       peer_urls: spareUrls,
       hosts: ["127.0.0.1"],
+      recipients: [TEST_KEY.recipient],
       csr: [csr],
       public_key: [publicKey.export({ type: "spki", format: "der" })],
     });
@@ -147,7 +149,7 @@ export class RequestRun {
     if (endangersFounder(method, request, founders)) return { code: "not sent", text: "" };
     const body = toJson(request).toString("latin1", 0, 400);
     this.recent.push(`${method.path} over ${isJson ? "JSON" : "gRPC"}, ${name}: ${body}`);
-    if (this.recent.length > 5) this.recent.shift();
+    if (this.recent.length > 10) this.recent.shift();
     const outcome = isJson
       ? await this.#sendJson(method, request)
       : await this.#sendGrpc(method, request);
