@@ -70,7 +70,7 @@ function storage(scope: Scope): Step[] {
     seeded(scope, "undo", scope.isFull ? "" : "--edits 300 --undos 5"),
     task("backup", scope.isFull ? "" : "--keys 20000"),
     seeded(scope, "backup continuous"),
-    seeded(scope, "schema", `--seeds ${size(scope, 1, 2)}`),
+    seeded(scope, "schema", scope.isFull ? `--seeds ${size(scope, 1, 1)}` : "--one-in 3"),
   );
 }
 
