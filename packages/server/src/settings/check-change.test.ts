@@ -92,6 +92,14 @@ test("compaction mode and retention are set and unset together", () => {
   });
 });
 
+test("a retention that the members could not parse from the log is rejected", () => {
+  const retention = "auto-compaction-retention";
+  assert.equal(normalize({ set: { [retention]: "2562047" } }).set?.[retention], "2562047h");
+  assert.match(getErrorMessage({ set: { [retention]: "2562048" } }), /too large: "2562048"/);
+  const set = { "auto-compaction-mode": "revision", [retention]: "9".repeat(30) };
+  assert.match(getErrorMessage({ set }), /too large/);
+});
+
 test("days and weeks are stored as hours, which release 0.2.0 can parse", () => {
   const set = { "history-retention": "1w", "auto-compaction-retention": "1d12h" };
   assert.deepEqual(normalize({ set }).set, {

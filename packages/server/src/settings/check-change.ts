@@ -97,11 +97,19 @@ export function checkChange(
   const next = completeCompactionPair(requested, isCompactionUnset ? new Map() : current);
   const removed = new Set([...unset, ...(isCompactionUnset ? [MODE, RETENTION] : [])]);
   return SettingsChangeRequest.create({
-    set: [...formatSettings(parseSettings(next)), ...backup].map(([flag, value]) =>
-      Setting.create({ flag, value }),
-    ),
+    set: [...normalize(next), ...backup].map(([flag, value]) => Setting.create({ flag, value })),
     unset: [...removed].filter((name) => !next.has(name)),
   });
+}
+
+/** Members ignore a stored value that they cannot parse, such as more hours than a duration can hold. */
+function normalize(requested: RawSettings): RawSettings {
+  const normalized = formatSettings(parseSettings(requested));
+  for (const [flag, value] of normalized) {
+    if (SETTING_RULES[flag as ClusterSetting].accepts(value)) continue;
+    throw invalidArgument(`${flag} is too large: ${quoteInput(requested.get(flag) ?? value)}`);
+  }
+  return normalized;
 }
 
 /** The compaction mode and retention are only meaningful together, so they are set and unset together. */
