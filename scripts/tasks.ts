@@ -122,7 +122,7 @@ const test: Tasks = {
     programs: [["test/diff/main.ts"]],
   },
   schema: {
-    usage: "[--seed N] [--seeds N] [--one-in N] [--rpc PART-OF-A-PATH] [--outcomes]",
+    usage: "[--seed N] [--seeds N] [--one-in N] [--rpc REGEXP] [--outcomes]",
     summary:
       "requests derived from the .proto files, which three members must survive in agreement",
     needs: "compile",

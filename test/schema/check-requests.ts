@@ -25,7 +25,7 @@ export interface CheckOptions {
   readonly seed: number;
   /** Each case is run with a probability of one in this many. Every RPC gets a case, and the few on nesting always run. */
   readonly oneIn: number;
-  /** Selects RPCs by a part of their path. */
+  /** A regular expression that selects RPCs by their path. */
   readonly rpc?: string;
   readonly log?: (line: string) => void;
 }
@@ -36,7 +36,7 @@ const CASES_PER_COMPARISON = 500;
 function drawCases({ seed, oneIn, rpc = "" }: CheckOptions): Case[] {
   const prng = new Prng(seed);
   const shuffled = listCases()
-    .filter(({ method }) => method.path.includes(rpc))
+    .filter(({ method }) => new RegExp(rpc).test(method.path))
     .map((item) => ({ ...item, position: prng.nextFloat() }))
     .sort((a, b) => a.position - b.position);
   const drawn = new Map(

@@ -3,7 +3,7 @@
  *
  *   pnpm test schema --seed 1 --seeds 3   every case, on three clusters
  *   --one-in N                            a sample of the cases
- *   --rpc KV/Txn                          only the RPCs whose path contains this
+ *   --rpc REGEXP                          only the RPCs whose path matches
  *   --outcomes                            print how each RPC responded
  *
  * The last line is `N passed, N failed`.

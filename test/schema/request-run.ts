@@ -128,12 +128,23 @@ export class RequestRun {
     for (let left = isHopeless ? 1 : draws; left > 0; left--) {
       const request = draw();
       const { code } = await this.#send(method, request, { name: "ordinary", isJson: false });
-      if (code !== GrpcCode.OK) continue;
+      if (code !== GrpcCode.OK) {
+        if (this.#prng.chance(0.5)) await this.#sendSibling(method);
+        continue;
+      }
       this.#accepted.set(method, request);
       // The same request again would often find that its user or lease exists.
       return this.#prng.chance(0.3) ? draw() : request;
     }
     return this.#accepted.get(method) ?? draw();
+  }
+
+  /** Another RPC of the same service may create the user or the lease that a request needs. */
+  async #sendSibling({ service }: ApiMethod): Promise<void> {
+    const siblings = listMethods().filter((method) => method.service === service);
+    const method = pick(this.#prng, siblings);
+    const request = this.#vocabulary.drawMessage(this.#prng, method.requestType);
+    await this.#send(method, request, { name: "ordinary", isJson: false });
   }
 
   #count({ path }: ApiMethod): number {

@@ -10,7 +10,7 @@ const SETTINGS = [...CLUSTER_SETTINGS, ...BACKUP_SETTINGS].filter(
 );
 const toBuffers = (texts: readonly string[]): Buffer[] => texts.map((text) => Buffer.from(text));
 const KEYS = toBuffers(["a", "a/b", "b", "c", "\0"]);
-const NAMES = toBuffers(["ann", "bob", "0123456789abcdef"]);
+const NAMES = toBuffers(["ann", "bob"]);
 const QUANTITIES = toBuffers(["0", "1", "100", "1h", "1GiB", "none", "periodic", "revision"]);
 /** The last two are the size of a snapshot file and a revision bump. */
 const INTEGERS = [1n, 1n, 2n, 3n, 7200n, 16_416n, 1_000_000_000n];
@@ -32,6 +32,7 @@ export class Vocabulary {
     ["flag", toBuffers(SETTINGS)],
     ["unset", toBuffers(SETTINGS)],
     ["value", QUANTITIES],
+    ["id", toBuffers(["0123456789abcdef"])],
   ]);
   readonly #learned = new Map<string, Value[]>();
 
@@ -90,7 +91,9 @@ export class Vocabulary {
     if (info.enumType !== undefined) return BigInt(pick(prng, Object.values(info.enumType)));
     if (info.kind === "bool") return BigInt(prng.chance(0.4));
     const given = this.#given.get(info.name);
-    if (given !== undefined && prng.chance(0.9)) return pick(prng, given);
+    const isText = info.kind === "string" || info.kind === "bytes";
+    if (given !== undefined && Buffer.isBuffer(given[0]) === isText && prng.chance(0.9))
+      return pick(prng, given);
     const learned = this.#learned.get(toTopic(info));
     if (learned !== undefined && prng.chance(0.6)) return pick(prng, learned);
     if (info.kind === "bytes") return pick(prng, KEYS);
