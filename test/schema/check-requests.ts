@@ -7,7 +7,12 @@ import { join } from "node:path";
 import type { Client } from "@kvorum/client";
 import { Auth, Cluster as ClusterService, KV } from "@kvorum/proto";
 import { Prng } from "../../packages/server/src/lib/testing/prng.ts";
-import { ArchiveCommands, bootstrapFlags, waitUntilArchived } from "../backup/archive-commands.ts";
+import {
+  ArchiveCommands,
+  bootstrapFlags,
+  LONG_WAIT,
+  waitUntilArchived,
+} from "../backup/archive-commands.ts";
 import { directoryLocation } from "../backup/archive-location.ts";
 import type { Cluster } from "../harness/cluster.ts";
 import { freePorts } from "../harness/free-ports.ts";
@@ -48,6 +53,11 @@ function drawCases({ seed, oneIn, rpc = "" }: CheckOptions): Case[] {
   );
 }
 
+function start(member: Member): Promise<void> {
+  member.spawn();
+  return member.ready(LONG_WAIT.timeoutMs);
+}
+
 class SchemaCheck {
   readonly #secure: SecureCluster;
   readonly #cluster: Cluster;
@@ -79,6 +89,7 @@ class SchemaCheck {
 
   async prepare(): Promise<Target> {
     const cluster = this.#cluster;
+    await Promise.all(cluster.members.map(start));
     const clients = cluster.members.map((member) => this.#clientOf(member));
     const client = clients[0]!;
     // The archive's first snapshot must precede the requests, or they would not be replayed.
@@ -126,7 +137,7 @@ class SchemaCheck {
     delete member.flags["backup-to"];
     member.flags["initial-cluster-token"] = name;
     await restore([...bootstrapFlags(member), ...engineFlags()]);
-    await member.start();
+    await start(member);
     assertSame(await readData(this.#clientOf(member)), expected, `the member ${name}`);
     await member.kill();
   }
@@ -137,7 +148,7 @@ class SchemaCheck {
     // The members then discard their logs, so that a new member needs a snapshot.
     for (const { flags } of members)
       Object.assign(flags, { "snapshot-count": "1", "snapshot-catchup-entries": "1" });
-    await Promise.all(members.map((member) => member.start()));
+    await Promise.all(members.map(start));
     await waitForAgreement(clients, readStore);
     assertSame(await waitForAgreement(clients, readData), expected, "the restarted cluster");
   }
@@ -150,11 +161,15 @@ class SchemaCheck {
         peerURLs: [member.flags["listen-peer-urls"]!],
         isLearner: true,
       });
-    const { ID } = (await waitFor(add, "the addition of a member")).member!;
+    const { ID } = (await waitFor(add, "the addition of a member", LONG_WAIT)).member!;
     member.flags["initial-cluster"] += `,${this.#cluster.member(0).flags["initial-cluster"]}`;
     member.flags["initial-cluster-state"] = "existing";
-    await member.start();
-    await waitFor(() => client.call(ClusterService.memberPromote, { ID }), "the promotion");
+    await start(member);
+    await waitFor(
+      () => client.call(ClusterService.memberPromote, { ID }),
+      "the promotion",
+      LONG_WAIT,
+    );
     assert.ok(member.hasLogged("applied snapshot"), "the new member has not received a snapshot");
     await waitForAgreement([...clients, this.#clientOf(member)], readStore);
     assertSame(
@@ -179,7 +194,6 @@ export async function checkRequests(options: CheckOptions): Promise<RequestRun["
     flags: { ...FLAGS, "backup-to": location.url },
   });
   const { cluster } = secure;
-  await cluster.startAll();
   const check = new SchemaCheck(secure, new ArchiveCommands(location));
   let run: RequestRun | undefined;
   try {
