@@ -16,7 +16,7 @@ import { listParts, selectParts } from "./parts.ts";
 import { readsProse } from "./reads-prose.ts";
 import { forEachStep } from "./schedule.ts";
 import { findObstacle, formatReport, formatVerdict } from "./report.ts";
-import { findProblems, Results } from "./results.ts";
+import { findProblems, logName, Results } from "./results.ts";
 import { defaultSeed, readSource, type Source } from "./source.ts";
 import { stepCounts } from "./step-counts.ts";
 import type { Part, Step } from "./step.ts";
@@ -197,7 +197,7 @@ test("steps that read a page are recognized, also through a helper", () => {
   assert.deepEqual(["unit 1", "ctl/basics", "hosts faults", "small-member"].filter(reads), []);
 });
 
-test("a failure outweighs other passes until --retry, which the report mentions", () => {
+test("a failure outweighs other passes until --retry, and the verdict names the step", () => {
   const dir = mergeJobs([CODE, FAILED], [CODE, PASSED], [LONGER, PASSED], [MANUAL, PASSED]);
   assert.equal(findObstacle(PARTS, open(dir)), "failed: code");
   assert.equal(open(dir).get(LONGER)?.failed, 1);
@@ -205,11 +205,14 @@ test("a failure outweighs other passes until --retry, which the report mentions"
     [open(dir).needsRun(CODE, false), open(dir).needsRun(CODE, true)],
     [false, true],
   );
-  open(dir).record(CODE, FAILED, 1);
+  const failure = open(dir).record(CODE, FAILED, 1);
   assert.equal(findObstacle(PARTS, open(dir)), "failed: code");
-  open(dir).record(CODE, PASSED, 1);
+  const pass = open(dir).record(CODE, PASSED, 1);
   assert.equal(findObstacle(PARTS, open(dir)), undefined);
-  assert.match(formatReport(PARTS, open(dir)), /^code: retried after a failure$/m);
+  assert.equal(formatVerdict(PARTS, open(dir)), "c1 can be released; retried: code");
+  const logs = formatReport(PARTS, open(dir)).match(/(?<=^code: retried after .* logs\/).*/gm)!;
+  assert.equal(new Set([...logs, logName(pass)]).size, 3);
+  assert.ok(logs.includes(logName(failure)));
 });
 
 test("a script fails through an unlisted skip, its exit status, or a run without tests", () => {

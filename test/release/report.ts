@@ -1,5 +1,5 @@
 /** Formats the table and the verdict. */
-import { findProblems, type Result, type Results } from "./results.ts";
+import { findProblems, logName, type Result, type Results } from "./results.ts";
 import type { Part } from "./step.ts";
 
 const HEADER = "PART RESULT STEPS PASSED FAILED SKIPPED MINUTES".split(" ");
@@ -49,9 +49,11 @@ export function formatReport(parts: readonly Part[], results: Results): string {
     .flatMap((step) => {
       const result = results.get(step);
       if (result === undefined) return [];
-      const problems = findProblems(step.name, result);
-      const isRetried = result.failed === 0 && results.failuresOf(step).length > 0;
-      return [...problems, ...(isRetried ? ["retried after a failure"] : [])].map(
+      const retries = results
+        .failuresOf(step)
+        .filter(({ id }) => result.retried.includes(id))
+        .map((failure) => `retried after a failure; see logs/${logName(failure)}`);
+      return [...findProblems(step.name, result), ...retries].map(
         (note) => `${step.name}: ${note}`,
       );
     });
@@ -61,5 +63,10 @@ export function formatReport(parts: readonly Part[], results: Results): string {
 export function formatVerdict(parts: readonly Part[], results: Results): string {
   const obstacle = findObstacle(parts, results);
   const verdict = obstacle === undefined ? "can be released" : `cannot be released; ${obstacle}`;
-  return `${results.source.commit} ${verdict}`;
+  const retried = parts
+    .flatMap((part) => finishedSteps(part, results))
+    .filter((result) => result.retried.length > 0)
+    .map(({ name }) => name);
+  const retries = retried.length === 0 ? "" : `; retried: ${retried.join(", ")}`;
+  return `${results.source.commit} ${verdict}${retries}`;
 }

@@ -23,6 +23,11 @@ export interface Result extends Counts {
   readonly retried: readonly string[];
 }
 
+/** Each run has a log of its own, so that a retry keeps the failure's. */
+export function logName({ name, id }: Result): string {
+  return `${name.replaceAll(/\W+/g, "-")}.${id.slice(0, 8)}.log`;
+}
+
 export function formatCommand({ env = {}, script }: Suite): string {
   return [...Object.entries(env).map((entry) => entry.join("=")), ...script].join(" ");
 }
@@ -75,7 +80,7 @@ export class Results {
     return findProblems(step.name, result).length > 0;
   }
 
-  record(step: Suite, counts: Counts, seconds: number): void {
+  record(step: Suite, counts: Counts, seconds: number): Result {
     const result: Result = {
       ...counts,
       id: randomUUID(),
@@ -91,5 +96,6 @@ export class Results {
     const path = join(this.#dir, result.id);
     writeFileSync(path, JSON.stringify(result, undefined, 2), { flush: true });
     renameSync(path, `${path}.json`);
+    return result;
   }
 }

@@ -9,7 +9,7 @@ import { transpileSources } from "../harness/transpiled-sources.ts";
 import { unpackArchive, type UnpackedArchive } from "../harness/unpacked-archive.ts";
 import { buildArchive, buildPackage } from "../package/artifacts.ts";
 import { readsProse } from "./reads-prose.ts";
-import { findProblems, formatCommand, type Results } from "./results.ts";
+import { findProblems, formatCommand, logName, type Results } from "./results.ts";
 import { forEachStep } from "./schedule.ts";
 import { readSource } from "./source.ts";
 import { stepCounts } from "./step-counts.ts";
@@ -55,14 +55,13 @@ export async function runParts(
     if (step.isScript) console.log(`       ${command}`);
     // Scripts pass their loader flags into namespaces, from which the transpiled files may be hidden.
     const outcome = await runStep(step, archive, step.isScript ? ["--import", "tsx"] : transpiled);
-    const log = join(logDir, `${step.name.replaceAll(/\W+/g, "-")}.log`);
-    writeFileSync(log, `${command}\n${outcome.output}`);
     const { code, prose } = readSource(root);
     if (code !== results.source.code || (prose !== results.source.prose && readsProse(step))) {
       throw new Error(`the checkout changed during ${step.name}; see "git status"`);
     }
     const counts = stepCounts(outcome);
-    results.record(step, counts, outcome.seconds);
+    const log = join(logDir, logName(results.record(step, counts, outcome.seconds)));
+    writeFileSync(log, `${command}\n${outcome.output}`);
     const problems = findProblems(step.name, counts);
     const line = `${step.name}, ${outcome.seconds.toFixed(0)} s`;
     console.log(
