@@ -20,7 +20,7 @@ cd /run/systemd/system
 cp ${join(import.meta.dirname, "../../deploy/kvorum-snapshot.service")} .
 mkdir -p kvorum-snapshot.service.d /run/s3/bucket /etc/kvorum
 printf '[Unit]\\nDefaultDependencies=no\\n[Service]\\nStandardOutput=truncate:/run/job.log\\n' >kvorum-snapshot.service.d/alone.conf
-mount -t tmpfs -o size=200m,mode=755 tmpfs /var/lib
+mount -o remount,size=200m /var/lib
 ${CONTEXTS} kvorum init --advertise-address 10.0.0.1 --context prod --data-dir /var/lib/m1 --config-file /run/m1.yml
 ${START} kvorum --config-file /run/m1.yml
 ${START} ${rclone.skip === false && rclone.path} --config /dev/null serve s3 /run/s3 --addr 127.0.0.1:9000 --auth-key test,testtest

@@ -13,14 +13,17 @@ import { waitFor } from "../harness/wait-for.ts";
 /** This process holds the disks and the network interface, which survive a reboot. */
 const HARDWARE = `
 set -eu
+cd "$2"
 mount -t tmpfs tmpfs /run
+cp "$1" /run/node
 for dir in /etc /usr/local; do
   mkdir -p /run/upper$dir /run/work$dir
   mount -t overlay overlay -o lowerdir=$dir,upperdir=/run/upper$dir,workdir=/run/work$dir $dir
 done
 for dir in /var/lib /var/cache /var/log; do mount -t tmpfs -o mode=755 tmpfs $dir; done
-rm -f /usr/local/bin/node
-cp "$1" /usr/local/bin/node
+mv -f /run/node /usr/local/bin/node
+# The mounts above may hide the checkout, but not the working directory.
+[ -d "$2" ] || { mkdir -p "$2" && mount --no-canonicalize --rbind . "$2"; }
 `;
 
 const BOOT = `
@@ -87,6 +90,7 @@ async function holdNamespaces(children: ChildProcess[], setup: string): Promise<
     script,
     "setup",
     process.execPath,
+    join(import.meta.dirname, "../.."),
   ]);
   children.push(child);
   let output = "";

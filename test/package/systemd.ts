@@ -24,6 +24,9 @@ export async function systemdSkipReason(): Promise<string | undefined> {
 const PREPARE = `
 set -eu
 mount -t tmpfs tmpfs /run
+# The mounts below may hide the checkout and Node.js, but not the working directory.
+cd "$ROOT"
+cp "$NODE" /run/node
 mount -t tmpfs -o mode=755 tmpfs /var/lib
 mount -t tmpfs -o mode=755 tmpfs /var/cache
 mount -t tmpfs -o mode=755 tmpfs /opt
@@ -33,8 +36,7 @@ mount -t overlay overlay -o lowerdir=/etc,upperdir=/run/etc,workdir=/run/work /e
 mount --bind "$INSTALLED" /opt/kvorum
 ln -s /opt/kvorum/node_modules/.bin/kvorum /usr/local/bin/kvorum
 ln -s /opt/kvorum/node_modules/.bin/kvorumctl /usr/local/bin/kvorumctl
-cp "$NODE" /usr/local/bin/node
-cd "$ROOT"
+mv /run/node /usr/local/bin/node
 eval "$INSTALL"
 printf '[Unit]\\nDefaultDependencies=no\\nWants=\\nAfter=\\n' >/run/systemd/system/kvorum.service.d/alone.conf
 ip link set lo up

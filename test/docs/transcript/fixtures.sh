@@ -1,5 +1,9 @@
 # The clusters that the manual's examples assume. Bash reads this file in private network, mount and PID namespaces.
 
+# An example mounts over /srv, which may contain the checkout, so the examples reach that by another path.
+mkdir "$TMPDIR/checkout" && mount --rbind "$CHECKOUT" "$TMPDIR/checkout" || return
+PROGRAMS=${PROGRAMS/#"$CHECKOUT/"/$TMPDIR/checkout/} PATH=${PATH//"$CHECKOUT/"/$TMPDIR/checkout/} CHECKOUT=$TMPDIR/checkout
+
 export HOME=$TMPDIR/home PATH=$PROGRAMS:$PATH
 mkdir "$HOME" && cd "$HOME" && ln -s "$PROGRAMS" bin && ip link set lo up || return
 
