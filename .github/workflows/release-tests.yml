@@ -81,10 +81,11 @@ jobs:
           path: node_modules/.cache/release/results
           include-hidden-files: true
           overwrite: true
+      # A repeated job must keep the logs of its failed attempt.
       - if: failure()
         uses: actions/upload-artifact@v7
         with:
-          name: logs-${{ matrix.part }}
+          name: logs-${{ matrix.part }}-${{ github.run_attempt }}
           path: |
             node_modules/.cache/release/logs
             test/etcd/bin/*.log

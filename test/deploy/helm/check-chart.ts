@@ -21,7 +21,7 @@ export interface Scenario {
 export async function chartSkipReason(): Promise<string | undefined> {
   const reason = await containerSkipReason();
   if (reason !== undefined) return reason;
-  if ((await installHelm()) === undefined) return "needs helm or micromamba";
+  if ((await installHelm()) === undefined) return "needs Helm 4 or micromamba";
   if ((await findKubeApiserver()) === undefined) return "needs KUBE_APISERVER or micromamba";
   if ((await findKubectl()) === undefined) return "needs KUBECTL or micromamba";
   return (await findS3Program("rclone")).skip || undefined;

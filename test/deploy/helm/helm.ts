@@ -8,21 +8,29 @@ import { deployDir } from "../dockerfile.ts";
 export const chartDir = join(deployDir, "helm/kvorum");
 const prefix = join(deployDir, "../node_modules/.cache/helm");
 
-/** Looks on PATH, and for the copy that `installHelm` left. */
+/** Looks for the copy that `installHelm` left, and then on PATH. */
 export function findHelm(): string | undefined {
-  const directories = [...(process.env["PATH"] ?? "").split(delimiter), join(prefix, "bin")];
+  const directories = [join(prefix, "bin"), ...(process.env["PATH"] ?? "").split(delimiter)];
   return directories.map((directory) => join(directory, "helm")).find(existsSync);
 }
 
-/** Installs conda-forge's build unless Helm is there. Undefined if micromamba cannot install it. */
+async function hasHelm4(): Promise<boolean> {
+  if (findHelm() === undefined) return false;
+  return (await runHelm(["version", "--short"])).stdout.startsWith("v4.");
+}
+
+/**
+ * Installs conda-forge's build unless Helm 4 is there: the scenarios use its server-side apply, and GitHub's runners have
+ * Helm 3. Undefined if micromamba cannot install it.
+ */
 export async function installHelm(): Promise<string | undefined> {
-  if (findHelm() === undefined) {
-    const args = ["create", "-y", "-p", prefix, "-c", "conda-forge", "kubernetes-helm"];
+  if (!(await hasHelm4())) {
+    const args = ["create", "-y", "-p", prefix, "-c", "conda-forge", "kubernetes-helm=4"];
     await runCommand("micromamba", args, { env: process.env, timeoutMs: 600_000 }).catch(
       () => undefined,
     );
   }
-  return findHelm();
+  return (await hasHelm4()) ? findHelm() : undefined;
 }
 
 let home: string | undefined;
