@@ -11,6 +11,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { configureGlobal } from "fast-check";
 import { limitEachTest, runTestFiles, testThatAllIsClosed } from "./harness/run-test-files.ts";
+import { useDefaultTestVectors } from "./harness/test-vectors.ts";
 
 const root = join(import.meta.dirname, "..");
 const args = process.argv.slice(2);
@@ -44,6 +45,7 @@ if (files.length === 0) {
   console.error(`no unit test matches "${filters.join(" ")}"; "pnpm test PATH" runs other suites`);
   process.exit(2);
 }
+useDefaultTestVectors();
 limitEachTest(TEST_TIMEOUT_MS);
 // Shrinking a counterexample can take minutes. Limit the time, and report the smallest one found so far.
 configureGlobal({

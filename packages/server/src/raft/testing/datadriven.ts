@@ -44,7 +44,7 @@ export function testScripts(
 ): void {
   if (!VECTORS) {
     test(title, (t: TestContext) => {
-      t.skip("KVORUM_RAFT_VECTORS is not set; see CONTRIBUTING.md");
+      t.skip("KVORUM_RAFT_VECTORS is not set; see test/README.md");
     });
     return;
   }

@@ -202,7 +202,7 @@ interface Story {
 }
 
 const corpus = process.env["KVORUM_HPACK_VECTORS"] ?? "";
-const skip = corpus === "" && "KVORUM_HPACK_VECTORS is not set; see CONTRIBUTING.md";
+const skip = corpus === "" && "KVORUM_HPACK_VECTORS is not set; see test/README.md";
 
 test("decodes every story in the hpack-test-case corpus", { skip }, () => {
   let cases = 0;
