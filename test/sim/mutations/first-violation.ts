@@ -4,7 +4,7 @@ import { runSeed } from "../../../packages/server/src/testing/sim/run-seed.ts";
 import { runWriteIdSeed } from "../../../packages/server/src/testing/sim/write-ids/run-write-id-seed.ts";
 import type { Mutation } from "./mutations.ts";
 
-const SEEDS_MAX = { raft: 5_000, links: 60, old: 30, "write-ids": 150 };
+const SEEDS_MAX = { raft: 5_000, links: 60, old: 100, "write-ids": 150 };
 type Simulation = keyof typeof SEEDS_MAX;
 const RAFT_STEPS = 2_500;
 

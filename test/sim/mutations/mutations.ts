@@ -156,6 +156,7 @@ export const MUTATIONS: readonly Mutation[] = [
       { file: RECORD_PAGE, find: "isMatch && !this.#isObsolete(start)", replace: "isMatch" },
     ],
     symptom: /has prev_kv .*, expected none/,
+    firstSeed: 19,
   },
   ...WRITE_ID_MUTATIONS,
 ];
