@@ -13,6 +13,8 @@ export interface JwtSettings {
   readonly publicKeyFile: string;
   readonly privateKeyFile: string;
   readonly ttlMs: number;
+  /** As in etcd, these cause only a warning. */
+  readonly unknownOptions?: readonly string[];
 }
 
 export type AuthTokenSettings = { readonly kind: "simple"; readonly ttlMs: number } | JwtSettings;
@@ -32,7 +34,6 @@ export function authTokenSettings(flags: FlagValues): AuthTokenSettings {
   const options = new Map<string, string>();
   for (const part of parts) {
     const [name = "", ...value] = part.split("=");
-    if (!OPTIONS.has(name)) throw invalidAuthToken(text, `unknown option ${quote(name)}`);
     if (options.has(name)) throw invalidAuthToken(text, `${name} is specified twice`);
     options.set(name, value.join("="));
   }
@@ -50,12 +51,14 @@ function jwtSettings(text: string, options: ReadonlyMap<string, string>): JwtSet
   if (publicKeyFile + privateKeyFile === "") {
     throw invalidAuthToken(text, "pub-key or priv-key is required");
   }
-  const ttl = options.get("ttl");
-  const ttlMs = ttl === undefined ? JWT_TTL_MS : parseDurationMs(ttl);
+  const ttl = options.get("ttl") ?? "";
+  const ttlMs = ttl === "" ? JWT_TTL_MS : parseDurationMs(ttl);
   if (ttlMs === undefined || ttlMs <= 0) {
-    throw invalidAuthToken(text, `ttl ${quote(ttl ?? "")} is not a positive duration`);
+    throw invalidAuthToken(text, `ttl ${quote(ttl)} is not a positive duration`);
   }
-  return { kind: "jwt", signMethod, publicKeyFile, privateKeyFile, ttlMs };
+  const settings = { kind: "jwt", signMethod, publicKeyFile, privateKeyFile, ttlMs } as const;
+  const unknownOptions = [...options.keys()].filter((name) => !OPTIONS.has(name));
+  return unknownOptions.length > 0 ? { ...settings, unknownOptions } : settings;
 }
 
 function invalidAuthToken(text: string, reason: string): ValueError {

@@ -476,11 +476,18 @@ validationErrors.push(
   jwt(",sign-method=none,priv-key=a", 'unknown sign-method "none"'),
   jwt(",sign-method=RS256,priv-key=a,ttl=0s", 'ttl "0s" is not a positive duration'),
   jwt(",sign-method=RS256,sign-method=RS256", "sign-method is specified twice"),
-  jwt(",color=red", 'unknown option "color"'),
 );
 for (const [argv, text] of validationErrors) {
   test(`validation: rejects ${argv.join(" ")}`, () => assert.equal(getRejection(argv), text));
 }
+
+test("as in etcd, an unknown JWT option causes a warning, and an empty ttl is the default", () => {
+  const result = parse(["--auth-token=jwt,sign-method=RS256,priv-key=a,ttl=,color=red"]);
+  assert.equal(result.kind, "run");
+  assert.equal(result.config.authToken.ttlMs, 300_000);
+  const notice = result.notices.find(({ msg }) => msg === "unknown JWT options");
+  assert.deepEqual(notice?.fields, { keys: ["color"] });
+});
 
 test("logging: rotation applies only when enabled, with lumberjack's defaults", () => {
   assert.equal(run(["--log-rotation-config-json=x"]).logRotation, undefined);

@@ -302,6 +302,9 @@ function configWarnings(config: Config, flags: FlagSet): ConfigNotice[] {
     ...raisedTimeoutNotices(config, flags),
     ...tlsWarnings(config),
   ];
+  if (config.authToken.kind === "jwt" && config.authToken.unknownOptions !== undefined) {
+    notices.push(warn("unknown JWT options", { keys: config.authToken.unknownOptions }));
+  }
   if (config.flags["discovery-fallback"] === "proxy") {
     notices.push(warn("flag has no effect", { "flag-name": "discovery-fallback" }));
   }

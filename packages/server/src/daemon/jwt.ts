@@ -124,10 +124,18 @@ class JwtSigner implements TokenSigner {
   }
 }
 
-/** Validates every claim, because a valid signature does not guarantee that they are present. */
-function readClaims({ username, revision, exp }: Jose.JWTPayload): VerifiedToken | undefined {
+/**
+ * Validates every claim, because a valid signature does not guarantee that they are present. As in etcd, an external
+ * signer may omit the expiry, and may choose a huge revision so that its token survives changes of users.
+ */
+function readClaims({
+  username,
+  revision,
+  exp = Infinity,
+}: Jose.JWTPayload): VerifiedToken | undefined {
   const isUser = typeof username === "string" && username !== "";
-  const isRevision = Number.isSafeInteger(revision) && (revision as number) > 0;
-  if (!isUser || !isRevision || exp === undefined) return undefined;
-  return { caller: { user: username, authRevision: revision as number }, expiryMs: exp * 1000 };
+  const isRevision = Number.isInteger(revision) && (revision as number) > 0;
+  if (!isUser || !isRevision) return undefined;
+  const authRevision = Math.min(revision as number, Number.MAX_SAFE_INTEGER);
+  return { caller: { user: username, authRevision }, expiryMs: exp * 1000 };
 }
