@@ -118,16 +118,8 @@ async function compareMember(
 
 /** Returns what the member itself knows to be missing from its data. */
 export function findLostRecords({ name: where, about }: MemberState): Finding[] {
-  const { emptyPasswords, hasV2Keys } = about?.migration ?? {};
+  const { hasV2Keys } = about?.migration ?? {};
   const findings: Finding[] = [];
-  if (emptyPasswords !== undefined) {
-    const problem = `has no password for ${emptyPasswords} of its users, and rejects their logins`;
-    const next = [
-      step`its log names them when it starts; for each: ${kvorumctl("user passwd", ["NAME"])}`,
-      "if a user should have none, delete it, and add it again with --no-password",
-    ];
-    findings.push({ where, severity: "critical", problem, next });
-  }
   if (hasV2Keys === true) {
     const next = [
       "its log names them: copy them to the v3 API, and delete them through an etcd member",

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import type { MigrationDetails } from "@kvorum/proto";
 import { membersDown } from "./checks/membership.ts";
 import { migration, withoutIgnoredPeerSymptoms } from "./checks/migration.ts";
+import { isUnsafe } from "./diagnose.ts";
 import type { ClusterState, MemberState } from "./observations.ts";
 import { cluster, down, member, memberStatus } from "./testing/observations.ts";
 
@@ -38,6 +39,13 @@ test("an ignored member is reported even if it serves no clients, and the networ
     const findings = ["links", "alarms"].map((check) => ({ ...finding, check }));
     assert.deepEqual(withoutIgnoredPeerSymptoms(findings, state), findings.slice(1));
   }
+});
+
+test("a password that was removed through etcd does not stop the migration", () => {
+  const state = mixed({ usage: { ...usage, hasAuth: false }, emptyPasswords: 1 }, etcd);
+  const [finding, ...others] = migration.examine(state);
+  assert.ok(finding !== undefined && "problem" in finding, "it is still reported");
+  assert.deepEqual([isUnsafe({ ...finding, check: "migration" }), others], [false, []]);
 });
 
 test("no upgrade is advised while the cluster version is 3.4", () => {

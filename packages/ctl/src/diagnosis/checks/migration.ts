@@ -187,7 +187,7 @@ export function withoutIgnoredPeerSymptoms<F extends Finding & { readonly check:
 
 function examineMember(member: MemberState, state: ClusterState): Finding[] {
   const { name: where, about } = member;
-  const { mismatchRevision, withheld } = about?.migration ?? {};
+  const { mismatchRevision, withheld, emptyPasswords } = about?.migration ?? {};
   const findings: Finding[] = [];
   if (mismatchRevision !== undefined) {
     const problem = `its data differs from etcd's at revision ${mismatchRevision}`;
@@ -207,6 +207,15 @@ function examineMember(member: MemberState, state: ClusterState): Finding[] {
       problem: `withholds its log from an etcd member: ${withheld}`,
       next,
     });
+  }
+  // A password that was removed through etcd looks like one that 0.4.0 lost, so this must not stop the migration.
+  if (emptyPasswords !== undefined) {
+    const problem = `has no password for ${emptyPasswords} of its users, and rejects their logins`;
+    const next = [
+      "do nothing if their passwords were removed on purpose",
+      step`otherwise, for each user that its log names when it starts: ${kvorumctl("user passwd", ["NAME"])}`,
+    ];
+    findings.push({ where, severity: "warning", isAdvisory: true, problem, next });
   }
   return findings;
 }

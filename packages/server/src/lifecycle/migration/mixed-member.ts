@@ -141,9 +141,9 @@ export class MixedMember implements MixedRole {
       isReady = true;
       const users = this.#findEmptyPasswords();
       if (users.length === 0) return;
-      this.#options.env.log.warn("users have lost their passwords", {
+      this.#options.env.log.warn("users have no password", {
         users,
-        remedy: 'run "kvorumctl user passwd NAME" for each',
+        remedy: 'run "kvorumctl user passwd NAME" for each, unless it was removed on purpose',
       });
     });
     return {
@@ -230,7 +230,7 @@ export class MixedMember implements MixedRole {
     };
   }
 
-  /** Kvorum 0.4.0 stored no hash for a password that etcd 3.4 had logged. */
+  /** Kvorum 0.4.0 stored no hash for a password that etcd 3.4 had logged. A removal through etcd has the same result. */
   #findEmptyPasswords(): string[] {
     const { auth } = this.#opened.state;
     return auth.userNames.filter(
