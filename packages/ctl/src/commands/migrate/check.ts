@@ -38,6 +38,7 @@ import type { Style } from "../../io/style.ts";
 import { resultReport } from "../shared/result.ts";
 import { chooseRoute, routeSteps } from "./route.ts";
 import { isAuthEnabled, observeCluster, type ObservedCluster } from "./observe.ts";
+import { findStricterSettings } from "./stricter-settings.ts";
 
 const versionOf = ({ status }: MemberState): string => valueOf(status)?.version ?? "";
 
@@ -140,6 +141,17 @@ function describeFlags(etcd: readonly MemberState[]): { flags: string[]; notes: 
         : "etcd does not show its ETCD_* variables: give a shadow member the same compaction, limit and token settings",
     ],
   };
+}
+
+/** Names the members in front of each warning. */
+function describeStricterSettings(etcd: readonly MemberState[]): string[] {
+  const members = new Map<string, string[]>();
+  for (const { name, deep } of etcd) {
+    for (const warning of findStricterSettings(valueOf(deep.settings) ?? new Map())) {
+      members.set(warning, [...(members.get(warning) ?? []), name]);
+    }
+  }
+  return [...members].map(([warning, names]) => sanitize(`${names.join(", ")}: ${warning}`));
 }
 
 /** A shadow member serves etcd's data, so it must not admit more than etcd does. */
@@ -245,6 +257,7 @@ export const migrateCheck: Command = async (context) => {
     ...describeMembership(state, canShadow),
     ...diagnosis.findings.filter((finding) => !isUnsafe(finding)).map(formatFinding),
   ];
+  const warnings = describeStricterSettings(etcd);
   const isReady = problems.length + unsafe.length === 0;
   const trial = canShadow ? trialSteps(state, hasAuth === true, flags) : [];
   const next = isReady ? [...routeSteps(route), ...trial] : [];
@@ -261,6 +274,7 @@ export const migrateCheck: Command = async (context) => {
       ),
     ),
     ...problems.map((problem) => `Problem: ${problem}`),
+    ...warnings.map((warning) => `Warning: ${warning}`),
     ...gapLines(diagnosis, style),
     ...(isReady
       ? [...notes.map((note) => `Note: ${note}`), "", ...verdictLines(etcd), ...next]
@@ -274,7 +288,7 @@ export const migrateCheck: Command = async (context) => {
     auth: hasAuth === true,
     flags,
     problems: [...unsafe.map(formatFinding), ...problems],
-    notes,
+    notes: [...warnings, ...notes],
     next,
   };
   await context.print({
