@@ -16,6 +16,8 @@ import { runCommand } from "../harness/run-command.ts";
 import { launcher, type ServerKind, serverKind } from "../harness/server-kind.ts";
 
 const FAST_BCRYPT = { "bcrypt-cost": "4" };
+/** The hash of "rotated", in the variant that htpasswd and PHP write. */
+const HTPASSWD_HASH = "$2y$04$9rjx95hgkPlRO4Al4xTBmu4AWGLKHoa/RUi/TikzpAuHLDx5XYbJO";
 const TOKEN_ROUNDS = 30;
 const etcdctlSkip = (await openCtl("etcdctl", "")).skip;
 const dir = makeTempDir("auth");
@@ -146,6 +148,9 @@ test("a snapshot carries users between Kvorum and etcd", {
     after(() => source.dispose());
     const command = await requireCtl("kvorumctl", source);
     await addUsers({ out: (...args) => command.out(...args) });
+    const client = clientOf(source.member(0));
+    const root = clientOf(source.member(0), await authenticate(client, "root", "r"));
+    await root.call(Auth.userChangePassword, { name: "ann", hashedPassword: btoa(HTPASSWD_HASH) });
     const file = join(dir, `${from.kind}.db`);
     await command.out("--user=root:r", "snapshot", "save", file);
 
@@ -164,8 +169,8 @@ test("a snapshot carries users between Kvorum and etcd", {
     assert.equal(restored.code, 0, restored.stderr);
     await target.startAll();
     const targetCtl = await requireCtl("kvorumctl", target);
-    assert.equal(await targetCtl.out("--user=ann:a", "put", "a", "1"), "OK\n");
-    const denied = await targetCtl.run(["--user=ann:a", "put", "b", "1"]);
+    assert.equal(await targetCtl.out("--user=ann:rotated", "put", "a", "1"), "OK\n");
+    const denied = await targetCtl.run(["--user=ann:rotated", "put", "b", "1"]);
     assert.match(denied.stderr, /permission denied/);
   }
 });
@@ -242,6 +247,10 @@ test("with client certificate auth, the common name identifies the user", async 
     /permission denied/,
   );
   assert.match((await command.run([...certFlags("bob"), "get", "a"])).stderr, /permission denied/);
+  for (const words of ["endpoint health", "endpoint status", "member list", "alarm list"]) {
+    await command.out(...certFlags("bob"), ...words.split(" "));
+  }
+  assert.match((await command.run([...certFlags("bob"), "config", "list"])).stderr, /denied/);
   assert.match(await command.out(...root, "user", "list"), /ann\nroot/);
   const ann = testCa.issueFiles(dir, "ann", { commonName: "ann" });
   const curlTlsArgs = ["--cacert", ca, "--cert", ann.certFile, "--key", ann.keyFile];
@@ -255,4 +264,8 @@ test("with client certificate auth, the common name identifies the user", async 
     const authResponse = await post("auth/authenticate", { name: "ann", password: "a" });
     assert.match(authResponse, /"token":"/, version);
   }
+  const bob = testCa.issueFiles(dir, "bob", { commonName: "bob" });
+  const asBob = ["-sS", "--cacert", ca, "--cert", bob.certFile, "--key", bob.keyFile];
+  const diagnosis = await runCommand("curl", [...asBob, `${endpoints}/diagnosis`]);
+  assert.match(diagnosis.stdout, /permission denied/);
 });

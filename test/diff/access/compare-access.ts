@@ -35,6 +35,9 @@ const ANONYMOUS: Identity = { label: "no credentials" };
 const CERTIFICATES = USERS.map(
   (name): Identity => ({ label: `certificate of ${name}`, certificate: name }),
 );
+const NON_USERS = ["probe", ""].map(
+  (name): Identity => ({ label: `certificate of no user "${name}"`, certificate: name }),
+);
 const NOT_SENT: Result = { code: "not sent", text: "", messages: [] };
 const ATTEMPTS_PER_CHANGE = 12;
 const REVOCATION = /Revoke|Delete/;
@@ -72,7 +75,6 @@ class Run {
   readonly #logins: Identity[] = [];
   /** The number of logins that precede the last change. */
   #outdatedCount = 0;
-  readonly #users = new Set<unknown>(["admin", ...USERS]);
   /** True if only one server may have changed keys or leases. */
   #hasDiverged = false;
   readonly #passwords = new Map<string, string>();
@@ -119,6 +121,7 @@ class Run {
       [6, this.#logins.slice(-USERS.length)],
       [2, this.#logins],
       [2, CERTIFICATES],
+      [2, NON_USERS],
       [0.5, [ANONYMOUS]],
     ]);
     return this.#random.pick(pool);
@@ -154,8 +157,6 @@ class Run {
     if (kvorum.code !== 0) return;
     this.script.push(format(identity, request));
     if (name === "RoleGrantPermission") await this.#removeDuplicateGrant(fields);
-    if (name === "UserAdd") this.#users.add(fields["name"]);
-    if (name === "UserDelete") this.#users.delete(fields["name"]);
     this.#outdatedCount = this.#logins.length;
     await this.#logInAll(request);
     const before = this.#granted;
@@ -292,7 +293,7 @@ class Run {
   #classify(identity: Identity): Attempt["client"] {
     const login = this.#logins.indexOf(identity);
     if (login >= 0) return login < this.#outdatedCount ? "outdated" : "current";
-    return this.#users.has(identity.certificate) ? "current" : "unknown";
+    return identity.certificate === undefined ? "anonymous" : "current";
   }
 
   #count(name: string): void {

@@ -6,8 +6,8 @@ import type { Result } from "./server.ts";
 
 export interface Attempt {
   readonly request: Request;
-  /** An outdated client's JWT precedes the last change. An unknown one has no credentials, or those of no user. */
-  readonly client: "current" | "outdated" | "unknown";
+  /** An outdated client's JWT precedes the last change. An anonymous one has no credentials. */
+  readonly client: "current" | "outdated" | "anonymous";
   readonly etcd: Result;
   readonly kvorum: Result;
 }
@@ -30,8 +30,8 @@ export const KNOWN_DIFFERENCES: Readonly<Record<string, (attempt: Attempt) => bo
     etcd.code !== 0 && isDenied(kvorum),
   "Kvorum serves no request with an outdated JWT": ({ client, kvorum }) =>
     client === "outdated" && isOutdated(kvorum),
-  "Kvorum serves no request of an unknown user": ({ client, kvorum }) =>
-    client === "unknown" && isDenied(kvorum),
+  "a transaction without keys needs credentials": ({ client, request, kvorum }) =>
+    client === "anonymous" && request.name === "Txn" && isDenied(kvorum),
   // The next two allow more than etcd does, but reveal nothing.
   "AuthStatus, which needs no token, ignores an invalid one": ({ request, etcd }) =>
     request.name === "AuthStatus" && etcd.text === invalidAuthToken.message,

@@ -21,6 +21,8 @@ export interface Identity {
   readonly label: string;
   /** The common name of its certificate. Without one, it connects without TLS. */
   readonly certificate?: string;
+  /** The certificate's subject in DER, in place of that name. */
+  readonly subject?: Uint8Array;
 }
 
 export interface Result extends CallStatus {
@@ -149,13 +151,13 @@ export class Server {
     return this.#getChannel(identity).open(methodPath(name), metadata, onMessage);
   }
 
-  #getChannel({ certificate: commonName }: Identity): RawChannel {
+  #getChannel({ certificate: commonName, subject }: Identity): RawChannel {
     let channel = this.#channels.get(commonName);
     if (channel !== undefined) return channel;
     if (commonName === undefined) {
       channel = new RawChannel(this.#cluster.member(0).endpoint);
     } else {
-      const { cert, key } = this.#ca.issue({ commonName });
+      const { cert, key } = this.#ca.issue({ commonName, subject });
       channel = new RawChannel(`localhost:${this.#tlsPort}`, { cert, key, ca: this.#ca.cert });
     }
     this.#channels.set(commonName, channel);

@@ -1,5 +1,6 @@
 /** Describes the client certificate that kvorumctl presents. */
 import { X509Certificate } from "node:crypto";
+import { getCommonName } from "@kvorum/proto/go";
 
 export interface CallerCertificate {
   readonly x509: X509Certificate;
@@ -24,11 +25,9 @@ export function parseCallerCertificate(
   } catch {
     return undefined;
   }
-  // Unlike `subject`, the legacy object does not escape special characters. A repeated attribute is an array.
-  const names = [x509.toLegacyObject().subject?.CN ?? []].flat();
   return {
     x509,
-    user: names.at(-1) ?? "",
+    user: getCommonName(x509),
     notBeforeMs: Date.parse(x509.validFrom),
     notAfterMs: Date.parse(x509.validTo),
     isClusterIssued: CLIENT_PURPOSE.test(x509.subjectAltName ?? ""),

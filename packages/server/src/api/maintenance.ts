@@ -47,7 +47,8 @@ export function maintenanceMethods(
       }
       if (call.get(DETAILS_REQUEST) !== "true") return status;
       return scoped.checkHealth().then(() => {
-        call.setHeader(DETAILS_RESPONSE, Buffer.from(JSON.stringify(getDetails())));
+        const details = selectDetails(scoped, getDetails());
+        call.setHeader(DETAILS_RESPONSE, Buffer.from(JSON.stringify(details)));
         return scoped.status();
       });
     }),
@@ -66,6 +67,12 @@ export function maintenanceMethods(
     }),
     handle(Maintenance.downgrade, downgrade),
   ];
+}
+
+/** A certificate that names no user gets only what `/version` shows to everyone. */
+function selectDetails(scoped: MemberInterface, details: MemberDetails): MemberDetails {
+  if (!scoped.isAuthEnabled || scoped.getCaller().user !== "") return details;
+  return { version: details.version, clusterVersion: details.clusterVersion, certificates: [] };
 }
 
 /**

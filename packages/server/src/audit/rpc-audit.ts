@@ -134,7 +134,7 @@ function getOrigin(call: Call): Origin {
   return {
     protocol: isJson ? "json" : "grpc",
     address: call.peer,
-    certificateName: isJson ? call.connection.certificateName : call.certificateName,
+    certificateName: (isJson ? call.connection : call).certificateName || undefined,
     credentials: getCredentials(call),
   };
 }

@@ -18,7 +18,7 @@ import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { entryBatches } from "../storage/entry-batches.ts";
 import { type AuthState, decodeAuth, encodeAuth } from "./auth-records.ts";
-import { type Caller, isMember } from "./caller.ts";
+import { type Caller, isMember, isNonUser } from "./caller.ts";
 import { GrantedKeys, type KeySet } from "./granted-keys.ts";
 
 /** The name of the root user and the root role, which have all permissions. */
@@ -114,6 +114,11 @@ export class AuthStore {
     this.isRoot(caller);
   }
 
+  /** Like `checkUser`, but also accepts a certificate that names no user. */
+  checkAuthenticated(caller: Caller): void {
+    if (!isNonUser(caller)) this.checkUser(caller);
+  }
+
   checkRoot(caller: Caller): void {
     if (!this.isRoot(caller)) throw EtcdError.from(EtcdErrors.permissionDenied);
   }
@@ -126,6 +131,7 @@ export class AuthStore {
 
   /** Like `checkKeys`, for individual keys, which are latin1 strings. */
   checkEachKey(caller: Caller, access: KeyAccess, keys: KeySet): void {
+    if (isNonUser(caller) && keys[Symbol.iterator]().next().done === true) return;
     if (this.#findRestriction(caller, access)?.hasAll(keys) !== false) return;
     throw EtcdError.from(EtcdErrors.permissionDenied);
   }

@@ -3,7 +3,7 @@ import type { ClientIdentity } from "../lib/client-share.ts";
 
 /** The identity behind a request, as known to the member that received it. */
 export interface Caller {
-  /** Empty for a client that has not authenticated. */
+  /** Empty for a client that has not authenticated, or whose certificate names no user. */
   readonly user: string;
   /** The auth revision at which the user was authenticated, or 0 for an unauthenticated client. */
   readonly authRevision: number;
@@ -23,6 +23,11 @@ export const MEMBER: Caller = { user: "root", authRevision: 0 };
  * Throws an `EtcdError` if the client's credentials have become invalid.
  */
 export type GetCaller = () => Caller;
+
+/** True for a trusted certificate that names no user. As in etcd, it may make the requests that need no permission. */
+export function isNonUser({ user, authRevision }: Caller): boolean {
+  return user === "" && authRevision > 0;
+}
 
 export function isMember({ user, authRevision }: Caller): boolean {
   return authRevision === 0 && user === MEMBER.user;

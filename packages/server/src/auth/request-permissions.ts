@@ -78,7 +78,7 @@ export class RequestPermissions {
 
   /** Checks everything except the leases of puts, which it collects in `leases`. */
   #checkTxn(caller: Caller, { compare, success, failure }: TxnRequest, leases: Set<bigint>): void {
-    this.#auth.checkUser(caller);
+    this.#auth.checkAuthenticated(caller);
     for (const compared of compare) this.range(caller, compared);
     for (const operation of success) this.#checkOp(caller, operation, leases);
     for (const operation of failure) this.#checkOp(caller, operation, leases);

@@ -130,8 +130,7 @@ export class DiagnosisHandler implements PathHandler {
         : { token: value, certificateName: undefined };
     const scoped = member.withCredentials(credentials);
     if (credentials.token !== undefined) await scoped.verifyCredentials();
-    // Status throws unless the caller is a user.
-    scoped.status();
+    scoped.checkUser();
   }
 
   /** With `member`, relays that member's report to a client that cannot reach it. */

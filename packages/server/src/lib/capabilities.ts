@@ -23,6 +23,7 @@ export const CAPABILITY_SINCE = {
   "revision-bump": "0.7.0",
   "ssh-recipients": "0.7.0",
   "write-ids": "0.7.0",
+  "non-user-requests": "0.8.0",
 } as const;
 
 export type Capability = keyof typeof CAPABILITY_SINCE;

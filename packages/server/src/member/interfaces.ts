@@ -260,7 +260,7 @@ export interface MemberInterface
   readonly getCaller: GetCaller;
   /** Throws unless the client has the root role. For operations that are handled outside the member. */
   checkRoot(): void;
-  /** Throws unless the client is authenticated. */
+  /** Throws unless the client is a user. */
   checkUser(): void;
   /**
    * Must be awaited before each client request, because the client may have just authenticated with another

@@ -101,7 +101,7 @@ export class MemberApi implements MemberInterface {
     const getCaller = (): Caller => {
       // A token can expire at any time, whereas a certificate's caller changes only with the auth revision.
       if (credentials.token === undefined && caller?.authRevision === auth.revision) return caller;
-      const { user, authRevision } = auth.resolveCaller(credentials);
+      const { user, authRevision } = auth.resolveForAuthorization(credentials);
       return (caller = { user, authRevision, client });
     };
     return new MemberApi(this.#member, credentials, getCaller);
@@ -370,17 +370,17 @@ export class MemberApi implements MemberInterface {
   }
 
   async memberList(linearizable: boolean): Promise<MemberMessage[]> {
-    this.checkUser();
+    this.#member.auth.checkAuthenticated(this.getCaller);
     return this.#member.membership.memberList(linearizable);
   }
 
   status(): StatusResponse {
-    this.checkUser();
+    this.#member.auth.checkAuthenticated(this.getCaller);
     return this.#member.maintenance.status();
   }
 
   async alarm(request: AlarmRequest): Promise<AlarmResponse> {
-    this.checkUser();
+    this.#member.auth.checkAuthenticated(this.getCaller);
     return this.#member.maintenance.alarm(request, this.getCaller);
   }
 

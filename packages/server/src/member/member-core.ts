@@ -4,6 +4,7 @@
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { formatDurationMs } from "@kvorum/proto/go";
+import { isNonUser } from "../auth/caller.ts";
 import type { Timer } from "../env/env.ts";
 import { toError } from "../lib/error-code.ts";
 import type { Member as ClusterMember } from "../membership/member.ts";
@@ -182,6 +183,11 @@ export class MemberCore {
   #authorize(request: RaftRequest): number {
     const { state } = this;
     if (state.auth.isEnabled) authorize(state, request);
+    const needsSupport = isNonUser(request.caller) && request.etcdMinor === undefined;
+    if (needsSupport && !state.cluster.allSupport("non-user-requests")) {
+      // A member of an earlier release would deny the entry that the others apply.
+      throw EtcdError.from(EtcdErrors.permissionDenied);
+    }
     return request.kind === "leaseRevoke" ? state.lessor.keysOf(request.message.ID).size : 0;
   }
 

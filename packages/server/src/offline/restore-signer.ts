@@ -1,6 +1,7 @@
 /** Makes a member a signer with a saved CA key. The member then renews every certificate, as any signer does. */
 import type { KeyObject } from "node:crypto";
 import { join } from "node:path";
+import { getCommonName } from "@kvorum/proto/go";
 import { JOINED_DIR, JOINED_FILE, readJoined } from "../config/joined-settings.ts";
 import type { Env } from "../env/env.ts";
 import { replaceFile } from "../env/file-io.ts";
@@ -11,7 +12,6 @@ import { parseCaKeyFile } from "../pki/ca-key-file.ts";
 import { formatKeys, notAfterMs, parseCertificates, parseKeys } from "../pki/certificates.ts";
 import { type Keystore, readManagedKeystore } from "../pki/keystore.ts";
 import { CA_KEY_FILE, ManagedFiles } from "../pki/managed-files.ts";
-import { getCommonName } from "../tls/certificate-names.ts";
 import { getFingerprint } from "../tls/fingerprint.ts";
 
 export interface RestoreSignerOptions {

@@ -5,9 +5,9 @@
 import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { StaleClient } from "@kvorum/proto";
+import { getCommonName } from "@kvorum/proto/go";
 import type { Clock } from "../env/env.ts";
 import { getPurpose } from "../lib/certificate-purpose.ts";
-import { getCommonName } from "../tls/certificate-names.ts";
 import { getChain } from "../tls/revocation.ts";
 
 /** Bounds the memory for clients that are no longer connected. */

@@ -1,7 +1,7 @@
 /** Describes a member's certificates for `Status` and for the metrics. */
 import type { PkiDetails, ServedCertificate } from "@kvorum/proto";
+import { getCommonName } from "@kvorum/proto/go";
 import { gauge, labels, type MetricFamily } from "../metrics/metric-family.ts";
-import { getCommonName } from "../tls/certificate-names.ts";
 import { getFingerprint } from "../tls/fingerprint.ts";
 import { getSchedule, includesCertificate, notAfterMs } from "./certificates.ts";
 import type { Keystore } from "./keystore.ts";

@@ -3,6 +3,7 @@
  * because a member whose certificate has expired can still be reached, but can no longer authenticate as a client.
  */
 import type { X509Certificate } from "node:crypto";
+import { getCommonName } from "@kvorum/proto/go";
 import type { Env } from "../env/env.ts";
 import {
   getPurpose,
@@ -12,7 +13,6 @@ import {
   type PurposeForm,
 } from "../lib/certificate-purpose.ts";
 import { toError } from "../lib/error-code.ts";
-import { getCommonName } from "../tls/certificate-names.ts";
 import { getFingerprint } from "../tls/fingerprint.ts";
 import { isIssuedBy } from "../tls/revocation.ts";
 import { findIssuer, getSchedule, notBeforeMs, parseCertificates } from "./certificates.ts";

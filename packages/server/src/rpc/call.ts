@@ -77,7 +77,7 @@ export abstract class ServerCall extends BaseCall implements Expiring {
   }
 
   get certificateName(): string | undefined {
-    return this.connection.client.certificateName;
+    return this.connection.client.certificateCredential;
   }
 
   get client(): CallClient {

@@ -4,7 +4,8 @@
  */
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { type PeerCertificate, TLSSocket } from "node:tls";
+import { TLSSocket } from "node:tls";
+import { getCommonName } from "@kvorum/proto/go";
 import type { ClientAccount } from "./client-account.ts";
 import { clientAddress } from "./client-address.ts";
 import { getConnectionUsage } from "./connection-usage.ts";
@@ -22,11 +23,8 @@ export class Client {
   readonly account: ClientAccount | undefined;
   /** See `CallClient`. */
   streamsAtLimit: number | undefined = undefined;
-  /**
-   * Empty if the client has no verified certificate. Cached, because parsing a certificate costs more than a small
-   * call.
-   */
-  #certificateName: string | undefined = undefined;
+  /** Cached, because parsing a certificate costs more than a small call. */
+  #certificate: { readonly name: string | undefined } | undefined = undefined;
 
   #withoutCertificate: CallClient | undefined = undefined;
 
@@ -41,10 +39,14 @@ export class Client {
     return this.#socket instanceof TLSSocket;
   }
 
-  /** The common name in the client's certificate; undefined without a verified certificate. */
+  /** The common name in the client's verified certificate; undefined if there is no such name. */
   get certificateName(): string | undefined {
-    this.#certificateName ??= getCommonName(this.#socket);
-    return this.#certificateName === "" ? undefined : this.#certificateName;
+    return this.certificateCredential || undefined;
+  }
+
+  /** Like `certificateName`, but empty for a verified certificate without a name, which etcd takes as a credential. */
+  get certificateCredential(): string | undefined {
+    return (this.#certificate ??= { name: getVerifiedName(this.#socket) }).name;
   }
 
   /** The same connection, for a protocol in which the certificate does not identify the user. */
@@ -87,12 +89,11 @@ export function assignClient(client: Client, socket: Duplex): void {
   CLIENTS.set(socket, client);
 }
 
-function getCommonName(socket: Socket): string {
-  if (!(socket instanceof TLSSocket) || !socket.authorized) return "";
+function getVerifiedName(socket: Socket): string | undefined {
+  if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
   // The holder of an invitation chooses its member's name, which must not make it the user of that name.
-  if ((getClientPurpose(socket)?.kind ?? "client") !== "client") return "";
-  // Node returns null for a closed socket, although the declared type excludes it.
-  const certificate = socket.getPeerCertificate() as Partial<PeerCertificate> | null;
-  const name: unknown = certificate?.subject?.CN;
-  return typeof name === "string" ? name : "";
+  if ((getClientPurpose(socket)?.kind ?? "client") !== "client") return undefined;
+  // Node returns null for a closed socket, and an empty object without a certificate. The declared type excludes both.
+  const certificate = socket.getPeerCertificate() as { readonly raw?: Buffer } | null;
+  return certificate?.raw === undefined ? undefined : getCommonName(certificate);
 }

@@ -74,7 +74,7 @@ export interface Call extends ReadMemory {
   readonly isOpenEnded: boolean;
   /** Address of the client, as `host:port`, or `unknown`. */
   readonly peer: string;
-  /** The common name in the client's certificate; undefined without a verified certificate. */
+  /** The common name in the client's certificate, which may be empty; undefined without a verified certificate. */
   readonly certificateName: string | undefined;
   readonly client: CallClient;
   /** Returns the first value of a lowercase metadata key, or undefined if it is absent. */

@@ -39,7 +39,7 @@ import {
   EtcdErrors,
 } from "@kvorum/proto";
 import type { TxnResult } from "../mvcc/txn/apply-txn.ts";
-import type { Caller } from "../auth/caller.ts";
+import { type Caller, isNonUser } from "../auth/caller.ts";
 import type { Capability } from "../lib/capabilities.ts";
 import { isJoining } from "../membership/member.ts";
 import { isTrafficRule } from "./traffic-rules.ts";
@@ -192,7 +192,7 @@ export const ENTRY_KINDS: { readonly [K in RaftRequestKind]: EntryKind<K> } = {
   },
   leaseGrant: {
     capability: undefined,
-    authorize: requireUser,
+    authorize: ({ auth }, caller) => auth.checkAuthenticated(caller),
     isArchived: true,
     apply: (state, { message, caller }) => handleLeaseGrant(state, message, caller),
   },
@@ -395,7 +395,11 @@ export function authorize<K extends RaftRequestKind>(
 export function getRequiredCapability<K extends RaftRequestKind>({
   kind,
   message,
-}: Pick<Request<K>, "kind" | "message">): Capability | undefined {
+  caller,
+  etcdMinor,
+}: Request<K>): Capability | undefined {
+  // Earlier releases deny these requests, unless they apply them by etcd's rules.
+  if (isNonUser(caller) && etcdMinor === undefined) return "non-user-requests";
   const { capability } = ENTRY_KINDS[kind];
   return typeof capability === "function" ? capability(message) : capability;
 }

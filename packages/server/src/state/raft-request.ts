@@ -173,7 +173,7 @@ function toCaller(header: RequestHeader | undefined): Caller {
   if (header === undefined) return ANONYMOUS;
   const { username: user, authRevision, clientAddress: address, clientName: name } = header;
   if (address !== "" || name !== "") return { user, authRevision, client: { address, name } };
-  return user === "" ? ANONYMOUS : { user, authRevision };
+  return user === "" && authRevision === 0 ? ANONYMOUS : { user, authRevision };
 }
 
 function readNested<T>(reader: BinaryReader, type: MessageType<T>): T {

@@ -3,6 +3,7 @@ import type { X509Certificate } from "node:crypto";
 import { lookup, lookupService, Resolver } from "node:dns/promises";
 import { isIP } from "node:net";
 import { canonicalHost } from "@kvorum/proto";
+import { getCommonName } from "@kvorum/proto/go";
 
 export interface CertificateHosts {
   readonly addresses: readonly string[];
@@ -37,11 +38,6 @@ export function isValidFor(certificate: X509Certificate, given: string): boolean
   if (isIP(host) !== 0) return certificate.checkIP(host) !== undefined;
   const options = { subject: "never", partialWildcards: false } as const;
   return certificate.checkHost(host, options) !== undefined;
-}
-
-export function getCommonName(certificate: X509Certificate): string {
-  const { CN } = certificate.toLegacyObject().subject as { CN?: string | string[] };
-  return [CN ?? ""].flat().at(-1) ?? "";
 }
 
 export interface AllowedNames {

@@ -1,4 +1,5 @@
 import type { TLSSocket } from "node:tls";
+import { getCommonName } from "@kvorum/proto/go";
 import type { Env } from "../env/env.ts";
 import { captureCallSite } from "../lib/call-site.ts";
 import { errorCode } from "../lib/error-code.ts";
@@ -31,7 +32,7 @@ export function toCertificateRejection({
     code === "ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE";
   const reason = isAboutCertificate ? failureReason(socket, error) : undefined;
   if (reason === undefined) return undefined;
-  const name = /^CN=(.*)$/m.exec(socket.getPeerX509Certificate()?.subject ?? "")?.[1];
+  const name = getCommonName(socket.getPeerX509Certificate()) || undefined;
   return { address, name, reason };
 }
 

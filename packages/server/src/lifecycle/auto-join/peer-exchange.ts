@@ -2,6 +2,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { TLSSocket } from "node:tls";
 import { EtcdError, GrpcCode } from "@kvorum/proto";
+import { getCommonName } from "@kvorum/proto/go";
 import { ANY_MEMBER_ID, getMemberName, getPurpose } from "../../lib/certificate-purpose.ts";
 import { joinHostPort, parseUrlList } from "../../lib/member-url.ts";
 import { invalidArgument } from "../../lib/status-errors.ts";
@@ -11,7 +12,7 @@ import { bodyOrThrow, encodePeerError } from "../../peer/peer-error.ts";
 import { parsePeerUrls } from "../../peer/peer-headers.ts";
 import { readBody } from "../../peer/server-routes.ts";
 import type { PeerExtension } from "../../peer/server.ts";
-import { getCommonName, isValidFor } from "../../tls/certificate-names.ts";
+import { isValidFor } from "../../tls/certificate-names.ts";
 import type { AutoJoin } from "./auto-join.ts";
 import { NO_AUTO_JOIN } from "./probe-member.ts";
 import type {

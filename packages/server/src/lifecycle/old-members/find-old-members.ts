@@ -1,14 +1,9 @@
 /** Looks for running members at the peer URLs in a backup. */
 import type { OldMember } from "@kvorum/proto";
+import { getCommonName } from "@kvorum/proto/go";
 import { formatId } from "../../membership/member.ts";
 import type { SourceCluster, SourceMember } from "../../state/source-cluster.ts";
-import {
-  getCertifiedId,
-  getCommonName,
-  identifyByList,
-  isFromSourceCa,
-  toOldMember,
-} from "./identify.ts";
+import { getCertifiedId, identifyByList, isFromSourceCa, toOldMember } from "./identify.ts";
 import { type ProbeOptions, probePeer } from "./probe-peer.ts";
 
 export interface OldMemberSearch {

@@ -37,10 +37,6 @@ export function getCertifiedId(certificate: X509Certificate | undefined): bigint
     : undefined;
 }
 
-export function getCommonName(certificate: X509Certificate | undefined): string {
-  return /^CN=(.*)$/m.exec(certificate?.subject ?? "")?.[1] ?? "";
-}
-
 /** A backup has only the fingerprints of its CAs, but a member sends its CA's certificate with its own. */
 export function isFromSourceCa(certificate: X509Certificate, { cas }: SourceCluster): boolean {
   return getChain(certificate).some(

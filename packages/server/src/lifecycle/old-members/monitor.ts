@@ -5,6 +5,7 @@
 import type { X509Certificate } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 import type { OldMember, RestoreDetails } from "@kvorum/proto";
+import { getCommonName } from "@kvorum/proto/go";
 import type { Clock, Log } from "../../env/env.ts";
 import { getRestoreTime } from "../../lib/certificate-purpose.ts";
 import type { PeerHandler } from "../../member/interfaces.ts";
@@ -16,7 +17,6 @@ import type { SourceCluster } from "../../state/source-cluster.ts";
 import { isIssuedBy } from "../../tls/revocation.ts";
 import {
   getCertifiedId,
-  getCommonName,
   hasAddress,
   identifyByList,
   isFromSourceCa,

@@ -17,7 +17,7 @@ const CERTIFICATE_SERVICE = Certificates.trust.path.replace(/\w+$/, "");
 const JOIN_PATHS = [Invitations.create.path, Invitations.preflight.path, Invitations.join.path];
 
 function hasCertificate(call: Call): boolean {
-  return (call instanceof HttpCall ? call.connection : call).certificateName !== undefined;
+  return Boolean((call instanceof HttpCall ? call.connection : call).certificateName);
 }
 
 function checkCall(call: Call): void {

@@ -72,6 +72,13 @@ export class AuthService {
     throw EtcdError.from(hasToken ? EtcdErrors.invalidAuthToken : EtcdErrors.userEmpty);
   }
 
+  /** Like `resolveCaller`, but drops a certificate's name if it is no user. See `isNonUser`. */
+  resolveForAuthorization(credentials: Credentials): Caller {
+    const caller = this.resolveCaller(credentials);
+    const isKept = credentials.token !== undefined || this.#options.state.auth.hasUser(caller.user);
+    return isKept ? caller : { ...caller, user: "" };
+  }
+
   /**
    * Resolves once this member knows of all logins and changes of users committed so far, because the client may have
    * authenticated with another member. Returns undefined if the client is already known.
@@ -85,6 +92,10 @@ export class AuthService {
 
   checkUser(getCaller: GetCaller): void {
     if (this.isEnabled) this.#options.state.auth.checkUser(getCaller());
+  }
+
+  checkAuthenticated(getCaller: GetCaller): void {
+    if (this.isEnabled) this.#options.state.auth.checkAuthenticated(getCaller());
   }
 
   checkRoot(getCaller: GetCaller): void {

@@ -15,7 +15,7 @@ import {
   ResponseHeader,
   ROLL_LOCK_ID,
 } from "@kvorum/proto";
-import { type Caller, type GetCaller, MEMBER } from "../../auth/caller.ts";
+import { type Caller, type GetCaller, isNonUser, MEMBER } from "../../auth/caller.ts";
 import type { Clock, Random } from "../../env/env.ts";
 import { sleep } from "../../env/sleep.ts";
 import { listKeys, listLeases, reserveForLeases } from "../../lease/lease-lists.ts";
@@ -117,7 +117,7 @@ export class LeaseService {
   ): Promise<LeaseTimeToLiveResponse> {
     const { state, driver, reads } = this.#options;
     const caller = getCaller();
-    state.auth.checkUser(caller);
+    state.auth.checkAuthenticated(caller);
     const withoutKeys = { ID: request.ID, keys: false };
     const response = await this.#runOnLeader(
       () => this.timeToLiveAsLeader(withoutKeys),
@@ -138,7 +138,7 @@ export class LeaseService {
     return runWithAdmission(async () => {
       const caller = getCaller();
       const { auth } = state;
-      const isRoot = auth.isRoot(caller);
+      const isRoot = !isNonUser(caller) && auth.isRoot(caller);
       const revision = auth.revision;
       const check = (id: bigint): void => {
         if (isRoot || lessor.keysOf(id).size === 0) return;

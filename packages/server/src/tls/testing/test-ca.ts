@@ -1,4 +1,5 @@
 /** A CA for tests that issues and revokes certificates. */
+import assert from "node:assert/strict";
 import {
   generateKeyPairSync,
   type KeyObject,
@@ -22,7 +23,7 @@ import {
   toTime,
 } from "../certificate.ts";
 import { createSigner } from "../signer.ts";
-import { Extension } from "../x509.ts";
+import { Extension, Name } from "../x509.ts";
 
 const DAY_MS = 24 * 3600 * 1000;
 
@@ -40,6 +41,8 @@ export interface IssuedFiles {
 
 export interface IssueOptions {
   readonly commonName?: string;
+  /** The whole subject in DER, in place of `commonName`. */
+  readonly subject?: Uint8Array | undefined;
   /** Default 127.0.0.1 and localhost. */
   readonly hosts?: readonly string[];
   readonly uris?: readonly string[];
@@ -109,9 +112,12 @@ export class TestCa {
     const { commonName = "somebody", days = 30, startMs } = options;
     const { hosts = ["127.0.0.1", "localhost"], usages = ["server", "client"] } = options;
     const serial = randomBytes(8);
-    const subject = createIdentity(createName("CN", commonName), publicKey);
+    const name = options.subject ? new Name(options.subject) : createName("CN", commonName);
+    const subject = createIdentity(name, publicKey);
     const fields = { serial, subject, hosts, uris: options.uris ?? [], usages };
     const cert = this.#sign({ ...fields, isCa: false }, days, startMs);
+    const isIntact = !options.subject || toDer(cert).includes(Buffer.from(options.subject));
+    assert(isIntact, "the library has changed the encoding of the subject");
     return { cert, key: privateKey.export({ type: "pkcs8", format: "pem" }).toString(), serial };
   }
 
