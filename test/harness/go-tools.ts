@@ -25,6 +25,7 @@ const PACKAGES = {
   everyday: "./cmd/everyday",
   badrequests: "./cmd/badrequests",
   contender: "./cmd/contender",
+  driver: "./cmd/driver",
   recipes: "./cmd/recipes",
   resend: "./cmd/resend",
   services: "./cmd/services",

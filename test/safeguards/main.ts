@@ -7,11 +7,9 @@
  * allows no failure but the listed exceptions. The limit is 256 MiB, or 512 with `--filled`. `--release` tests an earlier
  * release instead of the checkout.
  */
-import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
 import { serverCommand, type ServerKind } from "../harness/server-kind.ts";
-import { releasedBuild } from "../upgrade/released-build.ts";
-import { RELEASES } from "../upgrade/releases.ts";
+import { releaseCommand } from "../upgrade/released-build.ts";
 import { DISTURBANCES } from "./disturbances.ts";
 import { type Failure, formatFailures } from "./failure.ts";
 import { fillForComparison, fillTwoThirds } from "./fill.ts";
@@ -39,10 +37,7 @@ const plan = drawPlan(seed).filter(({ name }) => names.length === 0 || names.inc
 
 async function findCommand(kind: ServerKind): Promise<readonly string[]> {
   if (kind === "etcd" || values.release === undefined) return serverCommand(kind);
-  const release = RELEASES.find(({ version }) => version === values.release);
-  const build = await releasedBuild(release ?? assert.fail(`no release ${values.release}`));
-  if (build.skip !== false) throw new Error(build.skip);
-  return build.command;
+  return releaseCommand(values.release);
 }
 
 async function run(kind: ServerKind): Promise<Failure[][]> {

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runCommand } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
-import type { Release } from "./releases.ts";
+import { type Release, RELEASES } from "./releases.ts";
 
 const root = join(import.meta.dirname, "../..");
 const BUNDLER = "scripts/package/main.ts";
@@ -82,4 +82,13 @@ export async function releasedBuild(release: Release): Promise<ReleasedBuild> {
     }
   }
   return { skip: false, command: launcher("kvorum", join(dir, "bin")), dir };
+}
+
+/** Returns the server's command line for a task's `--release`. Rejects if that release is unavailable. */
+export async function releaseCommand(version: string): Promise<readonly string[]> {
+  const release = RELEASES.find((one) => one.version === version);
+  if (release === undefined) throw new Error(`no release ${version}`);
+  const built = await releasedBuild(release);
+  if (built.skip !== false) throw new Error(built.skip);
+  return built.command;
 }
