@@ -121,6 +121,13 @@ const test: Tasks = {
     needs: "compile",
     programs: [["test/diff/main.ts"]],
   },
+  clients: {
+    usage: "[--full] [--release VERSION] [--install] [CLIENT ...]",
+    summary:
+      "client libraries on etcd and Kvorum; needs Go and Python, and with --full Cargo, protoc and Maven",
+    needs: "bundle",
+    programs: [["test/real-clients/main.ts"]],
+  },
   schema: {
     usage: "[--seed N] [--seeds N] [--one-in N] [--rpc REGEXP] [--outcomes]",
     summary:

@@ -37,6 +37,7 @@ jobs:
             differential,
             storage,
             hosts,
+            clients,
             upgrade,
             migration,
             etcd,
@@ -61,6 +62,7 @@ jobs:
       - uses: ./.github/actions/test-vectors
       - run: |
           case $PART in
+            clients) packages=(libprotobuf-dev maven protobuf-compiler) ;;
             install) packages=(wine wine64) ;;
             deploy) packages=(ansible-core debian-archive-keyring debootstrap) ;;
             vm) packages=(debian-archive-keyring debootstrap qemu-system-x86 qemu-user) ;;

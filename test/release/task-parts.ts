@@ -147,6 +147,7 @@ export function taskParts(scope: Scope): Part[] {
   const serial = {
     storage: storage(scope),
     hosts: hosts(scope),
+    clients: [task("clients", isFull ? "--full" : "")],
     upgrade: [task("upgrade", isFull ? "" : "--puts 200")],
     migration: migration(scope),
     etcd: etcd(scope),
