@@ -64,7 +64,10 @@ async function runClients(command: readonly string[], isTls: boolean): Promise<R
     const driver = new Driver(program, [url, `${PING_SECONDS}`, ...(isTls ? [caFile] : [])]);
     return runScenario(driver, `/${name}/`).finally(() => driver.stop());
   });
-  return Promise.all(runs).finally(() => cluster.dispose());
+  const results = await Promise.all(runs);
+  if (!member.running) console.error(cluster.logs());
+  await cluster.dispose();
+  return results;
 }
 
 const counts = { passed: 0, failed: 0 };

@@ -3,6 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { Driver } from "./driver.ts";
 import { abbreviate, type Run, Transcript } from "./transcript.ts";
 
+/** The gRPC libraries of Go and Java raise this interval to their minimum of 10 s. */
 export const PING_SECONDS = 3;
 export const REVISION_KEYS = 10_000;
 /** A server that enforces etcd's default ping limit closes the connection at the fourth ping. */
