@@ -48,6 +48,13 @@ function isNumber(field: Field): boolean {
   return field.options?.["jstype"] === "JS_NUMBER";
 }
 
+function isExact(field: Field): boolean {
+  if (field.options?.["(kvorumpb.exact)"] !== true) return false;
+  if (field.type === "int64" && isNumber(field) && !field.repeated && field.partOf === null)
+    return true;
+  throw new Error(`${field.fullName}: only a plain int64 field with JS_NUMBER can be exact`);
+}
+
 function getScalarKind(field: Field): ScalarKind {
   if (field.resolvedType instanceof protobuf.Enum) return KINDS["int32"] as ScalarKind;
   const kind = isNumber(field) ? NUMBER_KINDS[field.type] : KINDS[field.type];
@@ -160,6 +167,8 @@ function writeSingle(field: Field, value: string, indent: string): string {
     const type = field.resolvedType as protobuf.Type;
     lines.push(writeTag(field, 2), `const mark = w.fork(${sizeEstimate(type, value)});`);
     lines.push(`${codecFunctionName(field, "write")}(${value}, w);`, "w.join(mark);");
+  } else if (isExact(field)) {
+    lines.push(writeTag(field, 0), `writeExact(w, getExact(m, "${localName(field)}"));`);
   } else {
     const kind = getScalarKind(field);
     lines.push(writeTag(field, kind.wire), `w.${kind.write}(${value});`);
@@ -220,6 +229,7 @@ function codecFunctionName(field: Field, verb: "read" | "write"): string {
 
 function readValue(field: Field, existing: string): string[] {
   const target = `m.${localName(field)}`;
+  if (isExact(field)) return [`${target} = readExact(r, m, "${localName(field)}");`];
   if (!isMessage(field)) {
     const value = `r.${getScalarKind(field).read}()`;
     return [field.repeated ? `${target}.push(${value});` : `${target} = ${value};`];
@@ -376,6 +386,9 @@ function emitImports(code: string, file: string, fileByName: Map<string, string>
 
 function wireImports(code: string): string {
   const lines: string[] = [];
+  if (code.includes("readExact(")) {
+    lines.push(`import { getExact, readExact, writeExact } from "../wire/exact-int64.ts";`);
+  }
   const typeNames = ["ApiMethod", "MessageType"].filter((name) => code.includes(`${name}<`));
   lines.push(`import type { ${typeNames.join(", ")} } from "../wire/message-type.ts";`);
   const empty = code.includes("EMPTY_BYTES") ? ", EMPTY_BYTES" : "";

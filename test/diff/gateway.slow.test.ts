@@ -113,6 +113,12 @@ const REQUESTS: [path: string, body: string | object, headers?: Record<string, s
   ["/v3/maintenance/alarm", { action: 2, memberID: "5", alarm: 1 }],
   ["/v3/maintenance/hash", {}],
   ["/v3/maintenance/hashkv", {}],
+  ["/v3/maintenance/hashkv", { revision: "-9007199254740993" }],
+  [
+    "/v3/kv/range",
+    { key: b64("foo"), limit: "9223372036854775807", revision: "-9007199254740993" },
+  ],
+  ["/v3/lease/grant", { TTL: "9223372036854775807" }],
   ["/v3/maintenance/defragment", {}],
   ["/v3/kv/compaction", { revision: "3" }],
   ["/v3/auth/status", {}],
@@ -173,7 +179,9 @@ describe("the gateway", { skip }, () => {
   });
 
   test("a watch sends events line by line", async () => {
-    const create = { create_request: { key: b64("w"), start_revision: "4" } };
+    const create = {
+      create_request: { key: b64("w"), start_revision: "4", watch_id: "9223372036854775807" },
+    };
     const put = { key: b64("w"), value: b64("seen") };
     await onBoth((cluster) => send(cluster, "/v3/kv/put", text(put)));
     const [etcd, kvorum] = await onBoth((cluster) =>

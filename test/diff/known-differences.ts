@@ -86,11 +86,6 @@ function isCancel(log: Tree | undefined): boolean {
   return rest.length === 0 && only?.["canceled"] === true && !("events" in only);
 }
 
-function isIdRejection(log: Tree | undefined): boolean {
-  const [only, ...rest] = (Array.isArray(log) ? log : []) as KeyValues;
-  return rest.length === 0 && startsWith(only?.["cancel_reason"], "kvorum: a watch ID");
-}
-
 const CATCH_UP_BYTES = 1024 * 1024;
 /** A time slice can end after this many changes. */
 const CATCH_UP_CHANGES = 64;
@@ -141,16 +136,6 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       "When a watch is canceled because its next revision is compacted, Kvorum frees its ID and ignores a later cancel request. etcd retains the watch until the client also cancels it, and does not respond to progress requests on that stream until then.",
     matches: ({ step, left, right }) =>
       step.do === "send" && step.cleansUp === true && right === undefined && isCancel(left),
-  },
-  {
-    name: "watch IDs above 2^53",
-    reason:
-      "A client-chosen watch ID must be an integer that a double can represent; Kvorum rejects other IDs. etcd accepts all 64 bits.",
-    matches: ({ step, path, left, right }) =>
-      step.do === "send" &&
-      (/, watch -?\d+n$/.test(path)
-        ? right === undefined
-        : left === undefined && isIdRejection(right)),
   },
   {
     name: "downgrades",

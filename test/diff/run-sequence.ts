@@ -73,14 +73,12 @@ interface LeftoverWatch {
   readonly watch_id: Value;
 }
 
-/** Returns the watches that exist only on etcd, because Kvorum canceled them on compaction or rejected their IDs. */
+/** Returns the watches that exist only on etcd, because Kvorum canceled them on compaction. */
 function findLeftoverWatches(logs: Tree): LeftoverWatch[] {
   return Object.entries(logs as Message).flatMap(([name, entries]) => {
-    const [, stream = "", id = "", large] = /^(\w+), watch (-?\d+)(n?)$/.exec(name) ?? [];
-    const created =
-      large === "n" && (entries as readonly Message[]).some((entry) => "created" in entry);
+    const [, stream = "", id = ""] = /^(\w+), watch (-?\d+)n?$/.exec(name) ?? [];
     const ended = (entries as readonly Message[]).some((entry) => "compact_revision" in entry);
-    return created || ended ? [{ stream, watch_id: { $big: id } }] : [];
+    return ended ? [{ stream, watch_id: { $big: id } }] : [];
   });
 }
 

@@ -38,6 +38,13 @@ async function converse(url: string): Promise<unknown> {
     watch.socket.send(Buffer.from('{"cancel_request":'));
     received.push(await watch.send('{"watch_id":0}}'));
   }
+  const wide = await open("v3/watch");
+  for (const id of ["4611686018427387904", '"4611686018427387905"', "-9223372036854775807"]) {
+    received.push(await wide.send(`{"create_request":{"key":"${btoa(id)}","watch_id":${id}}}`));
+    await post("kv/put", { key: btoa(id), value: btoa("v".repeat(id.length % 2 ? 1 : 200_000)) });
+    received.push(await wide.next());
+  }
+  received.push(await wide.send('{"cancel_request":{"watch_id":4611686018427387905}}'));
   await post("lease/grant", { ID: 7, TTL: 600 });
   const renewals = await open("v3/lease/keepalive");
   received.push(await renewals.send('{"ID":7}{"ID":8}'), await renewals.next());

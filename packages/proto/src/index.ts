@@ -37,6 +37,7 @@ export * from "./snapshot-provenance.ts";
 export * from "./storage-engines.ts";
 export * from "./units.ts";
 export * from "./with-scheme.ts";
+export { type ExactInt64, getExact, setExact } from "./wire/exact-int64.ts";
 export type {
   ApiMethod,
   FieldInfo,

@@ -66,15 +66,15 @@ export function keyRange(random: Random): Fields {
   return end === "" && random.chance(0.9) ? { key: start } : { key: start, range_end: end };
 }
 
-const EXTREMES: readonly Value[] = [
-  -1,
-  { $big: "4611686018427387904" },
-  { $big: "9223372036854775807" },
-  { $big: "-9223372036854775808" },
-  2 ** 31,
-  2 ** 32 + 1,
-  2 ** 53 - 1,
-];
+/** Pairs of neighbors that round to the same double. */
+export const WIDE_INTEGERS: readonly Value[] = [
+  [2n ** 53n, 2n ** 53n + 1n],
+  [2n ** 62n, 2n ** 62n + 1n],
+  [2n ** 63n - 2n, 2n ** 63n - 1n],
+  [-(2n ** 63n), -(2n ** 63n) + 1n],
+].flatMap((pair) => pair.map((integer) => ({ $big: String(integer) })));
+
+const EXTREMES: readonly Value[] = [-1, -2, ...WIDE_INTEGERS, 2 ** 31, 2 ** 32 + 1, 2 ** 53 - 1];
 
 export function extreme(random: Random): Value {
   return random.pick(EXTREMES);

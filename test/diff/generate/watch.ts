@@ -2,7 +2,7 @@ import { methodPath } from "../methods.ts";
 import type { SendStep, Step } from "../sequence.ts";
 import type { Random } from "../random.ts";
 import type { Fields, Value } from "../value.ts";
-import { extreme, keyRange, optionalFields, alwaysTrue } from "./parts.ts";
+import { extreme, keyRange, optionalFields, alwaysTrue, WIDE_INTEGERS } from "./parts.ts";
 
 const STREAMS = ["w0", "w1", "w2"];
 
@@ -17,7 +17,11 @@ function startRevision(random: Random): Value {
 }
 
 function watchId(random: Random): Value {
-  return random.chance(0.05) ? extreme(random) : random.below(6);
+  return random.weighted<() => Value>([
+    [12, () => random.below(6)],
+    [7, () => random.pick(WIDE_INTEGERS)],
+    [1, () => extreme(random)],
+  ])();
 }
 
 function create(random: Random): Fields {
@@ -28,7 +32,7 @@ function create(random: Random): Fields {
       progress_notify: [0.1, alwaysTrue],
       filters: [0.2, () => random.pick<Value>([[0], [1], [0, 1], [1, 1], [5]])],
       prev_kv: [0.4, alwaysTrue],
-      watch_id: [0.3, () => watchId(random)],
+      watch_id: [0.45, () => watchId(random)],
       fragment: [0.3, alwaysTrue],
     }),
   };

@@ -1,5 +1,6 @@
 // Written by scripts/generate-proto.ts. Do not edit: change the .proto file.
 // The client API of the etcd v3 protocol, with the packages, names and numbers of etcd 3.7.
+import { getExact, readExact, writeExact } from "../wire/exact-int64.ts";
 import type { ApiMethod, MessageType } from "../wire/message-type.ts";
 import { type BinaryReader, decodeWith, EMPTY_BYTES } from "../wire/reader.ts";
 import { type BinaryWriter, encodeWith } from "../wire/writer.ts";
@@ -1646,7 +1647,7 @@ function createHashKVRequest(init?: Partial<HashKVRequest>): HashKVRequest {
 function writeHashKVRequest(m: HashKVRequest, w: BinaryWriter): void {
   if (m.revision !== 0) {
     w.byte(8);
-    w.int64Number(m.revision);
+    writeExact(w, getExact(m, "revision"));
   }
 }
 
@@ -1656,7 +1657,7 @@ function readHashKVRequest(r: BinaryReader, end: number, target?: HashKVRequest)
     const tag = r.tag();
     switch (tag) {
       case 8:
-        m.revision = r.int64Number();
+        m.revision = readExact(r, m, "revision");
         break;
       default:
         r.skip(tag);
@@ -1727,7 +1728,7 @@ function writeHashKVResponse(m: HashKVResponse, w: BinaryWriter): void {
   }
   if (m.hashRevision !== 0) {
     w.byte(32);
-    w.int64Number(m.hashRevision);
+    writeExact(w, getExact(m, "hashRevision"));
   }
 }
 
@@ -1747,7 +1748,7 @@ function readHashKVResponse(r: BinaryReader, end: number, target?: HashKVRespons
         m.compactRevision = r.int64Number();
         break;
       case 32:
-        m.hashRevision = r.int64Number();
+        m.hashRevision = readExact(r, m, "hashRevision");
         break;
       default:
         r.skip(tag);
@@ -2097,7 +2098,7 @@ function writeWatchCreateRequest(m: WatchCreateRequest, w: BinaryWriter): void {
   }
   if (m.watchId !== 0) {
     w.byte(56);
-    w.int64Number(m.watchId);
+    writeExact(w, getExact(m, "watchId"));
   }
   if (m.fragment) {
     w.byte(64);
@@ -2137,7 +2138,7 @@ function readWatchCreateRequest(r: BinaryReader, end: number, target?: WatchCrea
         m.prevKv = r.bool();
         break;
       case 56:
-        m.watchId = r.int64Number();
+        m.watchId = readExact(r, m, "watchId");
         break;
       case 64:
         m.fragment = r.bool();
@@ -2191,7 +2192,7 @@ function createWatchCancelRequest(init?: Partial<WatchCancelRequest>): WatchCanc
 function writeWatchCancelRequest(m: WatchCancelRequest, w: BinaryWriter): void {
   if (m.watchId !== 0) {
     w.byte(8);
-    w.int64Number(m.watchId);
+    writeExact(w, getExact(m, "watchId"));
   }
 }
 
@@ -2201,7 +2202,7 @@ function readWatchCancelRequest(r: BinaryReader, end: number, target?: WatchCanc
     const tag = r.tag();
     switch (tag) {
       case 8:
-        m.watchId = r.int64Number();
+        m.watchId = readExact(r, m, "watchId");
         break;
       default:
         r.skip(tag);
@@ -2317,7 +2318,7 @@ function writeWatchResponse(m: WatchResponse, w: BinaryWriter): void {
   }
   if (m.watchId !== 0) {
     w.byte(16);
-    w.int64Number(m.watchId);
+    writeExact(w, getExact(m, "watchId"));
   }
   if (m.created) {
     w.byte(24);
@@ -2358,7 +2359,7 @@ function readWatchResponse(r: BinaryReader, end: number, target?: WatchResponse)
         r.leave();
         break;
       case 16:
-        m.watchId = r.int64Number();
+        m.watchId = readExact(r, m, "watchId");
         break;
       case 24:
         m.created = r.bool();

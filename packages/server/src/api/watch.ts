@@ -7,8 +7,10 @@
  */
 import {
   EtcdError,
+  getExact,
   GrpcCode,
   isError,
+  setExact,
   Watch,
   WATCHER_REFUSAL,
   type WatchCancelRequest,
@@ -20,7 +22,7 @@ import type { Clock } from "../env/env.ts";
 import { sleep } from "../env/sleep.ts";
 import { createDeferred, type Deferred } from "../lib/deferred.ts";
 import { WATCH_STREAM_BYTES } from "../lib/memory-sizes.ts";
-import type { MemberInterface, WatchStreamInterface } from "../member/interfaces.ts";
+import type { MemberInterface, WatchId, WatchStreamInterface } from "../member/interfaces.ts";
 import type { Charge } from "../rpc/client-account.ts";
 import {
   bidi,
@@ -49,8 +51,10 @@ interface HeldResponse {
   readonly bytes: number;
   readonly admitted: Promise<void> | undefined;
   /** The watcher that starts to receive events after this response. */
-  watchId: number | undefined;
+  watchId: WatchId | undefined;
 }
+
+type ResponseFields = Partial<Omit<WatchResponse, "watchId">> & { readonly watchId: WatchId };
 
 export function watchMethods(member: MemberInterface, clock: Clock): MethodRegistration[] {
   const shared = {
@@ -185,11 +189,11 @@ class WatchSession implements RequestReceiver<WatchRequest> {
 
   #create(request: WatchCreateRequest, admitted: Promise<void> | undefined): void {
     const isHeld = admitted !== undefined || this.#held.length > 0;
-    const respond = (fields: Partial<WatchResponse>, watchId?: number): void => {
+    const respond = (fields: ResponseFields, watchId?: WatchId): void => {
       if (isHeld) this.#hold(fields, { admitted, watchId });
       else this.#sink.write(this.#createResponse(fields));
     };
-    const onCreated = (watchId: number): void => {
+    const onCreated = (watchId: WatchId): void => {
       this.#watcherCount += 1;
       respond({ watchId, created: true }, watchId);
     };
@@ -202,7 +206,7 @@ class WatchSession implements RequestReceiver<WatchRequest> {
   }
 
   /** The header is that of the present, because clients take it for the start of the watcher. */
-  #hold(fields: Partial<WatchResponse>, hold: Pick<HeldResponse, "admitted" | "watchId">): void {
+  #hold(fields: ResponseFields, hold: Pick<HeldResponse, "admitted" | "watchId">): void {
     const bytes = HELD_REQUEST_BYTES + this.#call.requestBytes;
     this.#heldBytes += bytes;
     this.#held.push({ response: this.#createResponse(fields), bytes, ...hold });
@@ -245,7 +249,8 @@ class WatchSession implements RequestReceiver<WatchRequest> {
   }
 
   /** Unknown IDs are ignored, because the member may have just canceled the watcher. */
-  #cancel({ watchId }: WatchCancelRequest): void {
+  #cancel(request: WatchCancelRequest): void {
+    const watchId = getExact(request, "watchId");
     if (!this.#watchers.cancel(watchId)) return;
     this.#watcherCount -= 1;
     const fields = { watchId, canceled: true };
@@ -255,9 +260,9 @@ class WatchSession implements RequestReceiver<WatchRequest> {
     this.#hold(fields, { admitted: undefined, watchId: undefined });
   }
 
-  #createResponse(fields: Partial<WatchResponse>): WatchResponse {
+  #createResponse({ watchId, ...fields }: ResponseFields): WatchResponse {
     const header = this.#headers.create(this.#member.currentRevision);
-    return WatchResponse.create({ header, ...fields });
+    return setExact(WatchResponse.create({ header, ...fields }), "watchId", watchId);
   }
 
   #resume(): void {

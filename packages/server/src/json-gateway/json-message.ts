@@ -2,7 +2,7 @@
  * Encodes messages as protobuf JSON like etcd's gateway: field names as in the .proto files, 64-bit integers
  * as strings, bytes as base64, and fields with default values omitted.
  */
-import { type FieldInfo, isBytes, type MessageType } from "@kvorum/proto";
+import { type FieldInfo, getExact, isBytes, type MessageType } from "@kvorum/proto";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -21,9 +21,15 @@ export function toJson(type: MessageType<unknown>, message: unknown): Fields {
   for (const field of getSchema(type)) {
     const value = fields[field.localName];
     if (!shouldEmit(field, value)) continue;
-    json[field.name] = field.repeated
-      ? (value as readonly unknown[]).map((element) => valueToJson(field, element))
-      : valueToJson(field, value);
+    if (field.repeated) {
+      json[field.name] = (value as readonly unknown[]).map((element) =>
+        valueToJson(field, element),
+      );
+    } else if (typeof value === "number" && !Number.isSafeInteger(value)) {
+      json[field.name] = String(getExact(fields as Record<string, number>, field.localName));
+    } else {
+      json[field.name] = valueToJson(field, value);
+    }
   }
   return json;
 }

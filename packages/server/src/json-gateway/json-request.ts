@@ -2,7 +2,13 @@
  * Decodes protobuf JSON requests like etcd's gateway, following the rules and error messages of Go's
  * `protojson`. Unknown fields are ignored.
  */
-import { Compare, type FieldInfo, MESSAGE_DEPTH_MAX, type MessageType } from "@kvorum/proto";
+import {
+  Compare,
+  type FieldInfo,
+  MESSAGE_DEPTH_MAX,
+  type MessageType,
+  setExact,
+} from "@kvorum/proto";
 import type { Meter, Steps } from "../lib/steps.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { JsonCursor, type Token } from "./json-cursor.ts";
@@ -80,7 +86,12 @@ class RequestReader {
         : yield* this.#value(type, field, depth);
       if (value !== undefined) init[field.localName] = value;
     }
-    return type.create(init as Partial<unknown>);
+    const message = type.create(init as Partial<unknown>) as Record<string, number>;
+    for (const { bigint, localName } of seen) {
+      const value = init[localName];
+      if (!bigint && typeof value === "bigint") setExact(message, localName, value);
+    }
+    return message;
   }
 
   #endsStep(): boolean {
@@ -163,12 +174,13 @@ class RequestReader {
     }
   }
 
-  /** Reads an integer written as either a number or a string. */
-  #integer({ kind, bigint }: FieldInfo, token: Token): number | bigint | undefined {
+  /** Reads an integer written as either a number or a string. A single one that a double would round stays a bigint. */
+  #integer({ kind, bigint, repeated }: FieldInfo, token: Token): number | bigint | undefined {
     const text =
       token.kind === "string" ? this.#json.decodeString(token) : this.#json.rawText(token);
     const integer = parseInteger(text, kind);
-    return integer === undefined || bigint ? integer : Number(integer);
+    if (integer === undefined || bigint) return integer;
+    return repeated || Number.isSafeInteger(Number(integer)) ? Number(integer) : integer;
   }
 }
 

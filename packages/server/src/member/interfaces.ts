@@ -55,6 +55,7 @@ import type { AsyncResult } from "../lib/reply.ts";
 import type { Member } from "../membership/member.ts";
 import type { HeaderFields } from "../mvcc/watch/watch-response.ts";
 import type { WatchSink } from "../mvcc/watch/watch-stream.ts";
+import type { WatchId } from "../mvcc/watch/watcher.ts";
 import type { Message, NodeId } from "../raft/messages.ts";
 import type { AuthChangeKind, AuthChanges } from "../state/raft-request.ts";
 import type { EmptyResponse } from "../state/apply.ts";
@@ -157,6 +158,7 @@ export interface MaintenanceInterface {
 }
 
 export { WatchCreateError, type WatchSink } from "../mvcc/watch/watch-stream.ts";
+export type { WatchId };
 
 /** The watchers of one Watch RPC. */
 export interface WatchStreamInterface {
@@ -167,12 +169,12 @@ export interface WatchStreamInterface {
    */
   create(
     request: WatchCreateRequest,
-    onCreated: (watchId: number) => void,
+    onCreated: (watchId: WatchId) => void,
     isHeld?: boolean,
-  ): number;
-  release(watchId: number): void;
+  ): WatchId;
+  release(watchId: WatchId): void;
   /** Returns false if the stream has no such watcher. */
-  cancel(watchId: number): boolean;
+  cancel(watchId: WatchId): boolean;
   /** The estimated heap of the stream's watchers. */
   readonly watcherBytes: number;
   /** Cancels the newest watchers as compacted, with this reason, to free up to about `bytes`. */
@@ -206,8 +208,8 @@ export interface CallMeter {
 
 /** Counts the events of one stream's watchers. */
 export interface WatcherMeter {
-  add(watchId: number, request: WatchCreateRequest): void;
-  remove(watchId: number): void;
+  add(watchId: WatchId, request: WatchCreateRequest): void;
+  remove(watchId: WatchId): void;
   /** Call before sending a response. */
   sending(response: WatchResponse): void;
   close(): void;

@@ -54,6 +54,7 @@ import type {
   MemberInterface,
   MemberRelease,
   WatchSink,
+  WatchId,
   WatchStreamInterface,
   CallMeter,
   WatcherMeter,
@@ -456,22 +457,22 @@ class CheckedWatchStream implements WatchStreamInterface {
 
   create(
     request: WatchCreateRequest,
-    onCreated: (watchId: number) => void,
+    onCreated: (watchId: WatchId) => void,
     isHeld = false,
-  ): number {
+  ): WatchId {
     this.#check(request.key.length === 0 ? { ...request, key: SMALLEST_KEY } : request);
-    const onMetered = (watchId: number): void => {
+    const onMetered = (watchId: WatchId): void => {
       this.#metered?.add(watchId, request);
       onCreated(watchId);
     };
     return this.#stream.create(request, onMetered, isHeld);
   }
 
-  release(watchId: number): void {
+  release(watchId: WatchId): void {
     this.#stream.release(watchId);
   }
 
-  cancel(watchId: number): boolean {
+  cancel(watchId: WatchId): boolean {
     this.#metered?.remove(watchId);
     return this.#stream.cancel(watchId);
   }

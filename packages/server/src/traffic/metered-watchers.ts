@@ -1,6 +1,7 @@
 /** Tracks the watchers of one stream, so that they can be listed and their events count toward their keys. */
-import type { WatchResponse } from "@kvorum/proto";
-import type { WatcherMeter } from "../member/interfaces.ts";
+import { getExact, type WatchResponse } from "@kvorum/proto";
+import type { WatcherMeter, WatchId } from "../member/interfaces.ts";
+import { EventsResponse } from "../mvcc/watch/watch-response.ts";
 import { detachRange, NO_RANGES, type RequestRange } from "./request-ranges.ts";
 import type { TrackedConnection, WatcherSet } from "./tracked-connection.ts";
 
@@ -11,7 +12,7 @@ interface StreamMeter {
 }
 
 export class MeteredWatchers implements WatcherSet, WatcherMeter {
-  readonly watchers: Map<number, { readonly ranges: readonly RequestRange[] }> = new Map();
+  readonly watchers: Map<WatchId, { readonly ranges: readonly RequestRange[] }> = new Map();
   readonly #meter: StreamMeter;
 
   constructor(meter: StreamMeter) {
@@ -23,17 +24,19 @@ export class MeteredWatchers implements WatcherSet, WatcherMeter {
     return this.#meter.user;
   }
 
-  add(watchId: number, range: RequestRange): void {
+  add(watchId: WatchId, range: RequestRange): void {
     this.watchers.set(watchId, { ranges: [detachRange(range)] });
   }
 
-  remove(watchId: number): void {
+  remove(watchId: WatchId): void {
     this.watchers.delete(watchId);
   }
 
-  sending({ watchId, canceled }: WatchResponse): void {
+  sending(response: WatchResponse): void {
+    const watchId =
+      response instanceof EventsResponse ? response.id : getExact(response, "watchId");
     this.#meter.ranges = this.watchers.get(watchId)?.ranges ?? NO_RANGES;
-    if (canceled) this.watchers.delete(watchId);
+    if (response.canceled) this.watchers.delete(watchId);
   }
 
   close(): void {

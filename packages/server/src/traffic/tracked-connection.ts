@@ -1,5 +1,6 @@
 /** Tracks the identity and activity of one client connection. */
 import { type ClientFilter, ConnectionInfo, WatchedRange } from "@kvorum/proto";
+import type { WatchId } from "../member/interfaces.ts";
 import type { CallClient } from "../rpc/service.ts";
 import { NAME_BYTES_MAX, type RequestRange } from "./request-ranges.ts";
 import type { UsageRow } from "./usage-table.ts";
@@ -16,7 +17,7 @@ export type Connection = CallClient;
 /** The open watchers of one stream. */
 export interface WatcherSet {
   readonly user: string;
-  readonly watchers: ReadonlyMap<number, { readonly ranges: readonly RequestRange[] }>;
+  readonly watchers: ReadonlyMap<WatchId, { readonly ranges: readonly RequestRange[] }>;
 }
 
 export class TrackedConnection {

@@ -8,10 +8,12 @@ import {
   DowngradeInfo,
   EtcdError,
   EtcdErrors,
+  getExact,
   type HashKVRequest,
   HashKVResponse,
   HashResponse,
   ResponseHeader,
+  setExact,
   StatusResponse,
 } from "@kvorum/proto";
 import type { GetCaller } from "../../auth/caller.ts";
@@ -133,12 +135,13 @@ export class MaintenanceService {
         forComparison && this.#options.rules.allows("compare-native-hashes"),
       ),
     );
-    return HashKVResponse.create({
+    const response = HashKVResponse.create({
       header: ResponseHeader.create({ revision: result.currentRevision }),
       hash: result.hash,
       compactRevision: result.compactRevision,
-      hashRevision: result.revision,
     });
+    // As in etcd, the response repeats any revision but 0, even a negative one.
+    return setExact(response, "hashRevision", getExact(request, "revision") || result.revision);
   }
 
   get isDefragmenting(): boolean {

@@ -101,7 +101,7 @@ export class TestClient {
 
   watch(key: string, end = "", options: Partial<WatchCreateRequest> = {}): number {
     const request = { key: Buffer.from(key), rangeEnd: Buffer.from(end), ...options };
-    return this.stream.create(WatchCreateRequest.create(request), () => {});
+    return Number(this.stream.create(WatchCreateRequest.create(request), () => {}));
   }
 
   /** Simulates reading all received responses, so that `capacity` more can be sent. */

@@ -7,6 +7,7 @@ import { type Event, ResponseHeader, WatchResponse, writeVarint } from "@kvorum/
 import { EMPTY } from "../../lib/bytes.ts";
 import { ConcatenatedMessage, type LongMessage } from "../../lib/long-message.ts";
 import { type Change, writeLengthDelimited } from "../change.ts";
+import type { WatchId } from "./watcher.ts";
 
 /** The member-specific header fields. */
 export interface HeaderFields {
@@ -34,6 +35,8 @@ const COPIED_BYTES_MAX = 16 * 1024;
 /** Events are decoded only on access, because a gRPC stream sends the encoded bytes. */
 export class EventsResponse implements WatchResponse {
   header: ResponseHeader | undefined;
+  /** The exact ID. `setExact` would cost too much for each watcher of each change. */
+  readonly id: WatchId;
   watchId: number;
   created = false;
   canceled = false;
@@ -48,12 +51,13 @@ export class EventsResponse implements WatchResponse {
 
   constructor(
     header: ResponseHeader,
-    { id, withPrevious }: { readonly id: number; readonly withPrevious: boolean },
+    { id, withPrevious }: { readonly id: WatchId; readonly withPrevious: boolean },
     changes: readonly Change[],
     fragment: boolean,
   ) {
     this.header = header;
-    this.watchId = id;
+    this.id = id;
+    this.watchId = Number(id);
     this.fragment = fragment;
     this.changes = changes;
     this.withPrevious = withPrevious;
@@ -79,7 +83,7 @@ export class LazyResponse extends EventsResponse {
 
   constructor(
     header: ResponseHeader,
-    id: number,
+    id: WatchId,
     fragment: boolean,
     bytesUnder: (prefix: string) => number,
   ) {
@@ -101,13 +105,13 @@ class ResponseCache {
   readonly #ids: number[] = [];
   #count = 0;
 
-  get(id: number): Uint8Array | undefined {
-    return this.#byId[id];
+  get(id: WatchId): Uint8Array | undefined {
+    return typeof id === "number" ? this.#byId[id] : undefined;
   }
 
   /** Ignores IDs that are out of range. The ID must not be cached yet. */
-  add(id: number, bytes: Uint8Array): void {
-    if (id < 0 || id > SHARED_ID_MAX) return;
+  add(id: WatchId, bytes: Uint8Array): void {
+    if (typeof id !== "number" || id < 0 || id > SHARED_ID_MAX) return;
     this.#byId[id] = bytes;
     this.#ids[this.#count++] = id;
   }
@@ -155,7 +159,7 @@ export class ResponseEncoder {
       return this.#share(response, this.#encodeFirst(response));
     }
     response.encodedEvents = this.#lastEvents;
-    const shared = this.#lastEncoded.get(response.watchId);
+    const shared = this.#lastEncoded.get(response.id);
     if (shared !== undefined) return shared;
     const { length } = this.#lastEvents;
     if (length > COPIED_BYTES_MAX && this.#sharedBytes + length > SHARED_BYTES_MAX) {
@@ -164,9 +168,9 @@ export class ResponseEncoder {
     return this.#share(response, this.#encode(response, this.#lastEvents));
   }
 
-  #share({ watchId }: EventsResponse, bytes: Uint8Array): Uint8Array {
+  #share({ id }: EventsResponse, bytes: Uint8Array): Uint8Array {
     this.#sharedBytes += bytes.length;
-    if (this.#sharedBytes <= SHARED_BYTES_MAX) this.#lastEncoded.add(watchId, bytes);
+    if (this.#sharedBytes <= SHARED_BYTES_MAX) this.#lastEncoded.add(id, bytes);
     return bytes;
   }
 
@@ -211,9 +215,9 @@ export class ResponseEncoder {
 
   #writeHead(bytes: Uint8Array, response: EventsResponse): number {
     let offset = writeLengthDelimited(bytes, 0, HEADER_TAG, this.#headerBytes);
-    if (response.watchId !== 0) {
+    if (response.id !== 0) {
       bytes[offset++] = WATCH_ID_TAG;
-      offset = writeInt64(bytes, offset, response.watchId);
+      offset = writeInt64(bytes, offset, response.id);
     }
     if (response.fragment) {
       bytes[offset++] = FRAGMENT_TAG;
@@ -257,16 +261,13 @@ function writeEvents(
   return offset;
 }
 
-function writeInt64(bytes: Uint8Array, start: number, value: number): number {
-  if (value >= 0) return writeVarint(bytes, start, value);
-  let offset = start;
-  let rest = BigInt.asUintN(64, BigInt(value));
-  while (rest > 127n) {
-    bytes[offset++] = Number(rest & 127n) | 128;
-    rest >>= 7n;
-  }
-  bytes[offset++] = Number(rest);
-  return offset;
+function writeInt64(bytes: Uint8Array, start: number, value: WatchId): number {
+  if (typeof value === "number" && value >= 0) return writeVarint(bytes, start, value);
+  // Such a value takes more than four bytes. They hold 28 bits, and the other 36 fit in a number.
+  const bits = BigInt.asUintN(64, BigInt(value));
+  const low = Number(bits & 0xfff_ffffn);
+  for (let i = 0; i < 4; i++) bytes[start + i] = ((low >> (7 * i)) & 127) | 128;
+  return writeVarint(bytes, start + 4, Number(bits >> 28n));
 }
 
 /** A response that spans several revisions ends when it reaches either limit. */

@@ -3,6 +3,8 @@
  * never overtake an event.
  */
 import {
+  getExact,
+  setExact,
   type WatchCreateRequest,
   WatchCreateRequest_FilterType,
   WatchResponse,
@@ -26,7 +28,13 @@ import {
   RESPONSE_OVERHEAD_BYTES,
   type ResponseEncoder,
 } from "./watch-response.ts";
-import { Watcher, type WatcherFilters, type WatcherSpec, type WatcherStream } from "./watcher.ts";
+import {
+  Watcher,
+  type WatcherFilters,
+  type WatcherSpec,
+  type WatcherStream,
+  type WatchId,
+} from "./watcher.ts";
 
 const PROGRESS_WATCH_ID = -1;
 /** Watchers checked for periodic progress notifications per event-loop iteration. */
@@ -89,7 +97,7 @@ export class WatchStream implements WatcherStream, Throttled, LaggingStream {
   readonly #store: StreamOwner;
   readonly #sink: WatchSink;
   readonly #progressIntervalMs: number;
-  readonly #watchers = new Map<number, Watcher>();
+  readonly #watchers = new Map<WatchId, Watcher>();
   /** The readers of the large revisions that the sink has not consumed yet. */
   #readers: Set<RevisionReader> | undefined = undefined;
   #nextId = 0;
@@ -159,16 +167,16 @@ export class WatchStream implements WatcherStream, Throttled, LaggingStream {
    */
   create(
     request: WatchCreateRequest,
-    onCreated: (watchId: number) => void,
+    onCreated: (watchId: WatchId) => void,
     isHeld = false,
-  ): number {
+  ): WatchId {
     const spec = toWatcherSpec(request);
     if (this.#isClosed || (spec.end !== undefined && spec.start >= spec.end)) {
       throw new WatchCreateError("mvcc: watcher range is empty");
     }
     this.requester = this.#getRequester?.() ?? this.requester;
     this.#getRequester = undefined;
-    const id = this.#allocateId(request.watchId);
+    const id = this.#allocateId(getExact(request, "watchId"));
     onCreated(id);
     const watcher = new Watcher(this, id, spec);
     watcher.isHeld = isHeld;
@@ -183,7 +191,7 @@ export class WatchStream implements WatcherStream, Throttled, LaggingStream {
     return id;
   }
 
-  release(watchId: number): void {
+  release(watchId: WatchId): void {
     const watcher = this.#watchers.get(watchId);
     if (watcher?.isHeld !== true || this.#isClosed) return;
     watcher.isHeld = false;
@@ -195,7 +203,7 @@ export class WatchStream implements WatcherStream, Throttled, LaggingStream {
   }
 
   /** Returns false if there is no such watcher. */
-  cancel(watchId: number): boolean {
+  cancel(watchId: WatchId): boolean {
     const watcher = this.#watchers.get(watchId);
     if (watcher === undefined || this.#isClosed) return false;
     this.#remove(watcher);
@@ -330,7 +338,7 @@ export class WatchStream implements WatcherStream, Throttled, LaggingStream {
     const revision = this.#store.currentRevision;
     this.#isProgressRequested = false;
     if (this.#watchers.size > 0 && this.#haveAllStarted(revision)) {
-      this.#sendProgress(PROGRESS_WATCH_ID, revision);
+      this.#sendControl(PROGRESS_WATCH_ID, revision);
     }
   }
 
@@ -362,13 +370,12 @@ export class WatchStream implements WatcherStream, Throttled, LaggingStream {
     const revision = this.#store.currentRevision;
     const isDue = !watcher.wasActive && watcher.state === "synced" && !this.#isPaused;
     if (isDue && !watcher.isHeld && revision >= watcher.startRevision)
-      this.#sendProgress(watcher.id, revision);
+      this.#sendControl(watcher.id, revision);
     watcher.wasActive = false;
   }
 
   #sendCancel(watcher: Watcher, reason: Partial<WatchResponse>): void {
-    const header = { ...this.#store.encoder.header(0) };
-    this.#send(WatchResponse.create({ header, watchId: watcher.id, canceled: true, ...reason }));
+    this.#sendControl(watcher.id, 0, { canceled: true, ...reason });
     this.#remove(watcher);
     this.trySendProgress();
   }
@@ -380,15 +387,12 @@ export class WatchStream implements WatcherStream, Throttled, LaggingStream {
     }
   }
 
-  #allocateId(requested: number): number {
+  #allocateId(requested: WatchId): WatchId {
     if (requested === 0) {
       while (this.#watchers.has(this.#nextId)) {
         this.#nextId++;
       }
       return this.#nextId++;
-    }
-    if (!Number.isSafeInteger(requested)) {
-      throw new WatchCreateError("kvorum: a watch ID must be between -2^53 and 2^53");
     }
     if (this.#watchers.has(requested)) {
       throw new WatchCreateError("mvcc: duplicate watch ID provided on the WatchStream");
@@ -430,9 +434,10 @@ export class WatchStream implements WatcherStream, Throttled, LaggingStream {
     this.#lastSentMs = throttle.nowMs;
   }
 
-  #sendProgress(watchId: number, revision: number): void {
+  /** Sends a response without events. Without `fields`, it is a progress notification. */
+  #sendControl(watchId: WatchId, revision: number, fields?: Partial<WatchResponse>): void {
     const header = { ...this.#store.encoder.header(revision) };
-    this.#send(WatchResponse.create({ header, watchId }));
+    this.#send(setExact(WatchResponse.create({ header, ...fields }), "watchId", watchId));
   }
 
   #send(response: WatchResponse, encoded?: Uint8Array | LongMessage): void {

@@ -141,7 +141,7 @@ export class WatchSync {
     const slicer = new TimeSlicer(this.#options.clock);
     const cohorts = new Cohorts();
     // Sort by watch ID: watchers on different streams often have the same ID, and then share an encoded response.
-    for (const watcher of watchers.toSorted((a, b) => a.id - b.id)) {
+    for (const watcher of watchers.toSorted((a, b) => Number(a.id) - Number(b.id))) {
       cohorts.add(watcher);
     }
     const throughRevision = this.#collect(cohorts, slicer);

@@ -117,15 +117,6 @@ test("a watcher from a future revision receives no earlier events", async () => 
   assert.deepEqual(client.formatEvents(), ["PUT a=3@4"]);
 });
 
-test("a watch ID that does not fit in a double is rejected rather than rounded", async () => {
-  const w = await TestWatch.open();
-  const client = w.client();
-  for (const watchId of [2 ** 53, -(2 ** 62)]) {
-    assert.throws(() => client.watch("a", "", { watchId }), { name: "WatchCreateError" });
-  }
-  assert.equal(client.watch("a", "", { watchId: 2 ** 53 - 1 }), 2 ** 53 - 1);
-});
-
 test("events include the previous version, except for creations", async () => {
   const w = await TestWatch.open();
   const client = w.client();

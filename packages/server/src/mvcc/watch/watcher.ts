@@ -1,8 +1,12 @@
+import type { ExactInt64 } from "@kvorum/proto";
 import type { FifoQueue, QueueItem } from "../../lib/fifo-queue.ts";
 import type { Change } from "../change.ts";
 import type { CorruptRecordError } from "../records/corrupt-records.ts";
 import type { Requester } from "../../lib/client-share.ts";
 import type { LargeRevision } from "./large-revision.ts";
+
+/** A client may choose any 64-bit ID. etcd-cpp-apiv3 uses the time in nanoseconds. */
+export type WatchId = ExactInt64;
 
 /**
  * The states of a watcher.
@@ -59,7 +63,7 @@ export interface WatcherFilters {
 /** A single watcher on a stream. It is kept small, because there may be 100,000 of them. */
 export class Watcher implements WatchedRange, QueueItem {
   readonly stream: WatcherStream;
-  readonly id: number;
+  readonly id: WatchId;
   readonly start: string;
   readonly end: string | undefined;
   readonly isPoint: boolean;
@@ -87,7 +91,7 @@ export class Watcher implements WatchedRange, QueueItem {
   /** The history that was compacted before the watcher's creation is not kept for it. */
   compactedAtStart = -1;
 
-  constructor(stream: WatcherStream, id: number, spec: WatcherSpec) {
+  constructor(stream: WatcherStream, id: WatchId, spec: WatcherSpec) {
     this.stream = stream;
     this.id = id;
     this.start = spec.start;
