@@ -80,12 +80,6 @@ function isSortTie(context: MismatchContext): boolean {
   );
 }
 
-/** Reports whether a watch's log contains only the response to its cancellation. */
-function isCancel(log: Tree | undefined): boolean {
-  const [only, ...rest] = (Array.isArray(log) ? log : []) as KeyValues;
-  return rest.length === 0 && only?.["canceled"] === true && !("events" in only);
-}
-
 const CATCH_UP_BYTES = 1024 * 1024;
 /** A time slice can end after this many changes. */
 const CATCH_UP_CHANGES = 64;
@@ -129,13 +123,6 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     reason:
       "When a range is sorted by version, revision or value, the order of keys with an equal sort field is unspecified. Kvorum returns them in key order; etcd's sort is unstable.",
     matches: isSortTie,
-  },
-  {
-    name: "watches canceled by compaction",
-    reason:
-      "When a watch is canceled because its next revision is compacted, Kvorum frees its ID and ignores a later cancel request. etcd retains the watch until the client also cancels it, and does not respond to progress requests on that stream until then.",
-    matches: ({ step, left, right }) =>
-      step.do === "send" && step.cleansUp === true && right === undefined && isCancel(left),
   },
   {
     name: "downgrades",

@@ -153,7 +153,7 @@ class Run {
     for (const { stream, watch_id } of ended) {
       const step: SendStep = { do: "send", stream, request: { cancel_request: { watch_id } } };
       await this.#runStreamStep(step);
-      const found = await this.#compareStreams({ ...step, cleansUp: true });
+      const found = await this.#compareStreams(step);
       if (found !== undefined) return found;
     }
     return undefined;

@@ -29,8 +29,6 @@ export interface OpenStep {
 
 export interface SendStep {
   readonly do: "send";
-  /** Set on a cancellation that the runner adds because only one server still has the watch. */
-  readonly cleansUp?: true;
   readonly stream: string;
   readonly request: Request;
   /** Half-closes the stream after this request. */

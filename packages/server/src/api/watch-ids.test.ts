@@ -73,10 +73,19 @@ test("the fragments of a large revision carry the exact ID", async (t) => {
   assert.deepEqual([await next(), await next()], [`${B} fragment events`, `${B} events`]);
 });
 
-test("a compaction cancels a watcher under its exact ID", async (t) => {
-  const { store, create, next } = await open(t);
+test("a compacted watcher's ID is free, and one cancel request for it gets a response", async (t) => {
+  const { store, create, cancel, next } = await open(t);
   for (const value of ["1", "2"]) store.put("k", value);
   await store.store.compact(3);
-  create(B, { startRevision: 2 });
-  assert.deepEqual([await next(), await next()], [`${B} created`, `${B} canceled compactRevision`]);
+  for (const id of [A, B]) {
+    create(id, { startRevision: 2 });
+    assert.equal(await next(), `${id} created`);
+    assert.equal(await next(), `${id} canceled compactRevision`);
+  }
+  create(A);
+  for (const id of [B, B, A, A]) cancel(id);
+  create(7);
+  for (const expected of [`${A} created`, `${B} canceled`, `${A} canceled`, "7 created"]) {
+    assert.equal(await next(), expected);
+  }
 });

@@ -44,6 +44,9 @@ const TOO_MANY_WATCHERS = new RpcError(GrpcCode.Unavailable, WATCHER_REFUSAL);
 /** A stream reads no further requests while its held ones take this much. */
 const HELD_BYTES_MAX = 256 * 1024;
 const HELD_REQUEST_BYTES = 1024;
+/** Some clients never cancel a watcher that has ended, so a stream remembers only the latest ones. */
+const ENDED_IDS_MAX = 1024;
+const ENDED_ID_BYTES = 64;
 
 /** Clients match the responses to their create requests by order, so none may overtake a held one. */
 interface HeldResponse {
@@ -99,6 +102,8 @@ class WatchSession implements RequestReceiver<WatchRequest> {
   /** Resolves when the stream may read its next request. */
   #drained: Deferred<void> | undefined;
   #watcherCount = 0;
+  /** The watchers that the member has canceled. As in etcd, the client's cancel request still gets a response. */
+  #endedIds: Set<WatchId> | undefined;
   #isHalfClosed = false;
 
   constructor({ member, clock, headers, budget }: SharedState, { call, sink }: Stream) {
@@ -112,6 +117,7 @@ class WatchSession implements RequestReceiver<WatchRequest> {
       send: (response, encoded) => {
         if (response.canceled) {
           this.#watcherCount -= 1;
+          this.#rememberEnded(getExact(response, "watchId"));
           // The store is still removing the watcher.
           clock.defer(() => this.#onWatcherCanceled());
         }
@@ -175,6 +181,11 @@ class WatchSession implements RequestReceiver<WatchRequest> {
     this.#endIfExhausted();
   }
 
+  #rememberEnded(watchId: WatchId): void {
+    const ids = (this.#endedIds ??= new Set());
+    if (ids.add(watchId).size > ENDED_IDS_MAX) ids.delete(ids.values().next().value!);
+  }
+
   #onWatcherCanceled(): void {
     this.#updateCharge();
     this.#endIfExhausted();
@@ -195,6 +206,7 @@ class WatchSession implements RequestReceiver<WatchRequest> {
     };
     const onCreated = (watchId: WatchId): void => {
       this.#watcherCount += 1;
+      this.#endedIds?.delete(watchId);
       respond({ watchId, created: true }, watchId);
     };
     try {
@@ -237,7 +249,8 @@ class WatchSession implements RequestReceiver<WatchRequest> {
   }
 
   #updateCharge(): void {
-    const bytes = WATCH_STREAM_BYTES + this.#watchers.watcherBytes + this.#heldBytes;
+    const endedBytes = (this.#endedIds?.size ?? 0) * ENDED_ID_BYTES;
+    const bytes = WATCH_STREAM_BYTES + this.#watchers.watcherBytes + this.#heldBytes + endedBytes;
     if (this.#charge !== undefined) this.#call.client.account!.resize(this.#charge, bytes);
   }
 
@@ -248,11 +261,11 @@ class WatchSession implements RequestReceiver<WatchRequest> {
     this.#updateCharge();
   }
 
-  /** Unknown IDs are ignored, because the member may have just canceled the watcher. */
+  /** As in etcd, unknown IDs are ignored. */
   #cancel(request: WatchCancelRequest): void {
     const watchId = getExact(request, "watchId");
-    if (!this.#watchers.cancel(watchId)) return;
-    this.#watcherCount -= 1;
+    if (this.#watchers.cancel(watchId)) this.#watcherCount -= 1;
+    else if (this.#endedIds?.delete(watchId) !== true) return;
     const fields = { watchId, canceled: true };
     const creation = this.#held.find((held) => held.watchId === watchId);
     if (creation === undefined) return void this.#sink.write(this.#createResponse(fields));
