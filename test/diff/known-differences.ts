@@ -100,7 +100,7 @@ function bytesOf(tree: Tree): number {
  * large responses, the stream's other watchers briefly lag and then catch up.
  */
 function isSplitCatchUp({ path, results }: MismatchContext): boolean {
-  const [, log, stream] = /^((\w+), watch \d+)\b/.exec(path) ?? [];
+  const [, log, stream] = /^((\w+), watch -?\d+n?)\b/.exec(path) ?? [];
   if (log === undefined) return false;
   const streamBytes = Object.entries(results.left as Message)
     .filter(([name]) => name.startsWith(`${stream}, `))
@@ -115,6 +115,14 @@ function isSplitCatchUp({ path, results }: MismatchContext): boolean {
     (streamBytes >= CATCH_UP_BYTES || events(left).length >= CATCH_UP_CHANGES) &&
     JSON.stringify(events(left)) === JSON.stringify(events(right))
   );
+}
+
+/** Reports whether a header only stops short of the store's revision, after the last event of its response. */
+function isEarlierHeader({ path, left, right, results }: MismatchContext): boolean {
+  const response = /^(\w+, watch .*)\.header\.revision$/.exec(path)?.[1];
+  if (response === undefined || typeof left !== "number" || typeof right !== "number") return false;
+  const last = listAt(results.right, `${response}.events`)?.at(-1) as Message | undefined;
+  return right < left && right >= Number((last?.["kv"] as Message | undefined)?.["mod_revision"]);
 }
 
 export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
@@ -136,8 +144,8 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     name: "batching of watch catch-up responses",
     reason:
-      "An unsynced watcher receives past events in whole revisions, in responses of about 1 MiB, or about 500 changes if they are read from disk, or fewer if a time slice ends. etcd batches 1000 revisions regardless of size, so a response may exceed the client's receive limit. A watcher whose stream is blocked also receives subsequent events in such batches. The events and their order are the same.",
-    matches: isSplitCatchUp,
+      "An unsynced watcher receives past events in whole revisions, in responses of about 1 MiB, or about 500 changes if they are read from disk, or fewer if a time slice ends. etcd batches 1000 revisions regardless of size, so a response may exceed the client's receive limit. A watcher whose stream is blocked also receives subsequent events in such batches. The events and their order are the same. A header has the last revision that its batch covers, whereas etcd's has the current one, so a client that resumes after it misses nothing.",
+    matches: (context) => isSplitCatchUp(context) || isEarlierHeader(context),
   },
   {
     name: "requests that crash etcd",

@@ -4,6 +4,7 @@ import type { Fields, Value } from "../value.ts";
 import type { CallStep, SendStep, Step } from "../sequence.ts";
 import { call } from "./kv.ts";
 import { disarm } from "./cluster.ts";
+import { WIDE_INTEGERS } from "./parts.ts";
 
 const STREAM = "w1";
 /** More revisions than etcd sends to a lagging watcher in one response. */
@@ -13,6 +14,7 @@ function watch(random: Random, request: Fields): SendStep {
   const options: Fields = {
     ...(random.chance(0.7) ? { fragment: true } : {}),
     ...(random.chance(0.5) ? { prev_kv: true } : {}),
+    ...(random.chance(0.4) ? { watch_id: random.pick(WIDE_INTEGERS) } : {}),
   };
   return { do: "send", stream: STREAM, request: { create_request: { ...request, ...options } } };
 }

@@ -11,6 +11,7 @@ import type { Change } from "../change.ts";
 import type { StoreState } from "../store-state.ts";
 import { type ChangeRun, findRuns } from "./change-runs.ts";
 import { type ChangeSource, findChanges } from "./find-changes.ts";
+import type { FoundChanges } from "./index-changes.ts";
 import { type IndexedChange, readChanges } from "./read-changes.ts";
 import { INDEXED_CHANGE_BYTES } from "./watch-limits.ts";
 import type { WatchedRange } from "./watcher.ts";
@@ -71,7 +72,7 @@ export async function* readHistory(
       const throughRevision = Math.min(next + span - 1, currentRevision);
       const search = { range, fromRevision: next, throughRevision, bytesMax: options.scanBytes };
       for await (const found of findChanges(state, search, slicer, options.source)) {
-        if (!(yield* readBatches(state, found.changes, arenas, options))) return;
+        if (!(yield* readBatches(state, found, arenas, options))) return;
         yield { changes: [], throughRevision: found.throughRevision };
         next = found.throughRevision + 1;
         if (found.large !== undefined) {
@@ -94,7 +95,7 @@ export async function* readHistory(
 /** Returns false if the remaining batches are not wanted. */
 async function* readBatches(
   state: StoreState,
-  indexed: readonly IndexedChange[],
+  { changes: indexed, throughRevision }: FoundChanges,
   arenas: BatchArena[],
   { slicer, previousAbove, batchBytes, isWanted }: HistoryOptions,
 ): AsyncGenerator<HistoryBatch, boolean> {
@@ -124,7 +125,8 @@ async function* readBatches(
     const below = Math.max(cut, first + 1);
     const next = partitionPoint(indexed.length, (at) => indexed[at]!.main < below);
     if (cut > first) {
-      yield { changes: read.splice(0, next - start), throughRevision: indexed[next - 1]!.main };
+      const through = next === indexed.length ? throughRevision : indexed[next - 1]!.main;
+      yield { changes: read.splice(0, next - start), throughRevision: through };
     } else {
       read.splice(0, next - start);
       const listed = indexed.slice(start, next);

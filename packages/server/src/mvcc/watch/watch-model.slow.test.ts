@@ -277,6 +277,7 @@ class WatchHarness {
     const isCompacted = last?.canceled === true;
     const events = responses.flatMap((response) => response.events);
     checkWholeRevisions(responses);
+    checkHeaders(responses);
     const expected = this.#expected(watcher);
     const isTruncated = isCompacted || watcher.canceledIndex !== undefined;
     const expectedPrefix = isTruncated ? expected.slice(0, events.length) : expected;
@@ -329,6 +330,17 @@ class WatchHarness {
         }
       }
     });
+  }
+}
+
+/** A client that resumes after the revision of a header neither misses nor repeats an event. */
+function checkHeaders(responses: readonly WatchResponse[]): void {
+  let covered = 0;
+  for (const { header, events, fragment } of responses) {
+    if (events.length === 0) continue;
+    assert.ok(events[0]!.kv!.modRevision > covered, "a header was ahead of an unsent event");
+    assert.ok(events.at(-1)!.kv!.modRevision <= header!.revision);
+    if (!fragment) covered = header!.revision;
   }
 }
 

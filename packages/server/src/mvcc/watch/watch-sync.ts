@@ -336,14 +336,14 @@ export class WatchSync {
   }
 
   #deliverLarge(watcher: Watcher, large: LargeRevision, revision: number): void {
-    const { store, messageBytesMax } = this.#options;
+    const { messageBytesMax } = this.#options;
     if (!this.#advanceToLarge(watcher, revision)) return;
     if (large.corrupt !== undefined) return this.#cancelAt(watcher, large.corrupt, revision);
     if (!watcher.fragment && large.bytes + RESPONSE_OVERHEAD_BYTES > messageBytesMax) {
       return this.#cancelOversized(watcher, revision, large.bytes);
     }
     watcher.advanceTo(revision + 1);
-    watcher.stream.sendLarge(watcher, store.currentRevision, large);
+    watcher.stream.sendLarge(watcher, revision, large);
     this.#advance(watcher, revision, revision);
   }
 
@@ -380,8 +380,9 @@ export class WatchSync {
     for (let start = 0; start < intactEnd; ) {
       const end = Math.min(intactEnd, findResponseEnd(changes, start, withPrevious));
       const response = changes.slice(start, end);
+      const revision = end === changes.length ? throughRevision : changes[end]!.main - 1;
       for (const watcher of watchers) {
-        this.#send(watcher, response, sentBelow);
+        this.#send(watcher, response, sentBelow, revision);
         if (slicer?.shouldYield === true) return;
       }
       sentBelow = changes[end - 1]!.main + 1;
@@ -404,9 +405,10 @@ export class WatchSync {
 
   /**
    * Sends one response, unless the watcher missed an earlier one. Earlier responses cover the revisions below
-   * `sentBelow`.
+   * `sentBelow`, and this one those up to `revision`. Its header must not be ahead of that, because many clients resume
+   * after the revision of the last header.
    */
-  #send(watcher: Watcher, changes: readonly Change[], sentBelow: number): void {
+  #send(watcher: Watcher, changes: readonly Change[], sentBelow: number, revision: number): void {
     if (!watcher.isUnsynced || watcher.nextRevision < sentBelow) return;
     if (watcher.stream.isPaused) {
       watcher.advanceTo(changes[0]!.main);
@@ -415,7 +417,7 @@ export class WatchSync {
       return;
     }
     watcher.advanceTo(changes.at(-1)!.main + 1);
-    watcher.stream.sendEvents(watcher, this.#options.store.currentRevision, changes);
+    watcher.stream.sendEvents(watcher, revision, changes);
   }
 
   /** Advances the watcher past `throughRevision` if it has received everything below `sentBelow`. */
