@@ -23,15 +23,15 @@ async function open(t: TestContext) {
   });
   return {
     store: watch.t,
-    create(id: ExactInt64, fields: Partial<WatchCreateRequest> = {}): void {
+    create: (id: ExactInt64, fields: Partial<WatchCreateRequest> = {}): void => {
       const request = WatchCreateRequest.create({ key: Buffer.from("k"), ...fields });
       stream.send({ createRequest: setExact(request, "watchId", id) });
     },
-    cancel(id: ExactInt64): void {
+    cancel: (id: ExactInt64): void => {
       stream.send({ cancelRequest: setExact(WatchCancelRequest.create(), "watchId", id) });
     },
     /** Returns the ID and the kind of the next response. */
-    async next(): Promise<string> {
+    next: async (): Promise<string> => {
       const response = await stream.next();
       const { created, canceled, compactRevision, fragment, events } = response;
       const flags = { created, canceled, compactRevision, fragment, events: events.length };
