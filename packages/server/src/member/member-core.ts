@@ -18,7 +18,7 @@ import { Failover } from "./log/failover.ts";
 import { LogLookahead } from "./log/log-lookahead.ts";
 import { campaignTermMin } from "./bootstrap/repeated-restore.ts";
 import { CannotApplyError } from "../state/cannot-apply-error.ts";
-import { authorize } from "../state/entry-kinds.ts";
+import { authorize, getRequiredCapability } from "../state/entry-kinds.ts";
 import { LinearizableReads } from "./log/linearizable-reads.ts";
 import { LostProposals } from "./log/lost-proposals.ts";
 import { Proposals } from "./log/proposals.ts";
@@ -183,8 +183,8 @@ export class MemberCore {
   #authorize(request: RaftRequest): number {
     const { state } = this;
     if (state.auth.isEnabled) authorize(state, request);
-    const needsSupport = isNonUser(request.caller) && request.etcdMinor === undefined;
-    if (needsSupport && !state.cluster.allSupport("non-user-requests")) {
+    const capability = isNonUser(request.caller) ? getRequiredCapability(request) : undefined;
+    if (capability !== undefined && !state.cluster.allSupport(capability)) {
       // A member of an earlier release would deny the entry that the others apply.
       throw EtcdError.from(EtcdErrors.permissionDenied);
     }

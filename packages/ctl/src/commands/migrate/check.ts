@@ -227,6 +227,10 @@ function verdictLines(etcd: readonly MemberState[]): string[] {
 
 const formatFinding = ({ where, problem }: Finding): string => sanitize(`${where}: ${problem}`);
 
+function asProblem<F extends Finding>(finding: F): F {
+  return { ...finding, where: "Problem", problem: `${finding.where}: ${finding.problem}` };
+}
+
 export const migrateCheck: Command = async (context) => {
   const cluster = await observeCluster(context, true);
   const { state, session } = cluster;
@@ -267,12 +271,7 @@ export const migrateCheck: Command = async (context) => {
   const lines = (style: Style): string[] => [
     `Members: ${members.join(", ")}`,
     ...(hasAuth === undefined ? [] : [`Auth: ${hasAuth ? "enabled" : "disabled"}`]),
-    ...unsafe.flatMap((finding) =>
-      findingLines(
-        { ...finding, where: "Problem", problem: `${finding.where}: ${finding.problem}` },
-        style,
-      ),
-    ),
+    ...unsafe.flatMap((finding) => findingLines(asProblem(finding), style)),
     ...problems.map((problem) => `Problem: ${problem}`),
     ...warnings.map((warning) => `Warning: ${warning}`),
     ...gapLines(diagnosis, style),
