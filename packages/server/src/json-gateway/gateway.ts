@@ -203,7 +203,16 @@ export class Gateway {
 
   async #serveStream({ handler }: ServerStreamRegistration, exchange: Exchange): Promise<void> {
     const { call, sink } = exchange;
-    await handler(await this.#readOne(exchange), call, sink);
+    let request: unknown;
+    try {
+      request = await this.#readOne(exchange);
+    } catch (error) {
+      if (!(error instanceof ValueError) || !call.isOpen) throw error;
+      // As in etcd, the stream has not started, so the error is not wrapped as one of its messages.
+      exchange.request.resume();
+      return sink.reject(this.#toStatus(error));
+    }
+    await handler(request, call, sink);
   }
 
   async #serveBidi({ handler }: BidiRegistration, exchange: Exchange): Promise<void> {
@@ -222,8 +231,9 @@ export class Gateway {
   async #readOne(exchange: Exchange): Promise<unknown> {
     let message: Buffer | undefined;
     for await (const json of this.#readMessages(exchange)) {
-      // etcd silently ignores extra messages; this gateway rejects them.
       if (message !== undefined) {
+        // etcd ignores whatever follows the message. That is harmless only if it holds no other message or field.
+        if (!json.includes("{") && !json.includes('"')) continue;
         throw new ValueError("the method accepts one message, but the request body contains more");
       }
       message = json;

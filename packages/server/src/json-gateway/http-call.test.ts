@@ -82,8 +82,7 @@ test("a lazy message is converted as it loads, and closes the connection if it c
     await runEventLoop(1);
   }
   const [eager, lazy, broken] = response.text.split("\n");
-  assert.equal(lazy, eager);
-  assert.ok(broken!.length < eager!.length);
+  assert.deepEqual([lazy, broken], [eager, ""]);
 });
 
 test("a sink registers only one drain listener, no matter how often the handler waits", () => {

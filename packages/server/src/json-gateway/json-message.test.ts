@@ -12,7 +12,7 @@ import {
   WatchResponse,
 } from "@kvorum/proto";
 import fc from "fast-check";
-import { WrappedMessage } from "../lib/long-message.ts";
+import { ConcatenatedMessage, WrappedMessage } from "../lib/long-message.ts";
 import { runToEnd, UNMETERED } from "../lib/steps.ts";
 import { toJson } from "./json-message.ts";
 import { readRequest } from "./json-request.ts";
@@ -84,7 +84,7 @@ for (const type of [PutRequest, TxnRequest, RangeResponse, AlarmRequest, Interna
 for (const type of [RangeResponse, TxnResponse, WatchResponse, LeaseTimeToLiveResponse]) {
   const anyType = type as MessageType<unknown>;
   test(`json: a ${type.typeName} converted field by field equals the one converted whole`, () => {
-    const nothing = { length: 0, retainedBytes: 0, take: () => undefined };
+    const nothing = new ConcatenatedMessage([]);
     fc.assert(
       fc.property(arbitraryMessage(anyType), fc.nat(20), (message, wholeBytesMax) => {
         const bytes = anyType.encode(message);

@@ -1,13 +1,8 @@
 import type { ApiMethod } from "@kvorum/proto";
-import {
-  getRetainedBytes,
-  isLazy,
-  type LazyMessage,
-  type LongMessage,
-} from "../lib/long-message.ts";
+import { getPreview, getRetainedBytes, isLazy, type LongMessage } from "../lib/long-message.ts";
 import type { Slicer } from "../lib/steps.ts";
 import { slicedText, waitForDrain } from "../lib/sliced-text.ts";
-import { type ResponseWriter, sendResponse } from "../rpc/http1-response.ts";
+import { type ResponseWriter, sendJson } from "../rpc/http1-response.ts";
 import { Http1Delivery } from "../rpc/http1-delivery.ts";
 import type { ResponseSink } from "../rpc/service.ts";
 import type { RpcError } from "../rpc/status.ts";
@@ -18,8 +13,9 @@ export const JSON_TYPE = { "content-type": "application/json" };
 
 /** A larger message is serialized in slices while it is sent. */
 const INLINE_BYTES_MAX = 8 * 1024;
-/** A larger unary response has no Content-Length, which would need all of its JSON in memory. */
-const UNCHUNKED_BYTES_MAX = 1024 * 1024;
+/** The JSON of a larger message is never held whole. A stream's limit is lower, because one write can reach every watcher. */
+const HELD_UNARY_BYTES_MAX = 1024 * 1024;
+const HELD_STREAM_BYTES_MAX = 24 * 1024;
 
 /** The high-water mark of a stream's queue. A watcher that is paused has to read its events again. */
 const QUEUED_BYTES_MAX = 1024 * 1024;
@@ -39,6 +35,8 @@ export class JsonSink implements ResponseSink<unknown> {
   readonly #response: ResponseWriter;
   readonly #method: ApiMethod;
   readonly #options: JsonSinkOptions;
+  /** What follows each message of a stream. A WebSocket frame needs no delimiter. */
+  readonly #newline: string;
   #drainListener: (() => void) | undefined = undefined;
   /** The messages of a stream that are not fully written yet, oldest first. */
   readonly #queue: (Uint8Array | LongMessage)[] = [];
@@ -51,6 +49,7 @@ export class JsonSink implements ResponseSink<unknown> {
     this.delivery = new Http1Delivery(response);
     this.#method = method;
     this.#options = options;
+    this.#newline = response.startFrame === undefined ? "\n" : "";
     response.on("drain", () => this.#notifyIfWritable());
   }
 
@@ -88,7 +87,7 @@ export class JsonSink implements ResponseSink<unknown> {
   end(status?: RpcError): void {
     if (this.#hasEnded) return;
     this.#lastLine =
-      status === undefined ? "" : `${JSON.stringify({ error: errorBody(status) })}\n`;
+      status === undefined ? "" : JSON.stringify({ error: errorBody(status) }) + this.#newline;
     this.#options.onEnd(status);
     if (status !== undefined && !this.#response.headersSent) {
       this.#response.writeHead(toHttpStatus(status), JSON_TYPE);
@@ -100,11 +99,12 @@ export class JsonSink implements ResponseSink<unknown> {
   respond(message: Uint8Array | LongMessage, content?: unknown): void {
     if (this.#hasEnded) return;
     this.#options.onMessage(message.length, content);
-    const chunks = wireToJson(this.#method.responseType, message);
-    if (message.length <= INLINE_BYTES_MAX) return this.#send(200, [...chunks].join(""), undefined);
+    if (message.length <= INLINE_BYTES_MAX) {
+      return this.#send(200, [...this.#json(message)].join(""), undefined);
+    }
     this.#lastLine = "";
     this.#options.onEnd(undefined);
-    this.#respondSliced(chunks, message.length).catch((error) => this.#fail(error));
+    this.#respondSliced(message).catch((error) => this.#fail(error));
   }
 
   reject(status: RpcError): void {
@@ -119,28 +119,27 @@ export class JsonSink implements ResponseSink<unknown> {
     if (this.#hasEnded) return;
     this.#lastLine = "";
     this.#options.onEnd(status);
-    sendResponse(this.#response, httpStatus, JSON_TYPE, body);
+    sendJson(this.#response, httpStatus, JSON_TYPE, body);
   }
 
-  async #respondSliced(chunks: Iterable<string>, wireBytes: number): Promise<void> {
+  async #respondSliced(message: Uint8Array | LongMessage): Promise<void> {
     const slicer = this.#options.getSlicer();
-    if (wireBytes > UNCHUNKED_BYTES_MAX) {
-      this.#response.writeHead(200, JSON_TYPE);
-      await this.#writeSliced(chunks, slicer);
-      this.#response.end();
-      return;
+    if (message.length <= HELD_UNARY_BYTES_MAX) {
+      return sendJson(this.#response, 200, JSON_TYPE, await join(this.#json(message), slicer));
     }
-    let body = "";
-    for await (const text of slicedText(chunks, slicer)) body += text;
-    sendResponse(this.#response, 200, JSON_TYPE, body);
+    this.#response.writeHead(200, JSON_TYPE);
+    await this.delivery.writeLong(
+      slicedText(this.#json(getPreview(message)), slicer),
+      slicedText(this.#json(message), slicer),
+    );
+    this.delivery.end();
   }
 
   async #writeQueue(): Promise<void> {
     const slicer = this.#options.getSlicer();
     for (let message = this.#queue[0]; message !== undefined; message = this.#queue[0]) {
       const retainedBytes = getRetainedBytes(message);
-      if (isLazy(message)) await this.#writeLazy(message, slicer);
-      else await this.#writeSliced(this.#line(message), slicer);
+      await this.#writeLine(message, slicer);
       if (this.#response.destroyed) return;
       this.#queue.shift();
       this.#queuedBytes -= message.length;
@@ -150,39 +149,47 @@ export class JsonSink implements ResponseSink<unknown> {
     else this.#notifyIfWritable();
   }
 
-  async #writeLazy(message: LazyMessage, slicer: Slicer): Promise<void> {
+  async #writeLine(message: Uint8Array | LongMessage, slicer: Slicer): Promise<void> {
+    if (message.length > HELD_STREAM_BYTES_MAX || isLazy(message)) {
+      const preview = this.#slicedLine(getPreview(message), slicer);
+      return this.delivery.writeLong(preview, this.#slicedLine(message, slicer));
+    }
+    const text = await join(this.#line(message), slicer);
+    if (!this.delivery.write(text)) await waitForDrain(this.#response);
+  }
+
+  async *#slicedLine(message: Uint8Array | LongMessage, slicer: Slicer): AsyncGenerator<string> {
     const line = this.#line(message);
+    const load = isLazy(message) ? message.load : undefined;
     let loading: Promise<unknown> | undefined;
     const destroy = (): unknown => this.#response.destroy();
     function* whileLoaded(): Generator<string> {
-      while ((loading = message.load(READ_BYTES)?.catch(destroy)) === undefined) {
+      while ((loading = load?.(READ_BYTES)?.catch(destroy)) === undefined) {
         const piece = line.next();
         if (piece.done === true) return;
         yield piece.value;
       }
     }
-    do {
-      await this.#writeSliced(whileLoaded(), slicer);
+    while (!this.#response.destroyed) {
+      yield* slicedText(whileLoaded(), slicer);
+      if (loading === undefined) return;
       await loading;
-    } while (loading !== undefined && !this.#response.destroyed);
-  }
-
-  async #writeSliced(chunks: Iterable<string>, slicer: Slicer): Promise<void> {
-    for await (const text of slicedText(chunks, slicer)) {
-      if (!this.delivery.write(text)) await waitForDrain(this.#response);
-      if (this.#response.destroyed) return;
     }
   }
 
   *#line(message: Uint8Array | LongMessage): Generator<string> {
     yield '{"result":';
-    yield* wireToJson(this.#method.responseType, message);
-    yield "}\n";
+    yield* this.#json(message);
+    yield `}${this.#newline}`;
+  }
+
+  #json(message: Uint8Array | LongMessage): Generator<string> {
+    return wireToJson(this.#method.responseType, message);
   }
 
   #endStream(): void {
     if (this.#lastLine !== "") this.delivery.write(this.#lastLine!);
-    this.#response.end();
+    this.delivery.end();
   }
 
   #notifyIfWritable(): void {
@@ -194,4 +201,10 @@ export class JsonSink implements ResponseSink<unknown> {
     this.#options.onError(error);
     this.#response.destroy();
   }
+}
+
+async function join(chunks: Iterable<string>, slicer: Slicer): Promise<string> {
+  let joined = "";
+  for await (const text of slicedText(chunks, slicer)) joined += text;
+  return joined;
 }

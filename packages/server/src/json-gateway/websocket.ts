@@ -1,11 +1,11 @@
 /**
  * Carries one call of the gateway over a WebSocket, like etcd's grpc-websocket-proxy: the client's messages form the
- * request body, and each line of the response body is a text message.
+ * request body, and each line of the response body is a text message in a single frame.
  */
 import { EventEmitter } from "node:events";
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
-import { type WebSocket, WebSocketServer } from "ws";
+import { WebSocket, WebSocketServer } from "ws";
 import { waitForDrain } from "../lib/sliced-text.ts";
 import { trackRequestBytes } from "../rpc/http1-memory.ts";
 import type { ResponseWriter } from "../rpc/http1-response.ts";
@@ -13,13 +13,35 @@ import { CLOSE_TIMEOUT_MS } from "../rpc/http2/limits.ts";
 
 const BEARER = "Bearer";
 const NORMAL_CLOSURE = 1000;
-const NEWLINE = 0x0a;
+/** The first byte of a text frame that completes its message. */
+const FINAL_TEXT_FRAME = 0x81;
 /** The size of a client's ping or pong without its payload. */
 const CONTROL_HEADER_BYTES = 6;
 /** A large message is handed on in pieces, so that splitting it can be sliced. */
 const PIECE_BYTES = 64 * 1024;
 /** Above this, a client must read its responses before more of its requests are served. */
 const UNSENT_BYTES_MAX = 1024 * 1024;
+
+/** The library writes only whole frames, so a long frame bypasses it, and must not be interrupted by one of its own. */
+class SharedWebSocket extends WebSocket {
+  /** The bytes that the frame in progress still lacks. */
+  unwrittenBytes = 0;
+
+  /** The library also calls this, in response to a close frame or a protocol error. */
+  override close(code?: number, reason?: string | Buffer): void {
+    if (this.unwrittenBytes > 0) this.terminate();
+    else super.close(code, reason);
+  }
+}
+
+/** Encodes the length in as few bytes as possible, which RFC 6455, section 5.2, requires. */
+function encodeFrameHeader(bytes: number): Buffer {
+  if (bytes < 126) return Buffer.of(FINAL_TEXT_FRAME, bytes);
+  if (bytes < 65_536) return Buffer.of(FINAL_TEXT_FRAME, 126, bytes >> 8, bytes & 255);
+  const header = Buffer.concat([Buffer.of(FINAL_TEXT_FRAME, 127)], 10);
+  header.writeBigUInt64BE(BigInt(bytes), 2);
+  return header;
+}
 
 /** Completes the handshake and calls `onOpen`. An invalid handshake gets an HTTP error instead. */
 export function acceptWebSocket(
@@ -30,6 +52,7 @@ export function acceptWebSocket(
   const { socket, headers } = request;
   const { timeout = 0 } = socket;
   const options = {
+    WebSocket: SharedWebSocket,
     noServer: true,
     clientTracking: false,
     maxPayload: messageBytesMax,
@@ -41,11 +64,16 @@ export function acceptWebSocket(
   };
   const token = findToken(request);
   if (token !== undefined) headers.authorization = `${BEARER} ${token}`;
-  new WebSocketServer(options).handleUpgrade(request, socket, Buffer.alloc(0), (webSocket) => {
-    // The library clears the timeout that detects a client that does not read.
-    socket.setTimeout(timeout);
-    onOpen(new WebSocketChannel(webSocket, socket));
-  });
+  new WebSocketServer<typeof SharedWebSocket>(options).handleUpgrade(
+    request,
+    socket,
+    Buffer.alloc(0),
+    (webSocket) => {
+      // The library clears the timeout that detects a client that does not read.
+      socket.setTimeout(timeout);
+      onOpen(new WebSocketChannel(webSocket, socket));
+    },
+  );
 }
 
 /** A browser cannot set the Authorization header. As in etcd, a cookie takes precedence over the subprotocols. */
@@ -60,7 +88,7 @@ export class WebSocketChannel extends EventEmitter implements ResponseWriter {
   readonly socket: Socket;
   /** There is no HTTP status to send. A client learns of an error from the last message. */
   readonly headersSent = true;
-  readonly #webSocket: WebSocket;
+  readonly #webSocket: SharedWebSocket;
   /** Undefined once the call needs no more messages. */
   #unread: Buffer[] | undefined = [];
   #unreadBytes = 0;
@@ -69,11 +97,11 @@ export class WebSocketChannel extends EventEmitter implements ResponseWriter {
   /** The part of `#receivedBytes` that belongs to pings and pongs. */
   #controlBytes = 0;
   #wakeReader: (() => void) | undefined = undefined;
-  /** True while a message has been sent in part. */
-  #isInMessage = false;
+  /** The latest ping that arrived during a frame. Earlier ones need no pong (RFC 6455, section 5.5.3). */
+  #unansweredPing: Buffer | undefined = undefined;
   #isClosed = false;
 
-  constructor(webSocket: WebSocket, socket: Socket) {
+  constructor(webSocket: SharedWebSocket, socket: Socket) {
     super();
     this.socket = socket;
     this.#webSocket = webSocket;
@@ -86,8 +114,9 @@ export class WebSocketChannel extends EventEmitter implements ResponseWriter {
     webSocket.on("pong", (payload) => this.#onControlFrame(payload));
     webSocket.on("ping", (payload) => {
       this.#onControlFrame(payload);
+      if (webSocket.unwrittenBytes > 0) this.#unansweredPing = Buffer.from(payload);
       // Pongs would accumulate without limit for a client that does not read.
-      if (!this.writableNeedDrain) webSocket.pong(payload);
+      else if (!this.writableNeedDrain) webSocket.pong(payload);
     });
     // After a protocol error, the library closes the connection with the matching code.
     webSocket.on("error", () => this.#onClose());
@@ -137,11 +166,24 @@ export class WebSocketChannel extends EventEmitter implements ResponseWriter {
     return this;
   }
 
-  /** A long line is sent in fragments as it is produced. JSON text contains no newline but the one that ends it. */
+  startFrame(bytes: number): void {
+    if (this.#webSocket.readyState !== WebSocket.OPEN) return;
+    this.#webSocket.unwrittenBytes = bytes;
+    this.socket.write(encodeFrameHeader(bytes));
+  }
+
   write(bytes: Uint8Array, onSent: (error?: Error | null) => void): boolean {
-    const fin = bytes.at(-1) === NEWLINE;
-    this.#webSocket.send(fin ? bytes.subarray(0, -1) : bytes, { binary: false, fin }, onSent);
-    this.#isInMessage = !fin;
+    const webSocket = this.#webSocket;
+    if (webSocket.unwrittenBytes === 0) {
+      webSocket.send(bytes, { binary: false }, onSent);
+      return !this.writableNeedDrain;
+    }
+    webSocket.unwrittenBytes -= bytes.length;
+    this.socket.write(bytes, onSent);
+    if (webSocket.unwrittenBytes === 0 && this.#unansweredPing !== undefined) {
+      webSocket.pong(this.#unansweredPing);
+      this.#unansweredPing = undefined;
+    }
     return !this.writableNeedDrain;
   }
 
@@ -149,7 +191,7 @@ export class WebSocketChannel extends EventEmitter implements ResponseWriter {
     this.discardInput();
     const close = (): void => this.#webSocket.close(NORMAL_CLOSURE);
     // The closing handshake has a short timeout, so it starts only once a slow client has received the rest.
-    if (body.length > 0 || this.#isInMessage) this.#webSocket.send(body, { binary: false }, close);
+    if (body.length > 0) this.#webSocket.send(body, { binary: false }, close);
     else if (this.socket.writable) this.socket.write("", close);
   }
 

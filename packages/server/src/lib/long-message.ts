@@ -14,6 +14,11 @@ export interface LongMessage {
   /** Writes the next `end - start` bytes to `target[start, end)`. Each byte can be consumed only once. */
   take(target: Buffer, start: number, end: number): void;
   /**
+   * Returns a message with the same bytes, whose consumption releases nothing. Call it once the stream's earlier messages
+   * are consumed, and finish with the result before consuming any of this message.
+   */
+  preview(): LongMessage;
+  /**
    * Present if the bytes are read from the store as they are sent, which only a stream's messages may be. Call it before
    * `take`, once the stream's earlier messages are consumed. Returns a promise unless the next `count` bytes, or all that
    * remain, can be taken now. If that rejects, the message cannot be completed and its stream must be reset.
@@ -39,6 +44,10 @@ export function isLazy(message: Uint8Array | LongMessage | undefined): message i
 
 export function getRetainedBytes(message: Uint8Array | LongMessage): number {
   return isBytes(message) ? message.length : message.retainedBytes;
+}
+
+export function getPreview(message: Uint8Array | LongMessage): Uint8Array | LongMessage {
+  return isBytes(message) ? message : message.preview();
 }
 
 /** Returns the whole message as one buffer. None of it may have been consumed yet. */
@@ -67,6 +76,10 @@ export class WrappedMessage implements LongMessage {
 
   get borrowedMemory(): BorrowedMemory | undefined {
     return this.#inner.borrowedMemory;
+  }
+
+  preview(): LongMessage {
+    return new WrappedMessage(this.#head, this.#inner.preview());
   }
 
   borrow(count: number): Buffer | undefined {
@@ -98,6 +111,10 @@ export class ConcatenatedMessage implements LongMessage {
       this.length += part.length;
       this.retainedBytes += getRetainedBytes(part);
     }
+  }
+
+  preview(): LongMessage {
+    return new ConcatenatedMessage(this.#parts.map(getPreview));
   }
 
   take(target: Buffer, start: number, end: number): void {

@@ -36,7 +36,9 @@ test("a large range is pre-encoded and equals the plain response", async () => {
     assert.ok(large instanceof LargeRangeResponse);
     const { header, more, count, kvs } = large;
     assert.deepEqual({ header, more, count, kvs }, expected);
-    assert.deepEqual(RangeResponse.decode(readAll(large.encode())), expected);
+    const message = large.encode();
+    assert.deepEqual(RangeResponse.decode(readAll(message.preview())), expected);
+    assert.deepEqual(RangeResponse.decode(readAll(message)), expected);
   }
   await t.close();
 });

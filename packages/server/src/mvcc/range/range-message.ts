@@ -22,6 +22,7 @@ export class RangeMessage implements LongMessage {
   /** Bytes of the current record that have not been emitted yet. */
   #recordRemaining = 0;
   #remaining: number;
+  #ownsRecords = true;
 
   /**
    * Takes ownership of the records and releases them after the last byte is emitted, unless `borrow` has returned a
@@ -39,6 +40,12 @@ export class RangeMessage implements LongMessage {
 
   get borrowedMemory(): BorrowedMemory | undefined {
     return this.#remaining === 0 && this.#records.isBorrowed ? this.#records : undefined;
+  }
+
+  preview(): LongMessage {
+    const preview = new RangeMessage(this.#prefix, this.#records, this.#tail, this.#tag);
+    preview.#ownsRecords = false;
+    return preview;
   }
 
   take(target: Buffer, start: number, end: number): void {
@@ -67,7 +74,8 @@ export class RangeMessage implements LongMessage {
 
   #advance(count: number): void {
     this.#remaining -= count;
-    if (this.#remaining === 0 && !this.#records.isBorrowed) this.#records.release();
+    if (this.#remaining > 0 || !this.#ownsRecords) return;
+    if (!this.#records.isBorrowed) this.#records.release();
   }
 
   #copyPrefix(target: Buffer, start: number, end: number): number {

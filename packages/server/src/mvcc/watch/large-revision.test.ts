@@ -84,3 +84,25 @@ test("large events are not copied for each watcher", async () => {
   assert.equal(new Set(responses.map(({ watchId }) => watchId)).size, 50);
   for (const { events } of responses) assert.ok(value.equals(events[1]!.kv!.value));
 });
+
+test("the preview of a fragment has its bytes, and neither consumes nor retains them", async () => {
+  const w = await setUp();
+  const sent: LazyMessage[] = [];
+  const stream = w.watchable.openStream({
+    send: (_response, encoded) => sent.push(encoded as LazyMessage) > 0,
+  });
+  const range = { key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
+  const request = WatchCreateRequest.create({ ...range, prevKv: true, fragment: true });
+  stream.create(request, () => undefined);
+  w.t.delete("k", "l");
+  await waitUntilSynced(w);
+  assert.equal(sent.length, 2);
+  let events = 0;
+  for (const message of sent) {
+    const preview = await loadAll(message.preview() as LazyMessage);
+    assert.deepEqual(await loadAll(message), preview);
+    events += WatchResponse.decode(preview).events.length;
+  }
+  await w.settle();
+  assert.deepEqual([events, w.watchable.cachedBytes], [KEYS, 0]);
+});

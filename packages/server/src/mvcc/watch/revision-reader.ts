@@ -10,16 +10,19 @@ import type { LargeRevision } from "./large-revision.ts";
 export class RevisionReader {
   readonly #revision: LargeRevision;
   readonly #onClose: () => void;
+  /** Set if this reader only looks ahead of another one, which keeps the chunks for both. */
+  readonly #owner: RevisionReader | undefined;
   #next = 0;
   #offset = 0;
   #loaded: Buffer = Buffer.alloc(0);
   #loadedBytes = 0;
   #isClosed = false;
 
-  constructor(revision: LargeRevision, onClose: () => void) {
+  constructor(revision: LargeRevision, onClose: () => void, owner?: RevisionReader) {
     this.#revision = revision;
     this.#onClose = onClose;
-    revision.retain();
+    this.#owner = owner;
+    if (owner === undefined) revision.retain();
   }
 
   get isPinned(): boolean {
@@ -34,6 +37,7 @@ export class RevisionReader {
       length: head.length + bytes,
       retainedBytes: head.length + Math.ceil((revision.retainedBytes * bytes) / revision.bytes),
       load: (count) => this.#load(count),
+      preview: () => this.#lookAhead().createMessage(head, bytes),
       take: (target, start, end) => {
         const part = unsentHead.subarray(0, end - start);
         target.set(part, start);
@@ -51,14 +55,24 @@ export class RevisionReader {
     this.#onClose();
   }
 
+  #lookAhead(): RevisionReader {
+    const reader = new RevisionReader(this.#revision, this.#onClose, this);
+    reader.#next = this.#next;
+    reader.#offset = this.#offset;
+    reader.#loaded = Buffer.from(this.#loaded);
+    reader.#loadedBytes = this.#loadedBytes;
+    return reader;
+  }
+
   #load(count: number): Promise<void> | undefined {
     const { chunks } = this.#revision;
+    const owner = this.#owner ?? this;
     while (this.#loadedBytes < count && this.#next < chunks.length) {
-      if (this.#isClosed) return Promise.reject(new Error("the watch stream is closed"));
+      if (owner.#isClosed) return Promise.reject(new Error("the watch stream is closed"));
       const encoded = this.#revision.get(chunks[this.#next]!);
       if (isPromise(encoded)) {
         return encoded.then((bytes) => {
-          if (!this.#isClosed) this.#copy(bytes, count);
+          if (!owner.#isClosed) this.#copy(bytes, count);
           return this.#load(count);
         });
       }
@@ -76,7 +90,9 @@ export class RevisionReader {
     this.#offset += part.length;
     if (this.#offset < encoded.length) return;
     this.#offset = 0;
-    this.#revision.pass(chunks[this.#next++]!);
+    const chunk = chunks[this.#next++]!;
+    if (this.#owner !== undefined) return;
+    this.#revision.pass(chunk);
     if (this.#next === chunks.length) this.close();
   }
 

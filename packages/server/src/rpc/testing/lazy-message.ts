@@ -13,6 +13,7 @@ export function toLazyMessage(bytes: Uint8Array, readableBytes: number = Infinit
     length: bytes.length,
     retainedBytes: 0,
     load: (count) => (taken + count <= loaded ? undefined : loadTo(taken + count)),
+    preview: () => toLazyMessage(bytes, readableBytes),
     take(target, start, end) {
       target.set(bytes.subarray(taken, (taken += end - start)), start);
       assert.ok(taken <= loaded);

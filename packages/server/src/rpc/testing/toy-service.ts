@@ -53,6 +53,10 @@ class LongText implements LongMessage {
     this.retainedBytes = this.length + EXTRA_RETAINED_BYTES;
   }
 
+  preview(): LongMessage {
+    return new LongText(this.#bytes.toString());
+  }
+
   take(target: Buffer, start: number, end: number): void {
     const sourceEnd = this.#taken + end - start;
     if (end <= start || sourceEnd > this.length) {

@@ -9,6 +9,7 @@ import { createDeferred } from "../../lib/deferred.ts";
 import { UNSLICED } from "../../lib/sliced-text.ts";
 import { ReadAdmission } from "../../rpc/read-admission.ts";
 import { RpcError } from "../../rpc/status.ts";
+import { sendRaw, splitChunks } from "../../rpc/testing/read-framing.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
 import type { EventSource } from "../route.ts";
 import type { Tree, TreeResult } from "../tree.ts";
@@ -199,4 +200,29 @@ test("a watch ends when its client disconnects", async () => {
   await fetch(`${url}?wait=true`, { signal: client.signal });
   client.abort();
   await events.closed.promise;
+});
+
+test("a long value, a long listing and an event are each one chunk", async () => {
+  const node = { ...NODE, value: "é".repeat(100_000) };
+  const listing = { action: "get", node: { ...NODE, nodes: [node, node] } } as const;
+  const events = {
+    async *[Symbol.asyncIterator]() {
+      yield* [NODE, NODE, node];
+    },
+    close: () => undefined,
+  };
+  const get: Tree["get"] = async (path, _options, memory) => {
+    if (path === "/listing") memory?.reserve(0, 1_000_000);
+    return { ...listing, index: 8 };
+  };
+  const port = Number(new URL((await serve({ get }, events)).url).port);
+  for (const [target, messages] of [
+    ["value", [listing]],
+    ["listing", [listing]],
+    ["a?wait=true&stream=true", [NODE, NODE, node]],
+  ] as const) {
+    const request = `GET /v2/keys/${target} HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n`;
+    const lines = messages.map((message) => `${JSON.stringify(message)}\n`);
+    assert.deepEqual(splitChunks((await sendRaw(port, request))[1]), lines);
+  }
 });

@@ -13,7 +13,7 @@ import type { ClientConnection, Credentials, MemberInterface } from "../../membe
 import type { RequestMeter } from "../../traffic/request-meter.ts";
 import { type Client, getClient } from "../../rpc/client.ts";
 import { Http1Delivery } from "../../rpc/http1-delivery.ts";
-import { sendResponse } from "../../rpc/http1-response.ts";
+import { sendJson, sendResponse } from "../../rpc/http1-response.ts";
 import {
   type ReadAdmission,
   type Delivery,
@@ -35,7 +35,7 @@ const TEXT_TYPE = { "content-type": "text/plain; charset=utf-8" };
 const JSON_TYPE = { "content-type": "application/json" };
 const NOT_FOUND: V2Response = { status: 404, body: "404 page not found\n" };
 /** A listing that retains more memory than this is serialized in slices. */
-const UNCHUNKED_BYTES_MAX = 256 * 1024;
+const INLINE_BYTES_MAX = 256 * 1024;
 
 export interface V2HttpOptions {
   readonly member: MemberInterface;
@@ -220,28 +220,31 @@ export class V2Http {
     } else if (body === undefined) response.writeHead(status, allHeaders).end();
     else if (typeof body === "string") {
       sendResponse(response, status, { ...TEXT_TYPE, ...allHeaders }, body);
-    } else if (status === 200 && memory.bytes > UNCHUNKED_BYTES_MAX) {
+    } else if (status === 200 && memory.bytes > INLINE_BYTES_MAX) {
       response.writeHead(status, { ...JSON_TYPE, ...allHeaders });
       await this.#sendListing(body, exchange);
     } else {
       const text = `${JSON.stringify(body)}\n`;
       meter?.sent(text.length, body);
-      sendResponse(response, status, { ...JSON_TYPE, ...allHeaders }, text);
+      sendJson(response, status, { ...JSON_TYPE, ...allHeaders }, text);
     }
   }
 
   async #sendListing(body: object, exchange: Exchange): Promise<void> {
-    const { client, credentials, response, delivery } = exchange;
+    const { client, credentials, delivery, meter } = exchange;
     const slicer = this.#options.slicerFor(client, credentials);
-    // The keys of the whole listing are counted with its first chunk.
-    let content: object | undefined = body;
-    for await (const text of slicedText(jsonChunks(body, "\n"), slicer)) {
-      exchange.meter?.sent(text.length, content);
-      content = undefined;
-      if (!delivery.write(text)) await waitForDrain(response);
-      if (response.destroyed) return;
+    const serialize = (): AsyncIterable<string> => slicedText(jsonChunks(body, "\n"), slicer);
+    async function* metered(): AsyncGenerator<string> {
+      // The keys of the whole listing are counted with its first piece.
+      let content: object | undefined = body;
+      for await (const text of serialize()) {
+        meter?.sent(text.length, content);
+        content = undefined;
+        yield text;
+      }
     }
-    response.end();
+    await delivery.writeLong(serialize(), metered());
+    delivery.end();
   }
 
   /** Sends the headers immediately, and then each event as it occurs. */
@@ -260,7 +263,7 @@ export class V2Http {
     } finally {
       this.#streams.delete(events);
     }
-    response.end();
+    delivery.end();
   }
 }
 
