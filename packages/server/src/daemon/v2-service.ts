@@ -11,7 +11,7 @@ import type { RpcError } from "../rpc/status.ts";
 import { createAuthRoute } from "../v2/auth/auth-route.ts";
 import { BasicAuthenticator } from "../v2/auth/basic-authenticator.ts";
 import { createKeysRoute } from "../v2/http/keys-route.ts";
-import { machinesRoute, MEMBERS_PATH, membersRoute } from "../v2/http/members-route.ts";
+import { createMembersRoute, machinesRoute, MEMBERS_PATH } from "../v2/http/members-route.ts";
 import {
   createStatsRoute,
   type MemberStatistics,
@@ -65,7 +65,7 @@ export function createV2Service(member: KvorumMember, options: V2ServiceOptions)
     audit: audit && ((client) => audit.observeV2(client)),
     routes: new Map([
       ["/v2/keys", keys],
-      [MEMBERS_PATH, membersRoute],
+      [MEMBERS_PATH, createMembersRoute((id) => member.membership.isRemoved(id))],
       ["/v2/machines", machinesRoute],
       [STATS_PATH, stats],
       [AUTH_PATH, createAuthRoute(config.flags["max-request-bytes"])],

@@ -16,6 +16,7 @@ export class Traffic {
   /** Messages handed to the connection (`sent`) and messages dropped (`unsent`). */
   sent = 0;
   unsent = 0;
+  received = 0;
   readonly roundTripSeconds: Histogram = new Histogram(exponentialBounds(0.0001, 16));
   readonly roundTripMs: RunningStats = new RunningStats();
 

@@ -272,6 +272,11 @@ export class PeerTransport implements Transport {
     return this.activeSince(id) === undefined ? undefined : this.#builds.get(id);
   }
 
+  countReceived(id: NodeId, messages: number): void {
+    const traffic = this.#peers.get(id)?.traffic;
+    if (traffic !== undefined) traffic.received += messages;
+  }
+
   removeIncoming(id: NodeId, socket: PeerStream): void {
     this.#incoming.remove(id, socket);
     const traffic = this.#peers.get(id)?.traffic;

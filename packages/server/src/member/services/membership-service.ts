@@ -70,6 +70,10 @@ export class MembershipService implements ClusterInterface {
     return this.#promotedTotal;
   }
 
+  isRemoved(id: bigint): boolean {
+    return this.#options.cluster().isRemoved(id);
+  }
+
   /**
    * Generates the ID for a member being added now. The name keeps concurrent additions of one URL from sharing a name
    * record. The time is in seconds, so a prompt retry could otherwise get the ID of a member that was just removed.

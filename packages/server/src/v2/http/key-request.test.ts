@@ -66,7 +66,8 @@ test("an invalid parameter is rejected with its error code and name", () => {
   }
 });
 
-test("a body that is not a form is rejected rather than ignored", () => {
+test("a body that is not a form is rejected, unless the query has the value", () => {
   const send = () => read("PUT", "/v2/keys/a", '{"value":"b"}', "application/json; charset=utf-8");
   assert.throws(send, { code: 210, subject: `the body must be ${FORM}` });
+  assert.equal(read("PUT", "/v2/keys/a?value=b", "{}", "application/json").value, "b");
 });

@@ -89,8 +89,10 @@ function getParameters({ method, query, headers, body }: V2Request): URLSearchPa
     .split(";", 1)[0]!
     .trim()
     .toLowerCase();
-  if (type !== FORM_TYPE) throw new TreeError("invalidForm", `the body must be ${FORM_TYPE}`);
-  return new URLSearchParams([...parseForm(body), ...query]);
+  if (type === FORM_TYPE) return new URLSearchParams([...parseForm(body), ...query]);
+  // etcd ignores any other body, and so stores an empty value unless the query says what to write.
+  if (["value", "dir", "refresh"].some((name) => query.has(name))) return query;
+  throw new TreeError("invalidForm", `the body must be ${FORM_TYPE}`);
 }
 
 class Form {

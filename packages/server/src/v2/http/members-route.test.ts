@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EtcdError, EtcdErrors, Member } from "@kvorum/proto";
 import { createScriptedMember, type ScriptedMember } from "../../api/testing/scripted-member.ts";
-import { machinesRoute, membersRoute } from "./members-route.ts";
+import { createMembersRoute, machinesRoute } from "./members-route.ts";
 
 const MEMBERS = [
   Member.create({
@@ -27,7 +27,7 @@ async function send(
   body = "",
 ): Promise<[status: number, body: unknown]> {
   const member = createScriptedMember({ memberList: async () => MEMBERS, ...script });
-  const route = path === "/v2/machines" ? machinesRoute : membersRoute;
+  const route = path === "/v2/machines" ? machinesRoute : createMembersRoute((id) => id === 0xefn);
   const request = { method, path: path || "/v2/members", query: new URLSearchParams() };
   const response = await route({ ...request, headers: {}, body, member });
   return [response.status, response.body];
@@ -76,6 +76,7 @@ test("an invalid change is rejected with a reason", async () => {
     ["POST", "", '{"peerURLs":[]}', 400, /the body must have the form/],
     ["POST", "", "peerURLs=a", 400, /JSON/],
     ["DELETE", "/v2/members/ab", "", 404, /No such member: ab/],
+    ["DELETE", "/v2/members/ef", "", 410, /Member permanently removed: ef/],
     ["DELETE", "/v2/members/m1", "", 404, /No such member: m1/],
   ];
   for (const [method, path, body, expected, reason] of cases) {

@@ -11,7 +11,11 @@ const METHODS = ["GET", "POST", "DELETE", "PUT"];
 
 const CONFLICTS: readonly EtcdStatus[] = [EtcdErrors.memberExists, EtcdErrors.peerUrlExists];
 
-export const membersRoute: V2Route = async (request) => {
+export function createMembersRoute(isRemoved: (id: bigint) => boolean): V2Route {
+  return (request) => serve(request, isRemoved);
+}
+
+async function serve(request: V2Request, isRemoved: (id: bigint) => boolean): Promise<V2Response> {
   const name = request.path.slice(MEMBERS_PATH.length + 1);
   if (!METHODS.includes(request.method)) return notAllowed(METHODS);
   try {
@@ -23,11 +27,17 @@ export const membersRoute: V2Route = async (request) => {
   } catch (error) {
     if (error instanceof ValueError) return errorResponse(400, error.message);
     if (!(error instanceof EtcdError)) throw error;
-    if (error.is(EtcdErrors.memberNotFound)) return noSuchMember(name);
+    if (error.is(EtcdErrors.memberNotFound)) {
+      // etcd's Go client takes status 410 for success, so that a removal can be repeated.
+      const isGone = request.method === "DELETE" && isRemoved(BigInt(`0x${name}`));
+      return isGone
+        ? errorResponse(410, `Member permanently removed: ${name}`)
+        : noSuchMember(name);
+    }
     if (CONFLICTS.some((status) => error.is(status))) return errorResponse(409, error.message);
     throw error;
   }
-};
+}
 
 /** Returns the client URLs of all members as one line of text. */
 export const machinesRoute: V2Route = async ({ method, member }) => {

@@ -16,8 +16,8 @@ const LEADER: MemberStatistics = {
   isLeader: true,
   leader: { id: 0xabn, sinceMs: 30_000 },
   peers: [
-    { id: 0xcdn, traffic: { sent: 7, unsent: 1, roundTripMs } },
-    { id: 0xefn, traffic: { sent: 0, unsent: 9, roundTripMs: new RunningStats() } },
+    { id: 0xcdn, traffic: { sent: 7, unsent: 1, received: 2, roundTripMs } },
+    { id: 0xefn, traffic: { sent: 0, unsent: 9, received: 3, roundTripMs: new RunningStats() } },
   ],
 };
 
@@ -44,6 +44,8 @@ test("stats/self reports the leader and its uptime", async () => {
     state: "StateLeader",
     startTime: "1970-01-01T00:00:00.000000Z",
     leaderInfo: { leader: "ab", uptime: "1m0s", startTime: "1970-01-01T00:00:30.000000Z" },
+    recvAppendRequestCnt: 5,
+    sendAppendRequestCnt: 7,
   };
   assert.deepEqual(await getStats(LEADER, "self"), [200, self]);
   const leaderless = { ...self, state: "StateFollower", leaderInfo: { leader: "" } };

@@ -24,6 +24,7 @@ export interface PeerStatistics {
     /** Message counts. */
     readonly sent: number;
     readonly unsent: number;
+    readonly received: number;
     readonly roundTripMs: {
       readonly count: number;
       readonly last: number;
@@ -59,7 +60,8 @@ export function createStatsRoute({ statistics, counts, watchers }: StatsOptions)
   };
 }
 
-function selfStats({ id, name, startedMs, nowMs, isLeader, leader }: MemberStatistics): object {
+function selfStats(statistics: MemberStatistics): object {
+  const { id, name, startedMs, nowMs, isLeader, leader, peers } = statistics;
   const leaderInfo = leader && {
     leader: leader.id.toString(16),
     uptime: formatDurationMs(nowMs - leader.sinceMs),
@@ -71,6 +73,8 @@ function selfStats({ id, name, startedMs, nowMs, isLeader, leader }: MemberStati
     state: isLeader ? "StateLeader" : "StateFollower",
     startTime: formatTimestamp(startedMs),
     leaderInfo: leaderInfo ?? { leader: "" },
+    recvAppendRequestCnt: peers.reduce((sum, { traffic }) => sum + traffic.received, 0),
+    sendAppendRequestCnt: peers.reduce((sum, { traffic }) => sum + traffic.sent, 0),
   };
 }
 
