@@ -58,6 +58,13 @@ test("a node expires after its TTL", async () => {
   assert.equal(event.action, "expire");
 });
 
+test("a long prevValue fits in the URL", async () => {
+  const value = "v".repeat(200_000);
+  await v2Request("PUT", "/keys/long", { value });
+  const { action } = await v2Request("PUT", `/keys/long?prevValue=${value}`, { value: "1" });
+  assert.equal(action, "compareAndSwap");
+});
+
 test("members and statistics name the same leader", async () => {
   const { id, name } = (await v2Request("GET", "/members/leader")) as {
     id?: string;

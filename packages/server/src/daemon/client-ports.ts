@@ -3,6 +3,7 @@ import type { RequestListener, Server } from "node:http";
 import type { Socket } from "node:net";
 import type { Clock } from "../env/env.ts";
 import { nodeClock } from "../env/node-env.ts";
+import { serveHttp1 } from "../rpc/http1-first-request.ts";
 import { createHttp1Server } from "../rpc/http1-server.ts";
 import { listen, type ListenAddress, type Listener } from "../rpc/listener.ts";
 import { getClientPurpose } from "../rpc/tls.ts";
@@ -118,7 +119,7 @@ export class ClientPorts {
     this.#waiting.get(socket)?.();
     const standby = this.#getStandby();
     const handler = standby
-      ? (held: Socket) => void standby.emit("connection", held)
+      ? (held: Socket) => serveHttp1(standby, held)
       : (this.#prepared ?? (this.#isDiskFull() ? reportFullDisk : undefined));
     const paths = standby ? MONITORING_PATHS : this.#heldPaths;
     const onRequest = (): void => {
@@ -158,7 +159,7 @@ export class MetricsPorts {
     this.#server = server;
     this.#ports.serve((socket) => {
       if (getClientPurpose(socket)?.kind === "invitation") socket.destroy();
-      else server.emit("connection", socket);
+      else serveHttp1(server, socket);
     });
   }
 

@@ -164,6 +164,8 @@ export class ClientServers {
       keepaliveIntervalMs: this.#config.flags["grpc-keepalive-interval"],
       keepaliveTimeoutMs: this.#config.flags["grpc-keepalive-timeout"],
       keepaliveMinIntervalMs: this.#config.flags["grpc-keepalive-min-time"],
+      // etcd's v2 clients send `prevValue` in the URL.
+      acceptsLongHeads: this.#config.flags["enable-v2"],
       memoryBytesMax: this.#limits.budgets.connections,
       reads: this.#limits.reads,
       onRejection: this.#limits.onRejection,

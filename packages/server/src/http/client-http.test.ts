@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { createServer } from "node:http";
+import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import {
@@ -14,7 +14,8 @@ import {
 import { JsonLog } from "../env/json-log.ts";
 import type { MemberInterface } from "../member/interfaces.ts";
 import { formatFamilies } from "../metrics/text-format.ts";
-import { createClientHttp, createMonitoringHttp } from "./client-http.ts";
+import { sendRaw } from "../rpc/testing/read-framing.ts";
+import { type ClientHttpOptions, createClientHttp, createMonitoringHttp } from "./client-http.ts";
 import { HealthCounts } from "./health-counts.ts";
 
 interface State {
@@ -208,5 +209,33 @@ test("a fault fails /health, unless it is a liveness probe or excludes the fault
     const status = async (path: string) => (await sendRequest(state, path)).status;
     assert.deepEqual(await Promise.all(paths.map((query) => status(`/health${query}`))), expected);
     assert.deepEqual([await status("/readyz"), await status("/livez")], [503, 200]);
+  }
+});
+
+test("an unclean path is redirected before any handler sees it, except for a v2 key", async (t) => {
+  const handler = {
+    handles: (path: string) => /^\/v[23]\//.test(path),
+    serve: (_path: string, _request: unknown, response: ServerResponse) => void response.end(),
+    stop: () => undefined,
+  };
+  const documents = new Map([["/debug/pprof/", () => ({ type: "", body: "" })]]);
+  const options = { documents } as unknown as ClientHttpOptions;
+  const server = createServer(createClientHttp(options, [handler]));
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  t.after(() => server.close());
+  const { port } = server.address() as AddressInfo;
+  for (const [target, status, location] of [
+    ["//health?a=//b?c", 307, "/health?a=//b?c"],
+    ["/health/../v3/kv/put", 307, "/v3/kv/put"],
+    ["/v3/./kv//put", 307, "/v3/kv/put"],
+    ["//v2/keys/a//", 307, "/v2/keys/a/"],
+    ["/debug/pprof", 307, "/debug/pprof/"],
+    ["//\\other.example", 307, "/%5Cother.example"],
+    ["/v2/keys//a", 200, undefined],
+    ["/.well-known", 404, undefined],
+  ] as const) {
+    const [head] = await sendRaw(port, `POST ${target} HTTP/1.0\r\n\r\n`);
+    const actual = [Number(head.split(" ")[1]), /^location: (.*)/m.exec(head)?.[1]];
+    assert.deepEqual(actual, [status, location], target);
   }
 });

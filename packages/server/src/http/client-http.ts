@@ -7,6 +7,7 @@ import { formatVersionResponse } from "../lib/version.ts";
 import type { MemberInterface } from "../member/interfaces.ts";
 import { PROMETHEUS_CONTENT_TYPE } from "../metrics/text-format.ts";
 import type { HealthCounts } from "./health-counts.ts";
+import { cleanPath, redirectTo } from "../rpc/http1-redirect.ts";
 import { sendResponse } from "../rpc/http1-response.ts";
 import { type Checks, checkHealth, LIVEZ, READYZ, runChecks } from "./health.ts";
 
@@ -164,7 +165,9 @@ export function createClientHttp(
   const listener = createListener(routes, options.log);
   return (request, response) => {
     const path = getRequestPath(request);
-    const handler = handlers.find((handler) => handler.handles(path));
+    // Clients of v2 put keys such as `/a//b` in the path, and not all of them follow redirects.
+    const isRoutable = path.startsWith("/v2/keys/") || cleanPath(path) === path;
+    const handler = isRoutable ? handlers.find((handler) => handler.handles(path)) : undefined;
     if (handler === undefined) listener(request, response);
     else handler.serve(path, request, response);
   };
@@ -185,6 +188,11 @@ function createListener(routes: ReadonlyMap<string, Route>, log: Log): RequestLi
   return (request, response) => {
     const [path = "/", search = ""] = (request.url ?? "/").split("?");
     const route = routes.get(path);
+    if (route === undefined) {
+      const clean = cleanPath(path);
+      const target = routes.has(`${clean}/`) ? `${clean}/` : clean;
+      if (target !== path) return redirectTo(target, request, response);
+    }
     if (route === undefined || (request.method !== "GET" && path !== METRICS)) {
       return rejectRequest(request, response, route !== undefined);
     }

@@ -53,6 +53,7 @@ async function startGateway({
   origins = ["*"],
   memoryBytesMax = 64 * MIB,
   unreadTimeoutMs = 0,
+  acceptsLongHeads = false,
 } = {}) {
   const ended: number[] = [];
   const options = {
@@ -69,7 +70,13 @@ async function startGateway({
     origins,
   });
   const limits = { concurrentStreamsMax: 0, keepaliveIntervalMs: 0, keepaliveTimeoutMs: 0 };
-  const server = new RpcServer({ ...options, ...limits, memoryBytesMax, onHttp1 });
+  const server = new RpcServer({
+    ...options,
+    ...limits,
+    memoryBytesMax,
+    onHttp1,
+    acceptsLongHeads,
+  });
   const impatient = createHttp1Server(onHttp1, { clock: nodeClock, unreadTimeoutMs });
   const address = { url: "", hostname: "127.0.0.1", port: 0, socketPath: "" };
   const listener = await listen(address, (socket) =>
@@ -202,6 +209,19 @@ for (const fin of [false, true]) {
     await until(() => server.retainedBytes === 0);
   });
 }
+
+test("a long head counts toward the memory budget until it is complete", async () => {
+  const { open, port, server } = await startGateway({ acceptsLongHeads: true });
+  const call = await open("lease/keepalive", { headers: { long: "a".repeat(MIB / 2) } });
+  assert.equal((await call.send({ ID: 1 })).result?.["ID"], "1");
+  assert.equal(server.retainedBytes, 0);
+  const socket = connect(port, "127.0.0.1");
+  socket.write(`GET /${"a".repeat(MIB / 2)}`);
+  await until(() => server.retainedBytes > MIB / 2);
+  socket.write("a".repeat(MIB));
+  assert.match(await text(socket), /^HTTP\/1\.1 431 /);
+  await until(() => server.retainedBytes === 0);
+});
 
 test("pings and served requests retain no memory", async () => {
   const { open, server } = await startGateway();

@@ -12,6 +12,7 @@ import type { PeerHandler } from "../member/interfaces.ts";
 import { formatId } from "../membership/member.ts";
 import { clientHost } from "../rpc/client-address.ts";
 import { trackRequest, getConnectionUsage } from "../rpc/connection-usage.ts";
+import { cleanPath, redirectTo } from "../rpc/http1-redirect.ts";
 import { listen, type ListenAddress, type Listener } from "../rpc/listener.ts";
 import { getClientPurpose } from "../rpc/tls.ts";
 import { clusterHeaders, isOtherCluster, parseHex, type PeerIdentity } from "./identity.ts";
@@ -193,11 +194,13 @@ function readStream(
     clock: options.clock,
     idleTimeoutMs: options.streamIdleTimeoutMs,
     // Drop messages that claim to be from another member.
-    onMessages: (messages) =>
-      options.host.receive(
+    onMessages: (messages) => {
+      options.transport.countReceived(from, messages.length);
+      return options.host.receive(
         messages.filter((message) => message.from === from),
         originId,
-      ),
+      );
+    },
     onCalls: (frame) => {
       // The peer may have been removed since it dialed. Its next dial tells it so.
       if (rejectionStatus(request, options) === undefined) calls.serve(frame);
@@ -348,6 +351,8 @@ export class PeerServer {
       response.once("close", () => timer.cancel());
     }
     this.observer?.onRequest(request);
+    const path = request.url?.split("?", 1)[0] ?? "/";
+    if (cleanPath(path) !== path) return redirectTo(cleanPath(path), request, response);
     if (HEADERS.etcdVersion in request.headers) this.#options?.unlisted.record(request);
     if (this.#extension?.handles(request) === true) return this.#extension.serve(request, response);
     const options = this.#options;

@@ -9,6 +9,7 @@ import type { Clock } from "../env/env.ts";
 import type { SlabPool } from "../lib/slab-pool.ts";
 import { clientAddress } from "./client-address.ts";
 import { assignClient, type Client } from "./client.ts";
+import { serveHttp1 } from "./http1-first-request.ts";
 import { Http1Drain } from "./http1-drain.ts";
 import { openAccount, withBodyAdmission } from "./http1-memory.ts";
 import { createHttp1Server } from "./http1-server.ts";
@@ -35,6 +36,7 @@ export interface ConnectionsOptions {
   readonly onRejection?: OnRejection | undefined;
   /** Serves HTTP/1 connections. If omitted, they are closed. */
   readonly onHttp1: RequestListener | undefined;
+  readonly acceptsLongHeads?: boolean | undefined;
   readonly openStream: (
     stream: Http2Stream,
     head: RequestHead,
@@ -214,7 +216,7 @@ export class Connections implements ConnectionServer {
     }
     socket.unshift(bytes);
     this.#http1Drain.add(socket);
-    this.#http1.emit("connection", socket);
+    serveHttp1(this.#http1, socket, bytes);
   }
 
   #flush(): void {

@@ -7,6 +7,7 @@ import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { runWithAdmission } from "../lib/read-memory.ts";
 import { getClient } from "./client.ts";
+import { isWebSocketHandshake } from "./http1-upgrade.ts";
 import type { MemoryAccount, MemoryBudget } from "./http2/memory-budget.ts";
 import { type ReadAdmission, type Reservation, SMALL_READ_BYTES } from "./read-admission.ts";
 import type { OnRejection } from "./rejections.ts";
@@ -18,9 +19,10 @@ const BODY_COPIES = 3;
  */
 const BODY_BYTES_MAX = 4 * 1024 * 1024;
 
-/** The memory that a connection retains: responses, incomplete WebSocket messages, and incomplete JSON requests. */
+/** The memory that a connection retains: responses, and incomplete headers, WebSocket messages and JSON requests. */
 interface Charges {
   unsent: number;
+  head: number;
   frames: number;
   json: number;
 }
@@ -31,7 +33,8 @@ function charge(socket: Duplex, kind: keyof Charges, bytes: number): void {
   const charges = ACCOUNTS.get(socket);
   if (charges === undefined) return;
   charges[kind] = bytes;
-  charges.account.set(charges.unsent + charges.frames + charges.json, charges.unsent);
+  const { account, unsent, head, frames, json } = charges;
+  account.set(unsent + head + frames + json, unsent);
 }
 
 /**
@@ -46,7 +49,7 @@ export function openAccount(socket: Duplex, budget: MemoryBudget, onRejection?: 
     account.set(0, 0);
   };
   const account = budget.open({ shed: close, close });
-  ACCOUNTS.set(socket, { account, unsent: 0, frames: 0, json: 0 });
+  ACCOUNTS.set(socket, { account, unsent: 0, head: 0, frames: 0, json: 0 });
   socket.on("drain", () => charge(socket, "unsent", 0));
   socket.once("close", () => {
     ACCOUNTS.delete(socket);
@@ -116,16 +119,44 @@ export function withBodyAdmission(
   };
 }
 
+/** The bytes that a connection has received since its latest request was complete. */
+const HEADS = new WeakMap<Duplex, { bytes: number; latest?: IncomingMessage }>();
+
+/**
+ * Charges request lines and headers to the memory budget, which a server must do if it accepts long ones. It slows down
+ * each request, because Node stops parsing natively once a socket has a `data` listener.
+ */
+export function trackHeadBytes(socket: Duplex): void {
+  HEADS.set(socket, { bytes: 0 });
+  socket.prependListener("data", ({ length }: Buffer) => {
+    const head = HEADS.get(socket)!;
+    if (head.latest && (!head.latest.complete || isWebSocketHandshake(head.latest))) return;
+    head.bytes += length;
+    charge(socket, "head", head.bytes);
+  });
+}
+
+/** Returns the tracked bytes of a request's head, which its connection is no longer charged for. */
+function takeHeadBytes(request: IncomingMessage): number {
+  const head = HEADS.get(request.socket);
+  if (head === undefined) return 0;
+  HEADS.set(request.socket, { bytes: 0, latest: request });
+  charge(request.socket, "head", 0);
+  return head.bytes;
+}
+
 /** The measured heap of a waiting request, such as a v2 watch. One that arrives over HTTP/2 has a connection of its own. */
 const OPEN_REQUEST_BYTES = 16 * 1024;
 const OPEN_FORWARDED_REQUEST_BYTES = 32 * 1024;
 
 /** Charges a request to its client's account for as long as it is open. */
-export function chargeRequest({ socket }: IncomingMessage, response: ServerResponse): void {
+export function chargeRequest(request: IncomingMessage, response: ServerResponse): void {
+  const { socket } = request;
+  const headBytes = takeHeadBytes(request);
   const { account } = getClient(socket);
   if (account === undefined) return;
   const bytes = socket instanceof Socket ? OPEN_REQUEST_BYTES : OPEN_FORWARDED_REQUEST_BYTES;
-  const charge = account.charge(bytes, () => {
+  const charge = account.charge(bytes + headBytes * BODY_COPIES, () => {
     account.release(charge);
     response.destroy();
   });

@@ -2,9 +2,12 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import type { RequestListener, ServerResponse } from "node:http";
 import { connect, createServer, type Socket } from "node:net";
+import { text as readText } from "node:stream/consumers";
 import { test } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { nodeClock } from "../env/node-env.ts";
 import { createDeferred } from "../lib/deferred.ts";
+import { serveHttp1 } from "./http1-first-request.ts";
 import { createHttp1Server, type Http1ServerOptions } from "./http1-server.ts";
 
 const echoTarget: RequestListener = ({ url, headers }, response) => {
@@ -18,7 +21,7 @@ async function withServer(
   options: Partial<Http1ServerOptions> = {},
 ): Promise<void> {
   const http1 = createHttp1Server(listener, { clock: nodeClock, ...options });
-  const server = createServer((socket) => void http1.emit("connection", socket));
+  const server = createServer((socket) => serveHttp1(http1, socket));
   server.listen(0, "127.0.0.1");
   await once(server, "listening");
   const address = server.address();
@@ -48,7 +51,7 @@ async function readAll(socket: Socket): Promise<string> {
   return text;
 }
 
-test("an absolute-form request target is accepted and overrides the Host header", () =>
+test("a request target is normalized, and an absolute one overrides the Host header", () =>
   withServer(async (open) => {
     for (const [target, parsed] of [
       [
@@ -57,6 +60,11 @@ test("an absolute-form request target is accepted and overrides the Host header"
       ],
       ["http://db.example", "/ at db.example"],
       ["/health", "/health at other.example"],
+      ["http://db.example/a/../b", "/a/../b at db.example"],
+      ["http://db.example?a", "/?a at db.example"],
+      ["/%68ealth%2F%2e%2568?%68", "/health%2F%2e%2568?%68 at other.example"],
+      ["/%%36%38", "/%%36%38 at other.example"],
+      ["/é?é", "/%c3%a9?%c3%a9 at other.example"],
       ["*", "* at other.example"],
     ]) {
       const socket = await open();
@@ -147,4 +155,42 @@ test("a pipelined response is closed when its client disconnects", async () => {
       if (responses.push(response) === 2) received.resolve();
     },
   );
+});
+
+test("a first request with a bare LF is served however it arrives, and ends its connection", () =>
+  withServer(
+    async (open) => {
+      for (const head of [
+        "POST / HTTP/1.1\nhost: a\ncontent-length: 4\n\n",
+        "POST / HTTP/1.1\r\nhost: a\r\ncontent-length: 4\r\n\n",
+        "POST / HTTP/1.0\r\nconnection: keep-alive\ncontent-length: 4\r\n\r\n",
+      ]) {
+        const request = `${head}a\n\nb`;
+        for (const pieces of [[request], request.split("")]) {
+          const socket = (await open()).setNoDelay();
+          const reply = readAll(socket);
+          for (const piece of pieces) await nextTurn(socket.write(piece));
+          assert.match(await reply, /^HTTP\/1\.1 200 .*Connection: close.*\r\n\r\na\n\nb$/s);
+        }
+      }
+    },
+    (request, response) => void readText(request).then((body) => response.end(body)),
+  ));
+
+test("a bare LF cannot smuggle a request", async () => {
+  const served: unknown[] = [];
+  const smuggled = "GET /smuggled HTTP/1.1\r\nhost: a\r\n\r\n";
+  // A proxy that reads the LF as part of a value sees one request with a body.
+  const carrier = `GET /carrier HTTP/1.1\r\nhost: a\r\nx: a\n\n${smuggled}`;
+  await withServer(
+    async (open) => {
+      for (const before of ["", "GET /first HTTP/1.1\r\nhost: a\r\n\r\n"]) {
+        const socket = await open();
+        socket.write(before + carrier);
+        await readAll(socket);
+      }
+    },
+    ({ url }) => void served.push(url),
+  );
+  assert.deepEqual(served, ["/carrier", "/first"]);
 });

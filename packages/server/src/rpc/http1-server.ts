@@ -10,7 +10,8 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { Clock } from "../env/env.ts";
 import { trackRequest } from "./connection-usage.ts";
-import { chargeRequest } from "./http1-memory.ts";
+import { admitAfterBareLf } from "./http1-first-request.ts";
+import { chargeRequest, trackHeadBytes } from "./http1-memory.ts";
 import { UpgradableRequest } from "./http1-upgrade.ts";
 import {
   CLOSE_TIMEOUT_MS,
@@ -20,6 +21,8 @@ import {
 
 /** Idle timeout for keep-alive connections. Long enough for scrapers and load balancers that poll once a minute. */
 const IDLE_TIMEOUT_MS = 5 * 60_000;
+/** Go's limit. Node's is 16 KiB. */
+const LONG_HEAD_BYTES_MAX = 1024 * 1024 + 4096;
 /** How many times per header timeout Node checks for expired requests. */
 const CHECKS_PER_TIMEOUT = 5;
 
@@ -27,7 +30,7 @@ const CHECKS_PER_TIMEOUT = 5;
 const CLIENT_ERRORS: Readonly<Record<string, readonly [status: string, text: string]>> = {
   HPE_HEADER_OVERFLOW: [
     "431 Request Header Fields Too Large",
-    "the request line and headers exceed 16 KiB",
+    "the request line and headers are too long",
   ],
   ERR_HTTP_REQUEST_TIMEOUT: ["408 Request Timeout", "timed out reading the request headers"],
 };
@@ -62,10 +65,24 @@ function handleClientError(error: NodeJS.ErrnoException, socket: Duplex, clock: 
 function normalizeAbsoluteForm(request: IncomingMessage): void {
   const { url = "/" } = request;
   if (url.startsWith("/") || !URL.canParse(url)) return;
-  const { host, pathname, search } = new URL(url);
+  const { host } = new URL(url);
   if (host === "") return;
-  request.url = pathname + search;
+  // `URL` would also resolve dot segments, which must get a redirect as in any other target.
+  request.url = url.replace(/^[^/]*\/\/[^/?]*\/?/, "/");
   request.headers.host = host;
+}
+
+/**
+ * Decodes escaped letters, digits, `-`, `_` and `~` in the path, as Go's router does. It happens before any listener runs,
+ * so that all of them see the same path. A path with an invalid escape is left alone, because decoding could complete it.
+ */
+function decodeUnreserved(request: IncomingMessage): void {
+  const { url = "/" } = request;
+  if (!url.includes("%")) return;
+  const path = url.split("?", 1)[0]!;
+  if (/%(?![\da-f]{2})/i.test(path)) return;
+  const decoded = path.replace(/%(?:2d|3\d|[46][1-9a-f]|[57][\da]|5f|7e)/gi, decodeURIComponent);
+  request.url = decoded + url.slice(path.length);
 }
 
 /**
@@ -109,6 +126,8 @@ function createHandshakeResponse(request: IncomingMessage): ServerResponse {
 
 export interface Http1ServerOptions {
   readonly clock: Clock;
+  /** Accepts a request line and headers of up to 1 MiB. The caller must open a memory account for each connection. */
+  readonly acceptsLongHeads?: boolean | undefined;
   /** Timeout for receiving the request headers. Defaults to 10 seconds. */
   readonly headerTimeoutMs?: number;
   /** How long a response may go unread before its connection is closed. Defaults to one minute. */
@@ -119,12 +138,14 @@ export function createHttp1Server(
   listener: RequestListener,
   {
     clock,
+    acceptsLongHeads = false,
     headerTimeoutMs = HEADER_BLOCK_TIMEOUT_MS,
     unreadTimeoutMs = STALLED_WRITE_TIMEOUT_MS,
   }: Http1ServerOptions,
 ): Server {
   const options = {
     IncomingMessage: UpgradableRequest as typeof IncomingMessage,
+    ...(acceptsLongHeads && { maxHeaderSize: LONG_HEAD_BYTES_MAX }),
     headersTimeout: headerTimeoutMs,
     // No limit: a stream of requests to the JSON gateway may stay open indefinitely.
     requestTimeout: 0,
@@ -132,13 +153,16 @@ export function createHttp1Server(
     connectionsCheckingInterval: headerTimeoutMs / CHECKS_PER_TIMEOUT,
   };
   const serve: RequestListener = (request, response) => {
+    if (!admitAfterBareLf(request.socket, response)) return void request.socket.destroy();
     trackRequest(request, response, clock.monotonicMs());
     chargeRequest(request, response);
     if (response.socket === null) closeWithSocket(response, request.socket);
     normalizeAbsoluteForm(request);
+    decodeUnreserved(request);
     listener(request, response);
   };
   const server = createServer(options, serve);
+  if (acceptsLongHeads) server.on("connection", trackHeadBytes);
   server.on("upgrade", (request: IncomingMessage, socket: Socket, head: Buffer) => {
     // A response to an earlier, pipelined request would be mixed into the new protocol.
     if (getCurrentResponse(socket) !== undefined) return void socket.destroy();

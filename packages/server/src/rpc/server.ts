@@ -55,6 +55,8 @@ export interface RpcServerOptions {
   readonly onRejection?: OnRejection;
   /** Serves HTTP/1 connections. If omitted, they are closed. */
   readonly onHttp1?: RequestListener;
+  /** Accepts an HTTP/1 request line and headers of up to 1 MiB instead of 16 KiB. */
+  readonly acceptsLongHeads?: boolean;
 }
 
 /** Stream owner for requests that are rejected immediately. */
@@ -111,6 +113,7 @@ export class RpcServer {
       reads: options.reads,
       onRejection: options.onRejection,
       onHttp1: options.onHttp1,
+      acceptsLongHeads: options.acceptsLongHeads,
       openStream: (stream, head, connection) => this.#openCall(stream, head, connection),
     });
   }
