@@ -72,6 +72,11 @@ test("a member's metrics reflect client activity", async () => {
   assert.equal((await fetch(`${url}/health`)).status, 200);
   assert.equal((await fetch(`${url}/version`)).status, 404);
   await watcher.cancel();
+
+  const revision = current.get("etcd_debugging_mvcc_current_revision")!;
+  await client.kv.compact({ revision, physical: true });
+  const compactions = "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count";
+  assert.equal(parseSamples(await scrape(url)).get(compactions), 1);
 });
 
 const tools = await goTools("etcd", "metricshape");

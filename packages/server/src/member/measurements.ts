@@ -2,12 +2,13 @@
 import type { Clock } from "../env/env.ts";
 import { exponentialBounds, Histogram } from "../metrics/histogram.ts";
 
-/** Histograms are in seconds and use etcd's bucket bounds. */
+/** Histograms are in seconds unless their name says otherwise, and use etcd's bucket bounds. */
 export class Measurements {
   /** Bytes written to the write-ahead log, including padding. */
   walBytes = 0;
   readonly walSync: Histogram = new Histogram(exponentialBounds(0.001, 14));
   readonly checkpoint: Histogram = new Histogram(exponentialBounds(0.001, 14));
+  readonly compactionMs: Histogram = new Histogram(exponentialBounds(100, 14));
   readonly defragment: Histogram = new Histogram(exponentialBounds(0.1, 13));
   readonly saveSnapshot: Histogram = new Histogram(exponentialBounds(0.01, 17));
   readonly hash: Histogram = new Histogram(exponentialBounds(0.01, 15));

@@ -372,6 +372,11 @@ function maintenanceMetrics({ measurements }: OpenedMember): MetricFamily[] {
       "Time taken to stream a snapshot to a client.",
       measurements.saveSnapshot,
     ),
+    histogram(
+      "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds",
+      "Duration of a compaction, which runs in the background.",
+      measurements.compactionMs,
+    ),
     histogram("etcd_mvcc_hash_duration_seconds", "Duration of a Hash request.", measurements.hash),
     histogram(
       "etcd_mvcc_hash_rev_duration_seconds",

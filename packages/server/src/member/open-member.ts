@@ -74,6 +74,7 @@ export async function openMember(
   const opening = openExistingWal(settings, deps, { measurements, store, loading, steps });
   try {
     const [state, log] = await Promise.all([loading, opening]);
+    state.store.onCompacted = (durationMs) => measurements.compactionMs.observe(durationMs);
     const opened =
       log === undefined
         ? await start(settings, deps, { measurements, store, state })

@@ -97,7 +97,9 @@ export class Store {
   #isClosed = false;
   #removedTotal = 0;
   #compactionsQueued = 0;
-  #compactedAtMs = 0;
+  /** When the last compaction finished, in ms since the Unix epoch; 0 if none has since startup. */
+  compactedAtMs = 0;
+  onCompacted: ((durationMs: number) => void) | undefined = undefined;
   /** The tail of the compaction queue. */
   #compactions: Promise<void> = Promise.resolve();
   #images: PeriodicImages | undefined = undefined;
@@ -150,11 +152,6 @@ export class Store {
   /** The known corrupt records that compaction has not removed yet. */
   get corruptRecords(): CorruptRecords {
     return this.#state.corruptRecords;
-  }
-
-  /** When the last compaction finished, in ms since the Unix epoch; 0 if none has since startup. */
-  get compactedAtMs(): number {
-    return this.#compactedAtMs;
   }
 
   /** Resolves when all compactions requested so far have finished. */
@@ -458,8 +455,9 @@ export class Store {
     const startMs = clock.monotonicMs();
     const { hash, removed } = await runCompaction(state, job, ctx);
     this.#removedTotal += removed;
-    this.#compactedAtMs = clock.wallMs();
+    this.compactedAtMs = clock.wallMs();
     if (ctx.isCanceled()) return;
+    this.onCompacted?.(clock.monotonicMs() - startMs);
     log?.info("finished scheduled compaction", {
       "compact-revision": job.revision,
       "took-ms": Math.round(clock.monotonicMs() - startMs),
