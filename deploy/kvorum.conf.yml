@@ -114,17 +114,19 @@ auto-compaction-retention: "1h"
 # Limit on the size of a client request, in bytes.
 #max-request-bytes: 1572864
 
-# Limit on the number of open streams per client connection. 0 and values above 16384, such as the default,
-# mean 16384.
+# Limit on the number of open streams per client connection. With the default or 0, only the member's memory
+# limits them.
 #max-concurrent-streams: 4294967295
 
-# Shortest allowed interval between a client's keepalive pings.
+# Shortest allowed interval between a client's keepalive pings. As in etcd, it applies to TLS ports only with
+# --listen-client-http-urls.
 #grpc-keepalive-min-time: 5s
 
 # Interval between server keepalive pings on an idle connection. 0 disables them.
 #grpc-keepalive-interval: 2h
 
-# Close a connection if a keepalive ping gets no response within this time.
+# Close a connection if a keepalive ping gets no response within this time. As in etcd, it applies to TLS
+# ports only with --listen-client-http-urls.
 #grpc-keepalive-timeout: 20s
 
 # Set SO_REUSEPORT on listeners. (no effect)

@@ -68,7 +68,7 @@ export function createApi(options: ApiOptions): Api {
       requestLog({ clock: options.clock, log, slowMs: options.slowRequestMs }),
       learnerGuard(member),
       clientVersionGuard,
-      leaderGuard(member),
+      leaderGuard(member, options.clock),
       failoverGuard(member),
       writeIdGuard(member, methods),
       callMemory(),

@@ -8,6 +8,8 @@ import {
   GrpcCode,
   Watch,
 } from "@kvorum/proto";
+import type { Clock } from "../env/env.ts";
+import { forEachSliced } from "../lib/for-each-sliced.ts";
 import type { MemberInterface } from "../member/interfaces.ts";
 import type { Call, Interceptor } from "../rpc/service.ts";
 import { DelayedRejection, RpcError } from "../rpc/status.ts";
@@ -78,13 +80,14 @@ export const clientVersionGuard: Interceptor = {
  *
  * A waiting Lock or Campaign would lose its place in the queue, so it is aborted only if its client can fail over.
  */
-export function leaderGuard(member: MemberInterface): Interceptor {
+export function leaderGuard(member: MemberInterface, clock: Clock): Interceptor {
   const openEndedCalls = new Set<Call>();
   const { code, message } = EtcdErrors.noLeader;
   member.onLeaderLost(() => {
-    for (const call of [...openEndedCalls]) {
-      if (call.isStream || canFailOver(call)) call.abort(new RpcError(code, message));
-    }
+    const status = new RpcError(code, message);
+    forEachSliced(clock, [...openEndedCalls], (call) => {
+      if (call.isStream || canFailOver(call)) call.abort(status);
+    });
   });
   return {
     begin(call) {

@@ -102,6 +102,7 @@ export class ClientServers {
       const server = new RpcServer({
         ...this.#serverOptions(api),
         methods,
+        enforcesKeepaliveOverTls: group.traffic === "grpc",
         onHttp1: (...call) =>
           (group.traffic === "grpc" ? starting : listeners[this.#phase])(...call),
       });

@@ -58,6 +58,8 @@ export abstract class ServerCall extends BaseCall implements Expiring {
    * abandoned.
    */
   #isAbandoned = false;
+  /** The part of the stream that the connection does not count while the call is open. */
+  #exemptBytes = 0;
   #headers: Fields;
   #trailers: Fields | undefined = undefined;
 
@@ -127,6 +129,10 @@ export abstract class ServerCall extends BaseCall implements Expiring {
     }
     try {
       this.intercept();
+      if (this.isOpenEnded && !this.stream.isClosed) {
+        this.#exemptBytes = this.connection.load.exemptStream(this.stream);
+        this.connection.limit.addOpenEnded(1);
+      }
       return true;
     } catch (error) {
       if (error instanceof DelayedRejection) this.#rejectLater(error);
@@ -225,6 +231,11 @@ export abstract class ServerCall extends BaseCall implements Expiring {
     this.context.openCalls -= 1;
     this.context.deadlines.remove(this);
     this.releaseRequest();
+    if (this.#exemptBytes > 0) {
+      const { limit, load } = this.connection;
+      limit.addOpenEnded(-1);
+      if (!this.stream.isClosed) load.addStreamBytes(this.stream, this.#exemptBytes);
+    }
     if (this.#runningHandlers === 0 || durationMs >= RAPID_RESET_MS) return;
     this.#isAbandoned = true;
     this.connection.load.addAbandonedHandlers(this.#runningHandlers);

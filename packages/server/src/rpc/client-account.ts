@@ -15,7 +15,9 @@ export interface Charge {
 
 /** Sizes in one class differ by less than a factor of 2. Returns the lowest size of the class. */
 export function sizeClass(bytes: number): number {
-  return bytes < 1 ? 0 : 2 ** Math.floor(Math.log2(bytes));
+  if (bytes < 1) return 0;
+  // A survey classifies every stream of a connection, and the shift is several times faster.
+  return bytes < 2 ** 30 ? 1 << (31 - Math.clz32(bytes)) : 2 ** Math.floor(Math.log2(bytes));
 }
 
 /**

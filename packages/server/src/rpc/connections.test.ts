@@ -5,12 +5,11 @@ import { Connections } from "./connections.ts";
 import type { Http2Connection } from "./http2/connection.ts";
 
 test("when many connections have output, the oldest are flushed early and all are flushed at the end of the iteration", async () => {
+  const policy = { minIntervalMs: 0, intervalMs: 0, timeoutMs: 0 };
   const connection = {
     concurrentStreamsMax: 1,
     messageBytesMax: 1,
-    keepaliveMinIntervalMs: 0,
-    keepaliveIntervalMs: 0,
-    keepaliveTimeoutMs: 0,
+    keepalive: { plain: policy, secure: policy },
   };
   const clock = new ManualClock();
   const openStream = (): never => assert.fail("unexpected stream");

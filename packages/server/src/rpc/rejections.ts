@@ -31,7 +31,7 @@ const REASONS = {
   accept: ["failed to accept a connection", "check the system limits on open files and memory"],
   streams: [
     "rejected an RPC: too many concurrent streams on its connection",
-    "spread the RPCs over more connections, or raise --max-concurrent-streams if it is below 16384",
+    "spread the RPCs over more connections, raise --max-concurrent-streams if it is set, or give the member more memory",
   ],
   stream_limit: [
     "a client connection reached its stream limit: its new RPCs wait until a stream closes",

@@ -8,10 +8,10 @@ import { type CallContext, type ServerCallOptions, ServerCall } from "./call.ts"
 import { Connections } from "./connections.ts";
 import { Deadlines } from "./deadlines.ts";
 import { ForwardedRequest, type ForwardOptions } from "./forwarded-request.ts";
-import type { Http2Connection } from "./http2/connection.ts";
+import type { ConnectionOptions, Http2Connection } from "./http2/connection.ts";
 import { Http2Code } from "./http2/error-codes.ts";
 import { OutgoingField } from "./http2/hpack/encoder.ts";
-import { FORWARDED_BYTES, STREAMS_MAX } from "./http2/limits.ts";
+import { FORWARDED_BYTES } from "./http2/limits.ts";
 import type { RequestHead } from "./http2/request-head.ts";
 import type { Http2Stream, StreamOwner } from "./http2/stream.ts";
 import { type Interceptor, isFiniteMethod, type MethodRegistration } from "./service.ts";
@@ -34,13 +34,18 @@ export interface RpcServerOptions {
   readonly errorToStatus?: (error: unknown) => RpcError;
   /** Maximum request message size. A larger message fails its call with ResourceExhausted. */
   readonly receiveBytesMax: number;
-  /** Maximum streams per connection; 0 means the transport's own maximum. */
+  /** Maximum streams per connection; 0 means that only memory limits them. */
   readonly concurrentStreamsMax: number;
   /** Interval between server pings on an idle connection; 0 disables them. */
   readonly keepaliveIntervalMs: number;
   readonly keepaliveTimeoutMs: number;
-  /** Minimum interval between pings from a client with open streams. Defaults to 5 seconds. */
+  /** Minimum interval between pings from a client. Defaults to 5 seconds. */
   readonly keepaliveMinIntervalMs?: number;
+  /**
+   * Applies the minimum interval and the timeout to TLS connections too. etcd does so only on ports without HTTP, because
+   * it serves the others with Go's HTTP server, which has no keepalive policy.
+   */
+  readonly enforcesKeepaliveOverTls?: boolean;
   /** The status that streams end with if they are still open when the server stops. */
   readonly stopStatus: RpcError;
   /** High-water mark of each stream's sink, above which its handler gets backpressure. Defaults to 1 MiB. */
@@ -79,6 +84,16 @@ function forward(stream: Http2Stream, head: RequestHead, options: ForwardOptions
   }
 }
 
+function getKeepalivePolicies(options: RpcServerOptions): ConnectionOptions["keepalive"] {
+  const plain = {
+    minIntervalMs: options.keepaliveMinIntervalMs ?? KEEPALIVE_MIN_INTERVAL_MS,
+    intervalMs: options.keepaliveIntervalMs,
+    timeoutMs: options.keepaliveTimeoutMs,
+  };
+  const unenforced = { ...plain, minIntervalMs: 0, timeoutMs: 0 };
+  return { plain, secure: options.enforcesKeepaliveOverTls === true ? plain : unenforced };
+}
+
 export class RpcServer {
   readonly #options: RpcServerOptions;
   readonly #methods: MethodTable;
@@ -103,11 +118,9 @@ export class RpcServer {
     this.#connections = new Connections({
       clock: options.clock,
       connection: {
-        concurrentStreamsMax: Math.min(options.concurrentStreamsMax || STREAMS_MAX, STREAMS_MAX),
+        concurrentStreamsMax: options.concurrentStreamsMax,
         messageBytesMax: options.receiveBytesMax,
-        keepaliveMinIntervalMs: options.keepaliveMinIntervalMs ?? KEEPALIVE_MIN_INTERVAL_MS,
-        keepaliveIntervalMs: options.keepaliveIntervalMs,
-        keepaliveTimeoutMs: options.keepaliveTimeoutMs,
+        keepalive: getKeepalivePolicies(options),
       },
       memoryBytesMax: options.memoryBytesMax,
       reads: options.reads,

@@ -153,13 +153,13 @@ export const LISTENERS = {
     kind: "uint32",
     default: "4294967295",
     scope: "shared",
-    help: "Limit on the number of open streams per client connection. 0 and values above 16384, such as the default, mean 16384.",
+    help: "Limit on the number of open streams per client connection. With the default or 0, only the member's memory limits them.",
   },
   "grpc-keepalive-min-time": {
     kind: "duration",
     default: "5s",
     scope: "shared",
-    help: "Shortest allowed interval between a client's keepalive pings.",
+    help: "Shortest allowed interval between a client's keepalive pings. As in etcd, it applies to TLS ports only with --listen-client-http-urls.",
   },
   "grpc-keepalive-interval": {
     kind: "duration",
@@ -171,7 +171,7 @@ export const LISTENERS = {
     kind: "duration",
     default: "20s",
     scope: "shared",
-    help: "Close a connection if a keepalive ping gets no response within this time.",
+    help: "Close a connection if a keepalive ping gets no response within this time. As in etcd, it applies to TLS ports only with --listen-client-http-urls.",
   },
   "socket-reuse-port": {
     kind: "bool",

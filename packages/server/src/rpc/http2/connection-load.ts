@@ -9,7 +9,7 @@ import {
   ABANDONED_HANDLERS_MAX,
   BLOCKED_BYTES_MAX,
   CONGESTED_BYTES,
-  OPEN_STREAMS_BYTES_MAX,
+  COVERED_HEAD_BYTES,
   STREAM_BYTES,
 } from "./limits.ts";
 import type { MemoryAccount } from "./memory-budget.ts";
@@ -55,6 +55,16 @@ export class ConnectionLoad {
     this.#streamBytes += bytes;
   }
 
+  /**
+   * Stops counting a stream that the clients' memory counts, so that many watches neither throttle nor refuse other
+   * calls. Returns the bytes to add again if the stream outlasts its call.
+   */
+  exemptStream(stream: Http2Stream): number {
+    const bytes = STREAM_BYTES + Math.min(stream.headBytes, COVERED_HEAD_BYTES);
+    this.addStreamBytes(stream, -bytes);
+    return bytes;
+  }
+
   streamClosed(stream: Http2Stream): void {
     this.#streamBytes -= STREAM_BYTES + stream.headBytes;
     if (stream.reservation === undefined) return;
@@ -91,7 +101,7 @@ export class ConnectionLoad {
   }
 
   get hasStreamMemory(): boolean {
-    return this.#streamBytes < OPEN_STREAMS_BYTES_MAX;
+    return this.#streamBytes < this.#account.streamBytesMax;
   }
 
   get isOverBudget(): boolean {

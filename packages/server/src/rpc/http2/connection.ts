@@ -11,6 +11,7 @@
  */
 import type { Socket } from "node:net";
 import type { Clock, Timer } from "../../env/env.ts";
+import { forEachSliced } from "../../lib/for-each-sliced.ts";
 import type { LongMessage } from "../../lib/long-message.ts";
 import type { SlabPool } from "../../lib/slab-pool.ts";
 import { Client } from "../client.ts";
@@ -34,7 +35,7 @@ import {
 } from "./frames.ts";
 import type { OutgoingField } from "./hpack/encoder.ts";
 import { setIdleTimer } from "./idle-timer.ts";
-import { Keepalive } from "./keepalive.ts";
+import { Keepalive, type KeepalivePolicy } from "./keepalive.ts";
 import {
   CLOSE_TIMEOUT_MS,
   FRAME_BYTES_MAX,
@@ -51,6 +52,7 @@ import { initialPeerSettings, Setting } from "./settings.ts";
 import { SocketWriter } from "./socket-writer.ts";
 import { cancelUnread, createDelivery, selectUnread } from "./stream-delivery.ts";
 import { Http2Stream, type StreamHost, type StreamOwner } from "./stream.ts";
+import { StreamLimit } from "./stream-limit.ts";
 import { StreamTable } from "./stream-table.ts";
 import { TurnScheduler } from "./turn-scheduler.ts";
 import { WideWindow } from "./wide-window.ts";
@@ -72,13 +74,11 @@ export interface ConnectionServer {
 }
 
 export interface ConnectionOptions {
-  /** Maximum number of concurrent streams per connection. */
+  /** Maximum number of concurrent streams per connection; see `StreamLimit`. */
   readonly concurrentStreamsMax: number;
   /** Maximum request message size. The limit on buffered request data is derived from it. */
   readonly messageBytesMax: number;
-  readonly keepaliveMinIntervalMs: number;
-  readonly keepaliveIntervalMs: number;
-  readonly keepaliveTimeoutMs: number;
+  readonly keepalive: { readonly plain: KeepalivePolicy; readonly secure: KeepalivePolicy };
 }
 
 const DRAIN_PING = Buffer.from("draining");
@@ -100,6 +100,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   readonly input: ConnectionInput;
   readonly client: Client;
   readonly load: ConnectionLoad;
+  readonly limit: StreamLimit;
 
   /** Takes over a socket on which the client has sent the preface. */
   constructor(socket: Socket, server: ConnectionServer) {
@@ -129,12 +130,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
       ),
       probe: new BandwidthProbe(clock, writer, sender),
       keepalive: new Keepalive(
-        {
-          clock,
-          minIntervalMs: options.keepaliveMinIntervalMs,
-          intervalMs: options.keepaliveIntervalMs,
-          timeoutMs: options.keepaliveTimeoutMs,
-        },
+        { clock, ...options.keepalive[this.client.isSecure ? "secure" : "plain"] },
         () => writer.sendControl(encodePing(KEEPALIVE_PING, false)),
         () => this.destroy(),
       ),
@@ -155,6 +151,9 @@ export class Http2Connection implements StreamHost, FrameEvents {
       close: () => this.onError(enhanceYourCalm("the server is out of memory")),
     });
     this.#wideWindow = new WideWindow(this.#parts, account);
+    this.limit = new StreamLimit(options.concurrentStreamsMax, account.streamBytesMax, (max) =>
+      this.#wideWindow.sendSetting(Setting.MAX_CONCURRENT_STREAMS, max),
+    );
     this.load = new ConnectionLoad(
       this.#parts,
       [this.input, reader, this.#dispatcher],
@@ -170,12 +169,11 @@ export class Http2Connection implements StreamHost, FrameEvents {
     socket.on("drain", () => this.#onDrain());
     socket.on("error", () => socket.destroy());
     socket.on("close", () => this.#onClose());
-    const { clock, options } = this.#server;
-    this.#timer = clock.setTimer(PREFACE_TIMEOUT_MS, () =>
+    this.#timer = this.#server.clock.setTimer(PREFACE_TIMEOUT_MS, () =>
       this.onError(new ConnectionError(Http2Code.SETTINGS_TIMEOUT, "no SETTINGS")),
     );
     const settings: [number, number][] = [
-      [Setting.MAX_CONCURRENT_STREAMS, options.concurrentStreamsMax],
+      [Setting.MAX_CONCURRENT_STREAMS, this.limit.max],
       [Setting.MAX_HEADER_LIST_SIZE, HEADER_LIST_BYTES_MAX],
     ];
     this.#parts.writer.sendControl(encodeSettings(settings));
@@ -314,8 +312,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   }
 
   get #isAtStreamLimit(): boolean {
-    const { size } = this.#parts.table.open;
-    return size >= this.#server.options.concurrentStreamsMax || !this.load.hasStreamMemory;
+    return this.#parts.table.open.size >= this.limit.max || !this.load.hasStreamMemory;
   }
 
   /** A client that obeys the limit queues its next calls, so no refusal would reveal that it is stuck. */
@@ -415,7 +412,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   }
 
   #watchStall(): void {
-    if (this.#stallTimer !== undefined) return;
+    if (this.#stallTimer !== undefined || this.#state === "closed") return;
     const before = this.#progress;
     this.#stallTimer = this.#server.clock.setTimer(STALLED_WRITE_TIMEOUT_MS, () => {
       this.#stallTimer = undefined;
@@ -455,16 +452,19 @@ export class Http2Connection implements StreamHost, FrameEvents {
     if (this.#state === "draining" && table.open.size === 0) this.#end();
   }
 
+  /** Until its slice is due, a stream stays open, and its output is discarded. */
   #cancelStreams(): void {
-    const { flow, sender, table } = this.#parts;
-    for (const stream of table.open.all()) {
+    const { clock, flow, sender, table } = this.#parts;
+    forEachSliced(clock, table.open.all(), (stream) => {
+      if (stream.isClosed) return;
       stream.isClosed = true;
       this.load.streamClosed(stream);
       table.open.delete(stream.id);
       flow.release(stream);
       sender.drop(stream);
       stream.owner?.onCanceled();
-    }
+      this.load.updateMemoryUsage();
+    });
   }
 
   #finishDrain(): void {

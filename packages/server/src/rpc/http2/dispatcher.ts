@@ -259,8 +259,10 @@ export class FrameDispatcher implements FrameHandler {
       stream.isRemoteClosed = true;
       this.#parts.flow.release(stream);
     }
-    if (end > start) stream.owner?.onData(bytes, start, end, isLast);
-    else if (isLast) stream.owner?.onEnd();
+    if (end > start) {
+      stream.emptyFrames = 0;
+      stream.owner?.onData(bytes, start, end, isLast);
+    } else if (isLast) stream.owner?.onEnd();
     else {
       stream.emptyFrames += 1;
       if (stream.emptyFrames > EMPTY_DATA_MAX) throw enhanceYourCalm("too many empty frames");
@@ -328,13 +330,13 @@ export class FrameDispatcher implements FrameHandler {
   }
 
   #handlePing(info: FrameInfo, payload: Buffer): void {
-    const { keepalive, probe, sender, table, writer } = this.#parts;
+    const { keepalive, probe, sender, writer } = this.#parts;
     if (info.streamId !== 0) throw protocolError("PING on a stream");
     if (payload.length !== 8) throw frameSizeError(`PING of ${payload.length} bytes`);
     if ((info.flags & Flag.ACK) !== 0) return this.#events.onPingAck(payload);
     if (isBandwidthProbe(payload)) probe.onPing();
     else writer.reply(encodePing(payload, true));
-    keepalive.onPing(table.open.size > 0, sender.dataFrames + sender.headerBlocks);
+    keepalive.onPing(sender.dataFrames + sender.headerBlocks);
   }
 
   #handlePriority(id: number, bytes: Buffer, start: number, end: number): void {

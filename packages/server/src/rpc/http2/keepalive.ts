@@ -1,11 +1,15 @@
 /**
- * Keepalive pings in both directions. Client pings are policed as in gRPC proposal A8: a ping that arrives
- * too early is a strike, and more than two strikes with nothing sent in between close the connection. Server
- * pings detect dead clients on idle connections.
+ * Keepalive pings in both directions. A client ping that arrives too early is a strike, and more than two consecutive
+ * strikes with nothing sent in between close the connection. Server pings detect dead clients on idle connections.
+ *
+ * gRPC proposal A8 also keeps strikes across timely pings, and allows almost no pings without an open stream. Either rule
+ * would disconnect clients that etcd keeps: a busy event loop moves pings closer together, and etcd leaves streams open that
+ * this server ends.
  */
 import type { Clock, Timer } from "../../env/env.ts";
 import { enhanceYourCalm } from "./error-codes.ts";
-import { IDLE_PING_INTERVAL_MS, PING_STRIKES_MAX } from "./limits.ts";
+import { PING_STRIKES_MAX, PINGS_BURST, PINGS_PER_SECOND } from "./limits.ts";
+import { TokenBucket } from "./token-bucket.ts";
 
 /**
  * The interval is measured in timer ticks, which is cheaper than reading the clock on every receive. A ping
@@ -13,9 +17,8 @@ import { IDLE_PING_INTERVAL_MS, PING_STRIKES_MAX } from "./limits.ts";
  */
 const TICKS = 8;
 
-export interface KeepaliveOptions {
-  readonly clock: Clock;
-  /** Minimum interval between pings from a client with an open stream. */
+export interface KeepalivePolicy {
+  /** Minimum interval between pings from a client; 0 stops only a flood. */
   readonly minIntervalMs: number;
   /** Idle time after which the server pings; 0 disables pings. */
   readonly intervalMs: number;
@@ -23,10 +26,15 @@ export interface KeepaliveOptions {
   readonly timeoutMs: number;
 }
 
+interface KeepaliveOptions extends KeepalivePolicy {
+  readonly clock: Clock;
+}
+
 export class Keepalive {
   readonly #options: KeepaliveOptions;
   readonly #ping: () => void;
   readonly #onDead: () => void;
+  readonly #pings = new TokenBucket(PINGS_BURST, PINGS_PER_SECOND);
   #strikes = 0;
   #lastPingMs = -Infinity;
   #sentAtLastPing = 0;
@@ -53,14 +61,15 @@ export class Keepalive {
    * Called for each client ping. `sent` is the number of HEADERS and DATA frames sent so far. Throws if the
    * client pings too often.
    */
-  onPing(hasStreams: boolean, sent: number): void {
+  onPing(sent: number): void {
     const nowMs = this.#options.clock.monotonicMs();
-    const interval = hasStreams ? this.#options.minIntervalMs : IDLE_PING_INTERVAL_MS;
-    if (sent !== this.#sentAtLastPing) this.#strikes = 0;
-    else if (nowMs - this.#lastPingMs < interval) this.#strikes += 1;
+    const isIdle = sent === this.#sentAtLastPing;
+    const isEarly = isIdle && nowMs - this.#lastPingMs < this.#options.minIntervalMs;
+    const isFlood = isIdle && !this.#pings.take(nowMs);
+    this.#strikes = isEarly ? this.#strikes + 1 : 0;
     this.#sentAtLastPing = sent;
     this.#lastPingMs = nowMs;
-    if (this.#strikes > PING_STRIKES_MAX) throw enhanceYourCalm("too_many_pings");
+    if (isFlood || this.#strikes > PING_STRIKES_MAX) throw enhanceYourCalm("too_many_pings");
   }
 
   stop(): void {

@@ -500,6 +500,38 @@ test("pings at the permitted rate with a stream open are not a flood", () =>
     [bidi(Toy.chat, () => ({ onMessage: () => undefined, onEnd: () => undefined }))],
   ));
 
+test("a PING flood closes the connection without a minimum interval", () =>
+  attack(
+    async ({ attacker }) => {
+      await flood(attacker, () => encodeFrame(FrameType.PING, 0, 0, Buffer.alloc(8)));
+      await assertEnhanceYourCalm(attacker, /^too_many_pings$/);
+    },
+    [echo],
+    { keepaliveMinIntervalMs: 0 },
+  ));
+
+test("pings without a stream, of which a stall delays some, keep the connection", () =>
+  attack(async ({ attacker: client, clock }) => {
+    for (let iteration = 0; iteration < 10; iteration++) {
+      clock.advance(iteration % 2 === 0 ? 9_000 : 3_000);
+      client.frames.length = 0;
+      await client.roundTrip();
+    }
+    client.call(1, "x");
+    assert.equal((await client.waitForTrailers(1))["grpc-status"], "0");
+  }));
+
+test("an empty DATA frame after each piece of a request keeps the connection", () =>
+  attack(async ({ attacker: client }) => {
+    client.headers(1);
+    for (const byte of grpcMessage("x".repeat(2 * limits.EMPTY_DATA_MAX))) {
+      client.data(1, Buffer.of(byte), false);
+      client.data(1, Buffer.alloc(0), false);
+    }
+    client.data(1, Buffer.alloc(0));
+    assert.equal((await client.waitForTrailers(1))["grpc-status"], "0");
+  }));
+
 test("a flood of empty DATA frames closes the connection", () =>
   attack(async ({ attacker }) => {
     attacker.headers(1);

@@ -43,14 +43,18 @@ export const BOMB_FACTOR = 4;
 /** Size of the dynamic table that clients may fill. */
 export const HEADER_TABLE_BYTES_MAX: number = 4 * KIB;
 
-/** Maximum concurrent streams. The operator can only lower it. */
-export const STREAMS_MAX = 16_384;
+/** The number of stream IDs that a client has. */
+export const STREAMS_MAX: number = 2 ** 30;
 /**
  * HTTP/2 bomb, CVE-2026-49975: memory of the open streams, each charged `STREAM_BYTES` plus its header list.
- * Above `OPEN_STREAMS_BYTES_MAX`, new streams are refused.
+ * Above `OPEN_STREAMS_FRACTION` of the server's budget, the connection's new streams are refused.
  */
 export const STREAM_BYTES: number = KIB;
-export const OPEN_STREAMS_BYTES_MAX: number = 32 * MIB;
+export const OPEN_STREAMS_FRACTION = 0.5;
+/** The charge of a stream with ordinary headers, from which its connection's stream limit follows. */
+export const TYPICAL_STREAM_BYTES: number = 2 * KIB;
+/** The charge of an open-ended call in its `ClientAccount` covers its stream and a header list of up to this size. */
+export const COVERED_HEAD_BYTES: number = KIB;
 /** Memory that the HTTP/1 server uses for a forwarded request, in addition to the stream's. */
 export const FORWARDED_BYTES: number = 16 * KIB;
 /**
@@ -80,7 +84,7 @@ export const RAPID_RESET_MS = 100;
  * and a reset. They count toward no rate.
  */
 export const LATE_FRAMES_PER_STREAM = 6;
-export const LATE_FRAMES_MAX: number = LATE_FRAMES_PER_STREAM * STREAMS_MAX;
+export const LATE_FRAMES_MAX = 1_000_000;
 
 /** SETTINGS flood, CVE-2019-9515. Fatal. */
 export const SETTINGS_BURST = 100;
@@ -97,12 +101,13 @@ export const GLITCHES_PER_SECOND = 330;
  */
 export const UNSENT_REPLIES_PAUSE = 100;
 export const UNSENT_REPLIES_MAX = 1000;
-/** Pings that arrived too early. Fatal, with `too_many_pings`. */
+/** Consecutive pings that arrived too early, where the keepalive policy applies. Fatal, with `too_many_pings`. */
 export const PING_STRIKES_MAX = 2;
-/** Minimum interval between pings from a client with no open streams. */
-export const IDLE_PING_INTERVAL_MS: number = 2 * 60 * 60 * 1000;
+/** Rate of pings with no response between them, on every port. Fatal, with `too_many_pings`. */
+export const PINGS_BURST = 1000;
+export const PINGS_PER_SECOND = 200;
 
-/** Empty frames, CVE-2019-9518: DATA frames per stream with neither payload nor END_STREAM. Fatal. */
+/** Empty frames, CVE-2019-9518: consecutive DATA frames of a stream with neither payload nor END_STREAM. Fatal. */
 export const EMPTY_DATA_MAX = 10;
 /**
  * WINDOW_UPDATE flood and data dribble, CVE-2019-9511. A connection may send 5 + 2 × (streams + 10 × DATA frames sent)

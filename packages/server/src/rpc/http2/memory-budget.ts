@@ -11,6 +11,7 @@ import type { Clock } from "../../env/env.ts";
 import {
   CONNECTION_WINDOW_BYTES,
   EXEMPT_BYTES,
+  OPEN_STREAMS_FRACTION,
   THROTTLE_FRACTION,
   PRESSURE_FRACTION,
 } from "./limits.ts";
@@ -38,6 +39,11 @@ export class MemoryAccount {
 
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** The memory that the connection's open streams may take. */
+  get streamBytesMax(): number {
+    return this.#budget.streamBytesMax;
   }
 
   /** Sets the memory that the connection retains, of which `responseBytes` are queued in its streams. */
@@ -100,6 +106,10 @@ export class MemoryBudget {
   constructor(bytesMax: number, clock: Pick<Clock, "defer">) {
     this.#bytesMax = bytesMax;
     this.#clock = clock;
+  }
+
+  get streamBytesMax(): number {
+    return this.#bytesMax * OPEN_STREAMS_FRACTION;
   }
 
   get usedBytes(): number {

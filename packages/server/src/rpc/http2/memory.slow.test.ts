@@ -6,6 +6,7 @@ import { bidi, openEnded, type RequestReceiver, unary } from "../service.ts";
 import {
   assertEnhanceYourCalm,
   attack,
+  callsEnded,
   flood,
   openNonReadingClient,
   nextIteration,
@@ -239,10 +240,11 @@ test("header list memory is bounded across open streams", () =>
       }
       await attacker.roundTrip();
       assert.equal(await attacker.waitForReset(1999), Http2Code.REFUSED_STREAM);
-      assert.ok(toy.server.retainedBytes < limits.OPEN_STREAMS_BYTES_MAX + 128 * KIB);
+      assert.ok(toy.server.retainedBytes < (32 * 1024 + 128) * KIB);
       assert.ok(toy.server.openCalls < 600);
     },
     [busyHandler],
+    { memoryBytesMax: 64 * 1024 * KIB },
   ));
 
 test("too much buffered request data closes the connection", () => {
@@ -258,7 +260,7 @@ test("too much buffered request data closes the connection", () => {
         ]);
       });
       await assertEnhanceYourCalm(attacker, /too much request data/);
-      assert.equal(toy.server.openCalls, 0);
+      await callsEnded(toy);
     },
     [busyHandler],
   );

@@ -68,6 +68,12 @@ export class WideWindow {
     this.#account.narrow();
   }
 
+  /** Every later change of a setting must use this, because acknowledgments are matched by their order. */
+  sendSetting(id: number, value: number): void {
+    this.#unacknowledgedSettings += 1;
+    this.#parts.writer.sendControl(encodeSettings([[id, value]]));
+  }
+
   stop(): void {
     this.#idleTimer?.cancel();
     this.#idleTimer = undefined;
@@ -86,8 +92,7 @@ export class WideWindow {
   }
 
   #announce(bytes: number): void {
-    this.#unacknowledgedSettings += 1;
-    this.#parts.writer.sendControl(encodeSettings([[Setting.INITIAL_WINDOW_SIZE, bytes]]));
+    this.sendSetting(Setting.INITIAL_WINDOW_SIZE, bytes);
   }
 
   #watchIdle(): void {

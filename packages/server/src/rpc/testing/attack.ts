@@ -69,6 +69,7 @@ export async function attack(
     clock.advance(10_000);
     await closed;
   }
+  await callsEnded(toy);
   await nextIteration();
   assert.equal(
     toy.server.retainedBytes,
@@ -86,6 +87,12 @@ export function openNonReadingClient(toy: ToyServer): [RawClient, HeldSocket] {
 }
 
 export const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+
+/** A closed connection ends its calls in slices. */
+export async function callsEnded({ server }: ToyServer): Promise<void> {
+  for (let left = 1000; left > 0 && server.openCalls > 0; left--) await nextIteration();
+  assert.equal(server.openCalls, 0);
+}
 
 /** Sends chunks until the server closes the connection. */
 export async function flood(
