@@ -6,6 +6,8 @@ import { OutgoingField } from "../../packages/server/src/rpc/http2/hpack/encoder
 import type { Http2Stream, StreamOwner } from "../../packages/server/src/rpc/http2/stream.ts";
 import { listen } from "../../packages/server/src/rpc/listener.ts";
 
+const NO_KEEPALIVE = { minIntervalMs: 0, intervalMs: 0, timeoutMs: 0 };
+
 const HEADERS = [
   new OutgoingField(":status", "200"),
   new OutgoingField("content-type", "text/plain"),
@@ -54,9 +56,7 @@ export async function startHttpService(tls?: TlsOptions): Promise<HttpService> {
     connection: {
       concurrentStreamsMax: 100,
       messageBytesMax: 1024 * 1024,
-      keepaliveMinIntervalMs: 0,
-      keepaliveIntervalMs: 0,
-      keepaliveTimeoutMs: 0,
+      keepalive: { plain: NO_KEEPALIVE, secure: NO_KEEPALIVE },
     },
     onHttp1: undefined,
     openStream: (stream) => new Responder(stream),

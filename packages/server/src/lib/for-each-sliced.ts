@@ -1,11 +1,9 @@
-import type { Clock } from "../env/env.ts";
-
 /** Ending this many calls takes a few milliseconds. */
 export const SLICE_ITEMS = 256;
 
 /** Visits the first slice of the items at once, and each further slice in an event-loop iteration of its own. */
 export function forEachSliced<Item>(
-  clock: Pick<Clock, "defer">,
+  clock: { defer(callback: () => void): void },
   items: readonly Item[],
   visit: (item: Item) => void,
   start = 0,
