@@ -12,6 +12,16 @@ export function formatDroppedRange(dropped: Dropped): string {
   return first === last ? `log entry ${first}` : `log entries ${first} to ${last}`;
 }
 
+/** Only a running member applies entries, so the command cannot confirm that one which it can decode is at fault. */
+function describeDoubt({ index, kind }: Dropped[number]): string[] {
+  if (kind === "undecodable") return [];
+  return [
+    kind === "unknown"
+      ? "A later release may have written the first of them. If so, upgrade instead, which drops nothing."
+      : `Entry ${index} looks intact, and these writes may have been acknowledged. Drop them only if a member logs "log entry ${index} cannot be applied".`,
+  ];
+}
+
 export function describeDropped(dropped: Dropped | undefined): readonly string[] {
   if (dropped === undefined) return [];
   const rows = dropped
@@ -28,11 +38,7 @@ export function describeDropped(dropped: Dropped | undefined): readonly string[]
     `The rescue drops ${formatDroppedRange(dropped)}:`,
     ...table.map((line) => `  ${line}`),
     ...(omitted > 0 ? [`  and ${omitted} more, which --dry-run -w json lists`] : []),
-    ...(dropped[0]!.kind === "unknown"
-      ? [
-          "A later release may have written the first of them. If so, upgrade instead, which drops nothing.",
-        ]
-      : []),
+    ...describeDoubt(dropped[0]!),
     "It also raises the revision and compacts all earlier ones, so that watchers notice.",
   ];
 }
