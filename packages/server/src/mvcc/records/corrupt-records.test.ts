@@ -191,10 +191,8 @@ test("a corrupt record cancels only the watchers that need it", async () => {
   const client = w.client();
   const watch = (overrides: Partial<WatchCreateRequest>): number => {
     const all = { key: Buffer.from("a"), rangeEnd: Buffer.from("z"), startRevision: 2 };
-    return client.stream.create(
-      WatchCreateRequest.create({ ...all, ...overrides }),
-      () => undefined,
-    );
+    const request = WatchCreateRequest.create({ ...all, ...overrides });
+    return Number(client.stream.create(request, () => undefined));
   };
   const fullHistory = watch({});
   const lagging = watch({ startRevision: 5 });

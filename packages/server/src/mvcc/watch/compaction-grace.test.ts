@@ -25,7 +25,7 @@ async function setUp(options: TestWatchOptions = {}) {
 
 function hold({ stream }: TestClient, key: string, startRevision = 0): number {
   const request = WatchCreateRequest.create({ key: Buffer.from(key), startRevision, prevKv: true });
-  return stream.create(request, () => undefined, true);
+  return Number(stream.create(request, () => undefined, true));
 }
 
 const compactedAt = ({ responses }: TestClient): number[] =>

@@ -3,11 +3,16 @@
  * consecutive watchers that receive the same events share both. Watchers on different streams often have the
  * same ID too, and then share the whole response.
  */
-import { type Event, ResponseHeader, WatchResponse, writeVarint } from "@kvorum/proto";
+import {
+  type Event,
+  type ExactInt64,
+  ResponseHeader,
+  WatchResponse,
+  writeVarint,
+} from "@kvorum/proto";
 import { EMPTY } from "../../lib/bytes.ts";
 import { ConcatenatedMessage, type LongMessage } from "../../lib/long-message.ts";
 import { type Change, writeLengthDelimited } from "../change.ts";
-import type { WatchId } from "./watcher.ts";
 
 /** The member-specific header fields. */
 export interface HeaderFields {
@@ -36,7 +41,7 @@ const COPIED_BYTES_MAX = 16 * 1024;
 export class EventsResponse implements WatchResponse {
   header: ResponseHeader | undefined;
   /** The exact ID. `setExact` would cost too much for each watcher of each change. */
-  readonly id: WatchId;
+  readonly id: ExactInt64;
   watchId: number;
   created = false;
   canceled = false;
@@ -51,7 +56,7 @@ export class EventsResponse implements WatchResponse {
 
   constructor(
     header: ResponseHeader,
-    { id, withPrevious }: { readonly id: WatchId; readonly withPrevious: boolean },
+    { id, withPrevious }: { readonly id: ExactInt64; readonly withPrevious: boolean },
     changes: readonly Change[],
     fragment: boolean,
   ) {
@@ -83,7 +88,7 @@ export class LazyResponse extends EventsResponse {
 
   constructor(
     header: ResponseHeader,
-    id: WatchId,
+    id: ExactInt64,
     fragment: boolean,
     bytesUnder: (prefix: string) => number,
   ) {
@@ -105,12 +110,12 @@ class ResponseCache {
   readonly #ids: number[] = [];
   #count = 0;
 
-  get(id: WatchId): Uint8Array | undefined {
+  get(id: ExactInt64): Uint8Array | undefined {
     return typeof id === "number" ? this.#byId[id] : undefined;
   }
 
   /** Ignores IDs that are out of range. The ID must not be cached yet. */
-  add(id: WatchId, bytes: Uint8Array): void {
+  add(id: ExactInt64, bytes: Uint8Array): void {
     if (typeof id !== "number" || id < 0 || id > SHARED_ID_MAX) return;
     this.#byId[id] = bytes;
     this.#ids[this.#count++] = id;
@@ -261,7 +266,7 @@ function writeEvents(
   return offset;
 }
 
-function writeInt64(bytes: Uint8Array, start: number, value: WatchId): number {
+function writeInt64(bytes: Uint8Array, start: number, value: ExactInt64): number {
   if (typeof value === "number" && value >= 0) return writeVarint(bytes, start, value);
   // Such a value takes more than four bytes. They hold 28 bits, and the other 36 fit in a number.
   const bits = BigInt.asUintN(64, BigInt(value));
