@@ -27,6 +27,9 @@ import type { Http2Stream, StreamOwner } from "./http2/stream.ts";
 import type { ReadAdmission } from "./read-admission.ts";
 import type { OnRejection } from "./rejections.ts";
 
+/** With mTLS, more parts of a member wait for an HTTP/1 connection to close than the ten at which Node warns of a leak. */
+const SOCKET_LISTENERS_MAX = 20;
+
 export interface ConnectionsOptions {
   readonly clock: Clock;
   readonly connection: ConnectionOptions;
@@ -90,6 +93,7 @@ export class Connections implements ConnectionServer {
     // The client disconnected while the socket was queued, so `close` has already been emitted.
     if (socket.destroyed) return;
     socket.on("error", () => socket.destroy());
+    socket.setMaxListeners(SOCKET_LISTENERS_MAX);
     if (this.#pending.size >= this.#pendingMax) this.#closeOldestPending();
     this.#sockets.add(socket);
     this.#pending.add(socket);
