@@ -10,6 +10,7 @@
 import { parseArgs } from "node:util";
 import { createCertificate } from "../conformance/certificate.ts";
 import { Cluster } from "../harness/cluster.ts";
+import type { Member } from "../harness/member.ts";
 import { serverCommand } from "../harness/server-kind.ts";
 import { releaseCommand } from "../upgrade/released-build.ts";
 import { type Client, CLIENTS, pinnedVersion } from "./clients.ts";
@@ -48,8 +49,13 @@ if (values.install) process.exit(0);
 
 const { certFile, keyFile, caFile } = createCertificate();
 
-/** Runs all clients at once on one member, so that their idle periods overlap. */
-async function runClients(command: readonly string[], isTls: boolean): Promise<Run[]> {
+const TRANSPORTS = ["plaintext", "TLS"] as const;
+const cases = TRANSPORTS.flatMap((transport) =>
+  [...programs].map(([client, program]) => ({ transport, client, program })),
+);
+
+/** Starts one member for each transport, because etcd serves a port differently if it has both. */
+async function startMember(command: readonly string[], isTls: boolean): Promise<Member> {
   const cluster = await Cluster.create({ size: 1, command });
   const member = cluster.member(0);
   const url = `${isTls ? "https" : "http"}://${member.endpoint}`;
@@ -60,33 +66,49 @@ async function runClients(command: readonly string[], isTls: boolean): Promise<R
     isTls ? { "cert-file": certFile, "key-file": keyFile } : { "grpc-keepalive-min-time": "1s" },
   );
   await cluster.startAll();
-  const runs = [...programs].map(([{ name }, program]) => {
-    const driver = new Driver(program, [url, `${PING_SECONDS}`, ...(isTls ? [caFile] : [])]);
-    return runScenario(driver, `/${name}/`).finally(() => driver.stop());
-  });
+  return member;
+}
+
+/** Starts each case when the previous one becomes idle. On a busy host, requests would time out if all ran at once. */
+async function runCases(command: readonly string[]): Promise<Run[]> {
+  const members = {
+    plaintext: await startMember(command, false),
+    TLS: await startMember(command, true),
+  };
+  const runs: Promise<Run>[] = [];
+  for (const { transport, client, program } of cases) {
+    const url = members[transport].flags["advertise-client-urls"]!;
+    const driver = new Driver(program, [
+      url,
+      `${PING_SECONDS}`,
+      ...(transport === "TLS" ? [caFile] : []),
+    ]);
+    await new Promise<void>((startNext) => {
+      const run = runScenario(driver, `/${client.name}/`, startNext);
+      runs.push(
+        run.finally(() => {
+          driver.stop();
+          startNext();
+        }),
+      );
+    });
+  }
   const results = await Promise.all(runs);
-  if (!member.running) console.error(cluster.logs());
-  await cluster.dispose();
+  for (const member of Object.values(members)) {
+    if (member.running) await member.kill();
+    else console.error(`a member has exited:\n${member.logTail()}`);
+  }
   return results;
 }
 
-const counts = { passed: 0, failed: 0 };
-
-async function compare(isTls: boolean): Promise<void> {
-  const [etcd, kvorum] = await Promise.all([
-    runClients(etcdCommand, isTls),
-    runClients(kvorumCommand, isTls),
-  ]);
-  for (const [i, client] of [...programs.keys()].entries()) {
-    const problems = findProblems(etcd[i]!, kvorum[i]!);
-    counts[problems.length > 0 ? "failed" : "passed"]++;
-    const verdict = `${problems.length > 0 ? "not ok" : "ok    "} ${title(client)}, ${isTls ? "TLS" : "plaintext"}`;
-    console.log([verdict, ...problems].join("\n         "));
-  }
+const [etcd, kvorum] = await Promise.all([runCases(etcdCommand), runCases(kvorumCommand)]);
+let failed = 0;
+for (const [i, { client, transport }] of cases.entries()) {
+  const problems = findProblems(etcd[i]!, kvorum[i]!);
+  if (problems.length > 0) failed++;
+  const verdict = `${problems.length > 0 ? "not ok" : "ok    "} ${title(client)}, ${transport}`;
+  console.log([verdict, ...problems].join("\n         "));
 }
-
-await Promise.all([false, true].map(compare));
-console.log(
-  `${counts.passed} passed, ${counts.failed} failed, ${selected.length - programs.size} skipped`,
-);
-process.exit(counts.failed > 0 ? 1 : 0);
+const skipped = selected.length - programs.size;
+console.log(`${cases.length - failed} passed, ${failed} failed, ${skipped} skipped`);
+process.exit(failed > 0 ? 1 : 0);

@@ -122,13 +122,14 @@ async function useLargeRevision(session: Session): Promise<void> {
   await session.expectEvents("DELETE", pairs);
 }
 
-async function holdWhileIdle(session: Session): Promise<void> {
+async function holdWhileIdle(session: Session, onIdle: () => void): Promise<void> {
   const lock = `/locks${session.prefix}door`;
   const leased: Pair = [`${session.prefix}leased`, "held"];
   await session.call(["grant", TTL]);
   await session.call(["attach", ...leased]);
   await session.expectEvents("PUT", [leased]);
   await session.call(["lock", lock]);
+  onIdle();
   await pause(IDLE_MS);
   await session.put(`${session.prefix}later`, "awake");
   await session.call(["renew"], `ok ${TTL}`);
@@ -138,7 +139,7 @@ async function holdWhileIdle(session: Session): Promise<void> {
   await session.expectHolders(lock, 0);
 }
 
-const STAGES: Record<string, (session: Session) => Promise<void>> = {
+const STAGES: Record<string, (session: Session, onIdle: () => void) => Promise<void>> = {
   "the start of the watch": startWatch,
   "small values": (session) => useValues(session, 10),
   "1 MB values": (session) => useValues(session, 1_000_000),
@@ -146,12 +147,16 @@ const STAGES: Record<string, (session: Session) => Promise<void>> = {
   "the idle period": holdWhileIdle,
 };
 
-export async function runScenario(driver: Driver, prefix: string): Promise<Run> {
+export async function runScenario(
+  driver: Driver,
+  prefix: string,
+  onIdle: () => void,
+): Promise<Run> {
   const session = new Session(driver, prefix);
   const { lines } = session.transcript;
   for (const [name, stage] of Object.entries(STAGES)) {
     try {
-      await stage(session);
+      await stage(session, onIdle);
     } catch (error) {
       return { lines, failure: `${name}: ${(error as Error).message}` };
     }
