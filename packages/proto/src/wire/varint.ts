@@ -9,7 +9,10 @@ export function varintLength(value: number): number {
   if (value < 1 << 7) return 1;
   if (value < 1 << 14) return 2;
   if (value < 1 << 21) return 3;
-  return value < 1 << 28 ? 4 : 4 + varintLength(Math.floor(value / 2 ** 28));
+  if (value < 1 << 28) return 4;
+  if (value < 2 ** 35) return 5;
+  if (value < 2 ** 42) return 6;
+  return value < 2 ** 49 ? 7 : VARINT_BYTES_MAX;
 }
 
 /** Writes `value` at `start` and returns the offset after it. The caller ensures that it fits. */
