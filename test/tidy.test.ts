@@ -10,7 +10,16 @@ import { VERSION } from "../packages/ctl/src/version.ts";
 import { KVORUM_VERSION } from "../packages/server/src/lib/version.ts";
 
 const root = join(import.meta.dirname, "..");
-const SKIPPED = new Set(["node_modules", "dist", "gen", "bin", "testdata", "fixtures", ".git"]);
+const SKIPPED = new Set([
+  "node_modules",
+  "dist",
+  "gen",
+  "bin",
+  ".venv",
+  "testdata",
+  "fixtures",
+  ".git",
+]);
 const PACKAGES = ["proto", "client", "server", "ctl"] as const;
 
 function listFiles(directory: string, suffix: RegExp): string[] {

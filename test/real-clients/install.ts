@@ -49,7 +49,7 @@ export async function installGo(): Promise<Installed> {
 }
 
 export function installNode(): Promise<Installed> {
-  const script = join(CLIENTS_DIR, "node/etcd3-driver.ts");
+  const script = join(CLIENTS_DIR, "node/main.ts");
   return Promise.resolve({
     command: [process.execPath, `--import=${import.meta.resolve("tsx")}`, script],
   });
