@@ -190,7 +190,47 @@ test("a bare LF cannot smuggle a request", async () => {
         await readAll(socket);
       }
     },
-    ({ url }) => void served.push(url),
+    ({ url }, response) => {
+      served.push(url);
+      response.end();
+    },
   );
   assert.deepEqual(served, ["/carrier", "/first"]);
+});
+
+test("whatever follows a complete request cannot replace its response", () =>
+  withServer(
+    async (open) => {
+      const put = (end: string, extra = ""): string =>
+        `POST / HTTP/1.1${end}host: a${end}${extra}content-length: 1${end}${end}x`;
+      const [lf, crlf] = [put("\n"), put("\r\n")];
+      for (const [bytes, statuses] of [
+        [lf + lf, "200"],
+        [lf + crlf, "200"],
+        [`${lf} \n`, "200"],
+        [crlf + lf, "200,400"],
+        [`${crlf}${crlf}junk\r\n`, "200,200,400"],
+        [put("\r\n", "connection: close\r\n") + crlf, "200"],
+      ] as const) {
+        const socket = await open();
+        socket.write(bytes);
+        const reply = await readAll(socket);
+        assert.equal(reply.match(/(?<=HTTP\/1\.1 )\d{3}/g)?.join(), statuses, bytes);
+      }
+    },
+    (_request, response) => void setImmediate(() => response.end()),
+  ));
+
+test("a stream that is followed by junk ends when its client disconnects", async () => {
+  const opened = createDeferred<ServerResponse>();
+  await withServer(
+    async (open) => {
+      const socket = await open();
+      socket.write("GET / HTTP/1.1\r\nhost: a\r\n\r\njunk\r\n");
+      const closed = once(await opened.promise, "close");
+      socket.end();
+      await closed;
+    },
+    (_request, response) => opened.resolve(response),
+  );
 });

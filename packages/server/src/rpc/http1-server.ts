@@ -41,16 +41,29 @@ function getCurrentResponse(socket: Duplex): ServerResponse | undefined {
   return (socket as { _httpMessage?: ServerResponse | null })._httpMessage ?? undefined;
 }
 
+/** The connections whose unparsable request waits for the response to an earlier one. */
+const HAS_DEFERRED_ERROR = new WeakSet<Duplex>();
+
 /**
  * Responds to an unparsable request and closes the connection gracefully, because a TCP reset could discard the
  * response while the client is still sending. Node calls this again for any data that arrives in the meantime.
  */
 function handleClientError(error: NodeJS.ErrnoException, socket: Duplex, clock: Clock): void {
   if (socket.writableEnded) return;
-  if (!socket.writable || getCurrentResponse(socket)?.headersSent === true) {
-    socket.destroy();
+  const current = getCurrentResponse(socket);
+  if (!socket.writable) return void socket.destroy();
+  if (current?.req.complete === true) {
+    // The client would take the error for the response to its earlier request, which may be a write that succeeds.
+    if (socket.readableEnded) return void socket.destroy();
+    if (HAS_DEFERRED_ERROR.has(socket)) return;
+    HAS_DEFERRED_ERROR.add(socket);
+    current.once("close", () => {
+      HAS_DEFERRED_ERROR.delete(socket);
+      handleClientError(error, socket, clock);
+    });
     return;
   }
+  if (current?.headersSent === true) return void socket.destroy();
   const [status, text] = CLIENT_ERRORS[error.code ?? ""] ?? MALFORMED;
   const head = `HTTP/1.1 ${status}\r\ncontent-type: text/plain; charset=utf-8\r\n`;
   socket.end(`${head}content-length: ${text.length + 1}\r\nconnection: close\r\n\r\n${text}\n`);
@@ -153,10 +166,10 @@ export function createHttp1Server(
     connectionsCheckingInterval: headerTimeoutMs / CHECKS_PER_TIMEOUT,
   };
   const serve: RequestListener = (request, response) => {
-    if (!admitAfterBareLf(request.socket, response)) return void request.socket.destroy();
     trackRequest(request, response, clock.monotonicMs());
     chargeRequest(request, response);
     if (response.socket === null) closeWithSocket(response, request.socket);
+    if (!admitAfterBareLf(request.socket, response)) return;
     normalizeAbsoluteForm(request);
     decodeUnreserved(request);
     listener(request, response);
