@@ -5,11 +5,11 @@ import { MemberApi } from "./member-api.ts";
 import type { Member } from "./member.ts";
 
 test("a connection's scope is reused only for the same credentials", () => {
-  const resolveCaller = ({ token, certificateName }: Credentials) => ({
+  const resolveForAuthorization = ({ token, certificateName }: Credentials) => ({
     user: token ?? certificateName ?? "unknown",
     authRevision: 1,
   });
-  const api = MemberApi.forClients({ auth: { resolveCaller, revision: 1 } } as unknown as Member);
+  const api = MemberApi.forClients({ auth: { resolveForAuthorization, revision: 1 } } as unknown as Member);
   const connection = { id: 1, address: "10.0.0.1:1" } as ClientConnection;
   const scope = (token?: string, certificateName?: string) =>
     api.withClient(connection, { token, certificateName });
@@ -33,7 +33,7 @@ test("a certificate is resolved once per auth revision, and a token for every re
   let resolved = 0;
   const auth = {
     revision: 1,
-    resolveCaller: () => ({ user: `user ${++resolved}`, authRevision: auth.revision }),
+    resolveForAuthorization: () => ({ user: `user ${++resolved}`, authRevision: auth.revision }),
   };
   const api = MemberApi.forClients({ auth } as unknown as Member);
   const byCertificate = api.withCredentials({ token: undefined, certificateName: "ann" });

@@ -94,6 +94,8 @@ test("the log is not retained for a follower that has stopped", () =>
 test("the log is retained for a minute for a follower that stops after its snapshot", () =>
   SimWorld.run(async (world) => {
     const { follower, core, block } = await startTransfer(world);
+    // A follower whose snapshot arrives within three election timeouts does not count as lagging.
+    await world.clock.sleep(3_000);
     block();
     await world.clock.sleep(1_000);
     follower.crash();
