@@ -10,7 +10,7 @@ export function abbreviate(text: string): string {
   return `${text.slice(0, 100)}… (${text.length} characters, SHA-256 ${digest})`;
 }
 
-/** What a client has seen, in a form that is the same on any server that behaves like etcd. */
+/** The results that a client has seen, in a form that is the same on any server that behaves like etcd. */
 export class Transcript {
   readonly lines: string[] = [];
   readonly #revisions = new Map<string, number>();

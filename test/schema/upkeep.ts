@@ -63,7 +63,7 @@ const HINDERING_SETTINGS = [
   "backup-upload-interval",
 ];
 
-/** What to undo after an RPC, by its path. */
+/** The cleanup that follows an RPC, by its path. */
 export const REPAIRS: ReadonlyMap<string, Repair> = new Map<string, Repair>([
   [Cluster.memberAdd.path, removeAddedMembers],
   [rpc.Invitations.join.path, removeAddedMembers],

@@ -35,7 +35,7 @@ export class JsonSink implements ResponseSink<unknown> {
   readonly #response: ResponseWriter;
   readonly #method: ApiMethod;
   readonly #options: JsonSinkOptions;
-  /** What follows each message of a stream. A WebSocket frame needs no delimiter. */
+  /** The delimiter that follows each message of a stream. A WebSocket frame needs none. */
   readonly #newline: string;
   #drainListener: (() => void) | undefined = undefined;
   /** The messages of a stream that are not fully written yet, oldest first. */

@@ -167,7 +167,7 @@ test("a reused ID is rejected for a request with the same key, also after a rest
     for (const length of [5, 100, 5000]) {
       // Adding the polynomial to a message does not change its CRC-32C.
       const value = Buffer.alloc(length);
-      const twin = Buffer.concat([value.subarray(5), Buffer.from("f176ec0501", "hex")]);
+      const sameCrc = Buffer.concat([value.subarray(5), Buffer.from("f176ec0501", "hex")]);
       const toPut =
         (value: Buffer): Write =>
         async (api) =>
@@ -178,7 +178,7 @@ test("a reused ID is rejected for a request with the same key, also after a rest
           api.txn(
             TxnRequest.create({ success: [RequestOp.create({ requestPut: { ...PUT, value } })] }),
           );
-      pairs.push([toPut(value), toPut(twin)], [toTxn(value), toTxn(twin)]);
+      pairs.push([toPut(value), toPut(sameCrc)], [toTxn(value), toTxn(sameCrc)]);
     }
     const add =
       (password: string): Write =>
