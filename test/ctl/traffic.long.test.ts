@@ -120,7 +120,8 @@ test("a bulk move out of a protected prefix is refused as a whole", async () => 
   await ctl.out("protect", "set", "/app/safe/", "--max-deletes=200");
   assert.match(await ctl.out("protect", "list"), /^\/app\/safe\/ +200$/m);
   const move = ["mv", "--prefix", "/app/safe/", "/app/moved/"];
-  const refusal = /^Error: this deletes 300 keys .*nothing was changed.*--max-deletes 300\n$/;
+  const refusal =
+    /^Error: this deletes 300 keys .*nothing was changed.*--max-deletes 300 --endpoints=/;
   assertFails(await asApp(...move), 1, refusal);
   assertFails(await asApp("del", "--prefix", "/app/safe/", "--dry-run"), 1, refusal);
   assertFails(await asApp("del", "--prefix", "/app/safe/"), 1, /protect/);
