@@ -50,8 +50,7 @@ export function formatReport(parts: readonly Part[], results: Results): string {
       const result = results.get(step);
       if (result === undefined) return [];
       const retries = results
-        .failuresOf(step)
-        .filter(({ id }) => result.retried.includes(id))
+        .retriedFailuresOf(step)
         .map((failure) => `retried after a failure; see logs/${logName(failure)}`);
       return [...findProblems(step.name, result), ...retries].map(
         (note) => `${step.name}: ${note}`,
@@ -64,8 +63,8 @@ export function formatVerdict(parts: readonly Part[], results: Results): string 
   const obstacle = findObstacle(parts, results);
   const verdict = obstacle === undefined ? "can be released" : `cannot be released; ${obstacle}`;
   const retried = parts
-    .flatMap((part) => finishedSteps(part, results))
-    .filter((result) => result.retried.length > 0)
+    .flatMap(({ steps }) => steps)
+    .filter((step) => results.retriedFailuresOf(step).length > 0)
     .map(({ name }) => name);
   const retries = retried.length === 0 ? "" : `; retried: ${retried.join(", ")}`;
   return `${results.source.commit} ${verdict}${retries}`;

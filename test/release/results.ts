@@ -72,6 +72,11 @@ export class Results {
     return this.#valid.filter(({ name, failed }) => name === step.name && failed > 0);
   }
 
+  retriedFailuresOf(step: Suite): Result[] {
+    const retried = new Set(this.#valid.flatMap((run) => run.retried));
+    return this.failuresOf(step).filter(({ id }) => retried.has(id));
+  }
+
   needsRun(step: Suite, retriesFailures: boolean): boolean {
     const result = this.get(step);
     if (result === undefined) return true;
