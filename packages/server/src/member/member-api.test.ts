@@ -9,7 +9,9 @@ test("a connection's scope is reused only for the same credentials", () => {
     user: token ?? certificateName ?? "unknown",
     authRevision: 1,
   });
-  const api = MemberApi.forClients({ auth: { resolveForAuthorization, revision: 1 } } as unknown as Member);
+  const api = MemberApi.forClients({
+    auth: { resolveForAuthorization, revision: 1 },
+  } as unknown as Member);
   const connection = { id: 1, address: "10.0.0.1:1" } as ClientConnection;
   const scope = (token?: string, certificateName?: string) =>
     api.withClient(connection, { token, certificateName });
