@@ -416,7 +416,11 @@ export class RetryingCall<Result> {
       error: error.toRpcString(),
     });
     // The attempt stays open, so that the application does not take the write to have had no effect.
-    if (write && error.message.startsWith(WRITE_APPLIED)) return false;
+    if (write && error.message.startsWith(WRITE_APPLIED)) {
+      if (!this.#spec.isRepeatable || !isRecorded(error) || !write.isResend) return false;
+      this.#write?.reportUnknown();
+      return this.#onRecorded(write, error, hedging) || true;
+    }
     if (write?.id && isIdRefused(write, error)) {
       this.#writeRouter?.onFailure(connection, error, false);
       this.#write?.expire(write);
@@ -425,7 +429,8 @@ export class RetryingCall<Result> {
     }
     const elapsedMs = performance.now() - sentAt;
     const canRetry = this.#canRetry(route, error, elapsedMs);
-    if (write?.id && isRecorded(error)) return this.#onRecorded(write, error, hedging);
+    if (write?.id && isRecorded(error))
+      return this.#onRecorded(write, error, hedging) || (canRetry && isStaleToken(error));
     if (canonicalCode(error) === GrpcCode.DataLoss || isProxyRejection(error))
       this.#tried.add(connection);
     if (isEndpointFailure(error)) this.#avoid(route, error);

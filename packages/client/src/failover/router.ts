@@ -279,7 +279,11 @@ export class Router {
     const slow = demand.acceptsSlow === true ? faulty.find(isOnlySlow) : undefined;
     if (slow !== undefined) return slow;
     const { error } = best.fault;
-    const isFinal = waitedMs >= demand.waitMs || all.every(({ rank }) => rank === Rank.rejecting);
+    // Until a probe confirms a fault, its error is that of another call.
+    if (best.fault.confirmedAt === undefined) return undefined;
+    const isFinal =
+      waitedMs >= demand.waitMs ||
+      all.every(({ fault }) => fault?.error.is(EtcdErrors.notSupportedForLearner));
     if (!isSettled || !isFinal || error.code === GrpcCode.DeadlineExceeded) return undefined;
     throw best.rank === Rank.noQuorum ? EtcdError.from(EtcdErrors.noLeader) : error;
   }

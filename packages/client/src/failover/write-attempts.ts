@@ -31,6 +31,8 @@ export class WriteAttempts {
   /** The attempts that are in flight, have succeeded, or have failed without a definite result. */
   #open: WriteAttempt[] = [];
   #settled: WriteAttempt | undefined;
+  /** A proxy may have repeated a refused attempt, so its ID stays in use. */
+  #refused: WriteAttempt | undefined;
   #expiredId: string | undefined;
   #expiries = 0;
   #onOutcomeUnknown: (() => void) | undefined;
@@ -68,7 +70,8 @@ export class WriteAttempts {
   start(position: Position | undefined): WriteAttempt {
     const isSafe = this.isSafe(position);
     if (!isSafe) this.reportUnknown();
-    const [first] = this.#open;
+    const first =
+      this.#open[0] ?? (this.#refused?.epoch === position?.epoch ? this.#refused : undefined);
     const attempt = first && isSafe ? { ...first, isResend: true } : this.#create(position);
     this.#open.push(attempt);
     return attempt;
@@ -77,11 +80,13 @@ export class WriteAttempts {
   /** Records that this attempt had no effect. */
   reject(attempt: WriteAttempt): void {
     this.#open = this.#open.filter((other) => other !== attempt);
+    if (attempt.id !== undefined) this.#refused = attempt;
   }
 
   /** Records that the cluster takes no further attempt with this ID. */
   expire(attempt: WriteAttempt): void {
     this.reject(attempt);
+    this.#refused = undefined;
     if (this.#expiredId !== attempt.id) this.#expiries++;
     this.#expiredId = attempt.id;
   }
@@ -89,6 +94,7 @@ export class WriteAttempts {
   /** Records that no attempt with this ID has an effect. The caller must ignore their responses. */
   discard(attempt: WriteAttempt): void {
     this.#open = this.#open.filter((other) => !sharesResult(other, attempt));
+    this.#refused = undefined;
   }
 
   /** Records the final result. The attempts stay open, so that a hedge that is about to start keeps the ID. */
