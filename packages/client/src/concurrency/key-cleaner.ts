@@ -2,6 +2,7 @@ import { Backoff, classifyError, leaveQueue, type ResponseHeader } from "@kvorum
 import { retryThroughOutage } from "../rpc/retry.ts";
 import { type CallScope, Canceler } from "../transport/call-scope.ts";
 import { keyToString } from "./keys.ts";
+import { LATE_PUT_WATCH_MS } from "./late-keys.ts";
 import type { Session } from "./session.ts";
 import { waitForChange } from "./wait.ts";
 
@@ -62,9 +63,12 @@ export class KeyCleaner {
     return this.#usedRevision !== undefined && this.#attempt !== attempt;
   }
 
-  /** Finishes any pending cleanup, so that the cleanup cannot delete the key that the session is about to put. */
-  async finishCleanup(scope: CallScope): Promise<void> {
-    if (this.#mayExist) await this.#remove(scope);
+  /**
+   * Finishes any pending cleanup, so that the cleanup cannot delete the key that the session is about to put. Each request
+   * may take `requestMs`, or any time if that is 0.
+   */
+  async finishCleanup(scope: CallScope, requestMs: number): Promise<void> {
+    if (this.#mayExist) await this.#remove(scope, requestMs);
   }
 
   markInUse(createRevision: number): void {
@@ -92,8 +96,8 @@ export class KeyCleaner {
   }
 
   /**
-   * Deletes the key, unless it was put again after `createRevision`. If a delayed put may arrive, keeps
-   * watching and deletes the key again, until the session requeues or expires. Never rejects.
+   * Deletes the key, unless it was put again after `createRevision`. If a delayed put may arrive, deletes the
+   * key again whenever it appears while it is not in use. Never rejects.
    */
   async clean(createRevision?: number): Promise<void> {
     if (createRevision !== undefined && !this.#isLatest(createRevision)) return;
@@ -114,12 +118,18 @@ export class KeyCleaner {
 
   async #cleanLoop(scope: CallScope): Promise<void> {
     const backoff = new Backoff(RETRY_INITIAL_MS, RETRY_MS_MAX);
+    let watching: CallScope | undefined;
     while (!scope.isAborted) {
       try {
         const after = await this.#remove(scope);
         scope.throwIfDone();
-        if (!this.#expectsLatePut) return this.#evict(after);
-        await waitForChange(this.#session.client, { after, watches: [{ key: this.#key }] }, scope);
+        watching ??= scope.limit(LATE_PUT_WATCH_MS);
+        if (!this.#expectsLatePut || watching.isExpired) return this.#evict(after);
+        await waitForChange(
+          this.#session.client,
+          { after, watches: [{ key: this.#key }] },
+          watching,
+        );
       } catch (error) {
         // An operator may restore a permission. If the put was denied too, there is nothing to delete.
         if (!this.#wasPut && !scope.isAborted && classifyError(error) === "permanent")
@@ -130,16 +140,16 @@ export class KeyCleaner {
   }
 
   /** Deletes the key if it exists. Resolves to the header of the read. */
-  async #remove(scope: CallScope): Promise<ResponseHeader | undefined> {
+  async #remove(scope: CallScope, requestMs = 0): Promise<ResponseHeader | undefined> {
     const read = { key: this.#key, keysOnly: true };
-    const { kvs, header } = await retryThroughOutage(scope, (options) =>
+    const { kvs, header } = await retryThroughOutage(scope.limit(requestMs), (options) =>
       this.#session.client.kv.range(read, options),
     );
     scope.throwIfDone();
     const [found] = kvs;
     this.#mayExist = found !== undefined;
     if (found === undefined) return header;
-    await this.#delete(found.createRevision, scope);
+    await this.#delete(found.createRevision, scope.limit(requestMs));
     scope.throwIfDone();
     this.#mayExist = false;
     return header;
@@ -155,9 +165,11 @@ export class KeyCleaner {
   #evict(header: ResponseHeader | undefined): void {
     const [session, id] = [this.#session, keyToString(this.#key)];
     cleaners.get(session)?.delete(id);
-    session.sweeper.add(this.#key, header, (key) => {
+    const sweep = (key: Uint8Array): void => {
       const isIdle = keyToString(key) === id && cleaners.get(session)?.has(id) !== true;
       if (isIdle) void KeyCleaner.forKey(session, key).clean();
-    });
+    };
+    session.sweeper.add(this.#key, header, sweep);
+    if (this.#expectsLatePut) session.lateKeys.add(this.#key, sweep);
   }
 }

@@ -1,6 +1,8 @@
-import { compare, getOp, putOp, type TxnResponse } from "@kvorum/proto";
+import { compare, getOp, KV, putOp, type TxnResponse } from "@kvorum/proto";
 import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
+import { toOutcomeUnknown } from "../rpc/outcome-unknown.ts";
 import type { CallScope } from "../transport/call-scope.ts";
+import type { WriteOptions } from "../transport/options.ts";
 import { LocalMutex } from "./local-mutex.ts";
 import { repeatableOptions } from "../rpc/retry.ts";
 
@@ -29,11 +31,17 @@ export class KeyUpdater {
     createRevision: number,
     scope: CallScope,
   ): Promise<TxnResponse | undefined> {
-    return this.#mutex.run(scope, async () => {
+    // A mismatch may be the effect of an earlier attempt, whose response was lost.
+    let mayBeApplied = false;
+    const onOutcomeUnknown = (): void => void (mayBeApplied = true);
+    const updating = this.#mutex.run(scope, async () => {
       this.#modRevision = Math.max(this.#modRevision, createRevision);
       for (;;) {
         scope.throwIfDone();
-        const response = await this.#compareAndSwap(value, createRevision, scope);
+        const response = await this.#compareAndSwap(value, createRevision, {
+          ...repeatableOptions(scope),
+          onOutcomeUnknown,
+        });
         if (response.succeeded) {
           this.#modRevision = response.header?.revision ?? 0;
           return response;
@@ -43,13 +51,17 @@ export class KeyUpdater {
         this.#modRevision = current.modRevision;
       }
     });
+    return updating.catch((error: unknown) => {
+      const write = { method: KV.txn.path, target: { key: this.#key } };
+      throw mayBeApplied ? toOutcomeUnknown(error, write) : error;
+    });
   }
 
   /** Compare-and-swap. On a mismatch, the response contains the current key. */
   #compareAndSwap(
     value: Uint8Array,
     createRevision: number,
-    scope: CallScope,
+    options: WriteOptions,
   ): Promise<TxnResponse> {
     const request = {
       compare: [
@@ -59,6 +71,6 @@ export class KeyUpdater {
       success: [putOp(this.#key, value, { lease: this.#lease })],
       failure: [getOp(this.#key)],
     };
-    return this.#client.kv.txn(request, repeatableOptions(scope));
+    return this.#client.kv.txn(request, options);
   }
 }

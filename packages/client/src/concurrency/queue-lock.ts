@@ -77,7 +77,7 @@ export class QueueLock {
       this.#waiter.hold(entry.createRevision, entry.header);
       return true;
     };
-    return this.#waiter.attempt(options, tryOnce, 2 * requestMs);
+    return this.#waiter.attempt(options, tryOnce, requestMs);
   }
 
   /**

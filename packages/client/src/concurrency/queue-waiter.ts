@@ -21,7 +21,9 @@ import {
   type RangeResponse,
   type ResponseHeader,
   toQueueEntry,
+  type TxnResponse,
 } from "@kvorum/proto";
+import { findAppliedRevision } from "../rpc/outcome-unknown.ts";
 import { RestoreDetector } from "../rpc/restore-detector.ts";
 import { repeatableOptions, retryThroughOutage } from "../rpc/retry.ts";
 import { CallScope, Canceler } from "../transport/call-scope.ts";
@@ -83,19 +85,19 @@ export class QueueWaiter {
 
   /**
    * Runs `work`, which enters the queue. On failure, deletes the key in the background so that it blocks no other
-   * session; the next attempt waits for that deletion, for at most `cleanupMs` if that is set.
+   * session; the next attempt waits for that deletion, for at most `requestMs` per request if that is set.
    * Throws `sessionExpired` if the session has expired.
    */
   attempt<Result>(
     options: WaitOptions,
     work: (scope: CallScope) => Promise<Result>,
-    cleanupMs = 0,
+    requestMs = 0,
   ): Promise<Result> {
     const attempt = {};
     this.#cleaner.reserve(attempt);
     const outcome = this.#session.run(options, async (sessionScope) => {
       const scope = sessionScope.fork(this.#disposed);
-      await this.#cleaner.finishCleanup(scope.limit(cleanupMs));
+      await this.#cleaner.finishCleanup(scope, requestMs);
       const result = await repeatAfterRestore(() => work(scope));
       // The lease may have expired while the last response waited for the event loop.
       const { reason } = this.#session.lifetime;
@@ -119,9 +121,14 @@ export class QueueWaiter {
     const { client, leaseId: lease } = this.#session;
     const request = enterQueue(this.#competitors, this.key, { value, lease });
     const onOutcomeUnknown = (): void => this.#cleaner.expectLatePut();
-    const entry = toQueueEntry(
-      await client.kv.txn(request, { ...repeatableOptions(scope), onOutcomeUnknown }),
-    );
+    const send = (): Promise<TxnResponse> =>
+      client.kv.txn(request, { ...repeatableOptions(scope), onOutcomeUnknown });
+    const response = await send().catch((error: unknown) => {
+      if (findAppliedRevision(error) === undefined) throw error;
+      // The key exists, so the same request only reads it and the head of the queue.
+      return send();
+    });
+    const entry = toQueueEntry(response);
     const { createRevision, header } = entry;
     this.#cleaner.markInUse(createRevision);
     this.#restores = new RestoreDetector(header);

@@ -5,6 +5,7 @@ import { retryThroughOutage } from "../rpc/retry.ts";
 import { CallScope } from "../transport/call-scope.ts";
 import type { CallOptions } from "../transport/options.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
+import { LateKeys } from "./late-keys.ts";
 import { Lifetime } from "./lifetime.ts";
 import { Listeners } from "./listeners.ts";
 import { type GrantedLease, obtainLease, type SessionOptions } from "./obtain-lease.ts";
@@ -39,6 +40,8 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
   /** @internal */
   readonly sweeper: RestoreSweeper;
   /** @internal */
+  readonly lateKeys: LateKeys;
+  /** @internal */
   isRevoked = false;
   readonly #listeners = new Listeners<[reason: EtcdError]>();
   readonly #deferred = new Set<Promise<unknown>>();
@@ -58,6 +61,7 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
       performance.now() < this.#expiresAt ? undefined : leaseExpiredError(),
     );
     this.sweeper = new RestoreSweeper(client, lease.id, this.scope());
+    this.lateKeys = new LateKeys(client, lease.id, this.scope());
     this.done = this.#keepAlive(lease.graceMs);
   }
 
@@ -209,6 +213,7 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
       graceMs,
       onRenewed: ({ expiresAt, latencyMs, isResumed }) => {
         if (isResumed) this.sweeper.suspectRestore();
+        void this.lateKeys.sweep();
         this.#expiresAt = expiresAt;
         this.#latencyMs = Math.min(this.#latencyMs, latencyMs);
       },

@@ -8,12 +8,14 @@ import {
   type PutInput,
   putOp,
   type RequestOp,
+  ResponseHeader,
   toBuffer,
   toBytes,
   type TxnRequest,
-  type TxnResponse,
+  TxnResponse,
 } from "@kvorum/proto";
 import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
+import { findAppliedRevision } from "../rpc/outcome-unknown.ts";
 import type { CallScope } from "../transport/call-scope.ts";
 import { keyToString } from "./keys.ts";
 import { isRevisionGone, repeatableOptions } from "../rpc/retry.ts";
@@ -133,7 +135,7 @@ export class StmTransaction {
       success: [...this.#writes.values()].map(({ op }) => op),
       failure: readsAtFixedRevision(isolation) ? names.map((name) => getOp(toKeyBytes(name))) : [],
     };
-    const response = await client.kv.txn(request, scope.callOptions());
+    const response = await client.kv.txn(request, scope.callOptions()).catch(recoverCommit);
     if (response.succeeded) return response;
     return readsAtFixedRevision(isolation) ? toSnapshot(names, response) : undefined;
   }
@@ -206,6 +208,13 @@ export class StmTransaction {
       throw error;
     }
   }
+}
+
+/** Only the success branch writes, so a commit that was applied has succeeded, even if its response cannot be read. */
+function recoverCommit(error: unknown): TxnResponse {
+  const revision = findAppliedRevision(error);
+  if (revision === undefined) throw error;
+  return TxnResponse.create({ succeeded: true, header: ResponseHeader.create({ revision }) });
 }
 
 function toSnapshot(names: readonly string[], { header, responses }: TxnResponse): StmSnapshot {

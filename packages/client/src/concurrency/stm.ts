@@ -16,6 +16,7 @@ export interface StmOptions extends WaitOptions {
 export interface StmResult<Value> {
   /** The result of `apply` in the committed attempt. */
   readonly value: Value;
+  /** Has no `responses` if the commit was resent after a compaction had removed the previous values that it asked for. */
   readonly response: TxnResponse;
 }
 

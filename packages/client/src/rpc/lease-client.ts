@@ -19,6 +19,7 @@ import type { CallOptions, WriteOptions } from "../transport/options.ts";
 import type { DisposableGenerator } from "./cancelable.ts";
 import { KeepAliveLoop, type KeepAliveOptions } from "./keep-alive.ts";
 import { KeyPrefix } from "./key-prefix.ts";
+import { toOutcomeUnknown } from "./outcome-unknown.ts";
 
 /** Leases. When a lease expires or is revoked, its keys are deleted. */
 export class LeaseClient {
@@ -61,7 +62,9 @@ export class LeaseClient {
     } catch (error) {
       if (!isOwnEffect(error, EtcdErrors.leaseExists)) throw error;
       // The renewal also gives back the time that the retries took.
-      const { header, TTL } = await this.keepAliveOnce(ID, options);
+      const { header, TTL } = await this.keepAliveOnce(ID, options).catch((thrown: unknown) => {
+        throw toOutcomeUnknown(thrown, error);
+      });
       return { header, ID, TTL, error: "" };
     }
   }
@@ -71,7 +74,10 @@ export class LeaseClient {
       return await this.#invoker.unary(Lease.leaseRevoke, { ID }, "repeatable", options);
     } catch (error) {
       if (!isOwnEffect(error, EtcdErrors.leaseNotFound)) throw error;
-      return { header: (await this.timeToLive({ ID }, options)).header };
+      const { header } = await this.timeToLive({ ID }, options).catch((thrown: unknown) => {
+        throw toOutcomeUnknown(thrown, error);
+      });
+      return { header };
     }
   }
 
@@ -119,6 +125,6 @@ export function randomLeaseId(): bigint {
 }
 
 /** Reports whether a retry failed with `status` because an earlier attempt, whose response was lost, had succeeded. */
-function isOwnEffect(error: unknown, status: EtcdStatus): boolean {
+function isOwnEffect(error: unknown, status: EtcdStatus): error is CallError {
   return error instanceof CallError && error.isOutcomeUnknown && error.is(status);
 }

@@ -5,12 +5,14 @@ import {
   getOp,
   keyMissing,
   type KeyValue,
+  KV,
   leaveQueue,
   putOp,
   toBytes,
   updateInQueue,
 } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
+import { toOutcomeUnknown } from "../../rpc/outcome-unknown.ts";
 import { RestoreDetector } from "../../rpc/restore-detector.ts";
 import { retryThroughOutage, retryTransient } from "../../rpc/retry.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
@@ -24,6 +26,13 @@ const TEMP_LEASE_TTL_SECONDS = 10;
 export interface HoldOptions extends WaitOptions {
   /** A lease whose expiry releases the barrier. By default the barrier is held until it is released. */
   readonly lease?: bigint | undefined;
+}
+
+/** What the sessions of one `hold` share. */
+interface Hold {
+  readonly ownLeases: Set<bigint>;
+  readonly lease: bigint;
+  readonly onOutcomeUnknown: () => void;
 }
 
 /**
@@ -46,9 +55,16 @@ export class Barrier {
     // the key after the barrier is released.
     const options = { ...scope.callOptions(), ttlSeconds: TEMP_LEASE_TTL_SECONDS };
     const ownLeases = new Set<bigint>();
+    let mayBeHeld = false;
+    const onOutcomeUnknown = (): void => void (mayBeHeld = true);
     const [session, hasLease] = await acquireInSession(this.#client, options, (own, limits) =>
-      own.run(limits, (attempt) => this.#holdIn(own, ownLeases, lease, attempt)),
-    );
+      own.run(limits, (attempt) =>
+        this.#holdIn(own, { ownLeases, lease, onOutcomeUnknown }, attempt),
+      ),
+    ).catch((error: unknown) => {
+      const write = { method: KV.txn.path, target: { key: this.key } };
+      throw mayBeHeld ? toOutcomeUnknown(error, write) : error;
+    });
     await session.release(scope);
     if (!hasLease) throw EtcdError.from(EtcdErrors.leaseNotFound);
   }
@@ -83,8 +99,7 @@ export class Barrier {
   /** Resolves to false if `lease` does not exist, which a new session would not resolve. */
   async #holdIn(
     session: Session,
-    ownLeases: Set<bigint>,
-    lease: bigint,
+    { ownLeases, lease, onOutcomeUnknown }: Hold,
     scope: CallScope,
   ): Promise<boolean> {
     ownLeases.add(session.leaseId);
@@ -93,11 +108,10 @@ export class Barrier {
     if (held === undefined || !ownLeases.has(held.lease)) return true;
     const change = updateInQueue(this.key, held.createRevision, { lease });
     try {
-      if (
-        (await retryThroughOutage(scope, (options) => this.#client.kv.txn(change, options)))
-          .succeeded
-      )
-        return true;
+      const { succeeded } = await retryThroughOutage(scope, (options) =>
+        this.#client.kv.txn(change, { ...options, onOutcomeUnknown }),
+      );
+      if (succeeded) return true;
     } catch (error) {
       if (toEtcdError(error).is(EtcdErrors.leaseNotFound)) return false;
       throw error;

@@ -1,15 +1,19 @@
 import {
+  classifyError,
   compare,
   type Compare,
   deleteOp,
   type KeyValue,
+  KV,
   toText,
   txnOp,
   type TxnResponse,
 } from "@kvorum/proto";
+import { toOutcomeUnknown } from "../../rpc/outcome-unknown.ts";
 import { retryThroughOutage } from "../../rpc/retry.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
 import type { Fence } from "../held-key.ts";
+import { LATE_PUT_WATCH_MS } from "../late-keys.ts";
 import { CLEANUP_WAIT_MS, type Session } from "../session.ts";
 import { type WaitOptions, waitUntil } from "../wait.ts";
 import { deleteIfValue, IdempotencyKey } from "./idempotency-key.ts";
@@ -52,8 +56,11 @@ export class ClaimedItem {
     return undefined;
   }
 
-  /** Runs `work` and then removes the item. If `work` fails or the claim is lost, the item goes to another consumer. */
-  async finish(work: Work, { signal }: WaitOptions): Promise<void> {
+  /**
+   * Runs `work` and then removes the item. If `work` fails or the claim is lost, the item goes to another consumer.
+   * `limits` apply to the wait for the removal, which continues in the background.
+   */
+  async finish(work: Work, limits: WaitOptions): Promise<void> {
     const session = this.#session;
     const held = this.#claim.toHeldKey();
     const removal = { compare: [unchangedGuard(this.#item)], success: [deleteOp(this.#item.key)] };
@@ -70,10 +77,13 @@ export class ClaimedItem {
       removing = session.run({}, (scope) =>
         retryThroughOutage(scope, (options) => session.client.kv.txn(request, options)),
       );
-      if (
-        (await session.awaitCleanup(removing, session.scope({ signal }), CLEANUP_WAIT_MS)).succeeded
-      )
-        return;
+      const { succeeded } = await session
+        .awaitCleanup(removing, session.scope(limits), CLEANUP_WAIT_MS)
+        .catch((error: unknown) => {
+          if (classifyError(error) === "permanent") throw error;
+          throw toOutcomeUnknown(error, { method: KV.txn.path, target: { key: this.#item.key } });
+        });
+      if (succeeded) return;
       held.lose();
       held.throwIfLost();
     } catch (error) {
@@ -97,7 +107,8 @@ export class ClaimedItem {
   #deleteLateClaims(): Promise<void> {
     const { client } = this.#session;
     const { key, modRevision } = this.#item;
-    return waitUntil(client, this.#session.scope(), async (options) => {
+    this.#session.lateKeys.add(this.#keys.claimKey(key), sweepClaims(this.#session));
+    return waitUntil(client, this.#session.scope().limit(LATE_PUT_WATCH_MS), async (options) => {
       const { kvs, header } = await client.kv.range({ key, keysOnly: true }, options);
       await this.#claim.release();
       if (kvs[0]?.modRevision !== modRevision) return { result: undefined };

@@ -10,6 +10,7 @@ import {
   deleteOp,
   getOp,
   keyMissing,
+  KV,
   putOp,
   type ResponseHeader,
   toText,
@@ -17,6 +18,7 @@ import {
 } from "@kvorum/proto";
 import type { CallScope } from "../../transport/call-scope.ts";
 import { HeldKey } from "../held-key.ts";
+import { toOutcomeUnknown } from "../../rpc/outcome-unknown.ts";
 import { retryThroughOutage } from "../../rpc/retry.ts";
 import type { Session } from "../session.ts";
 
@@ -27,6 +29,8 @@ export class IdempotencyKey {
   readonly id: string = randomUUID();
   /** True if a stalled member may still apply an attempt. */
   wasRetried = false;
+  /** True if the caller has stopped waiting while an attempt was in flight. */
+  #wasInterrupted = false;
   #createRevision = 0;
   #header: ResponseHeader | undefined;
 
@@ -48,10 +52,15 @@ export class IdempotencyKey {
       success: [putOp(this.#key, this.id, { lease: this.#session.leaseId }), ...changes],
       failure: [getOp(this.#key)],
     };
-    const onOutcomeUnknown = (): void => void (this.wasRetried = true);
+    const onOutcomeUnknown = (): void => {
+      if (scope.isDone) this.#wasInterrupted = true;
+      else this.wasRetried = true;
+    };
     const { succeeded, responses, header } = await retryThroughOutage(scope, (options) =>
       this.#session.client.kv.txn(request, { ...options, onOutcomeUnknown }),
-    );
+    ).catch((error: unknown) => {
+      throw this.wasRetried ? toOutcomeUnknown(error, { method: KV.txn.path }) : error;
+    });
     this.#header = header;
     const existing = responses[0]?.responseRange?.kvs[0];
     this.#createRevision = (succeeded ? header?.revision : existing?.createRevision) ?? 0;
@@ -73,6 +82,13 @@ export class IdempotencyKey {
    */
   discard(): void {
     if (!this.wasRetried) void this.release();
+  }
+
+  /** Like `discard`, after an error of `applyOnce`. The attempt that was in flight may put the key at any later time. */
+  abandon(): void {
+    if (!this.#wasInterrupted || this.wasRetried) return;
+    this.#session.lateKeys.add(this.#key, () => this.discard());
+    this.discard();
   }
 
   /** Deletes the key even after a retry. For claim keys, whose deletion other consumers wait for. */

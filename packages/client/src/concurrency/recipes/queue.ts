@@ -92,7 +92,7 @@ export class Queue {
     return this.#waitAndClaim((item, scope) => this.#remove(item, scope), options);
   }
 
-  /** Like `take`, but resolves to undefined when there is no item. */
+  /** Like `take`, but resolves to undefined when there is no item. The default timeout is the client's. */
   tryTake(options: WaitOptions = {}): Promise<KeyValue | undefined> {
     return this.#tryClaim((item, scope) => this.#remove(item, scope), options);
   }
@@ -104,13 +104,14 @@ export class Queue {
    */
   async process(work: Work, options: WaitOptions = {}): Promise<void> {
     const held = await this.#waitAndClaim((item, scope) => this.#hold(item, scope), options);
-    await held.finish(work, options);
+    await held.finish(work, { signal: options.signal });
   }
 
-  /** Like `process`, but resolves to false when there is no item. */
+  /** Like `process`, but resolves to false when there is no item. The client's timeout applies before and after the work. */
   async tryProcess(work: Work, options: WaitOptions = {}): Promise<boolean> {
     const held = await this.#tryClaim((item, scope) => this.#hold(item, scope), options);
-    await held?.finish(work, options);
+    const timeoutMs = options.timeoutMs === 0 ? 0 : this.#session.client.commandTimeoutMs;
+    await held?.finish(work, { signal: options.signal, timeoutMs });
     return held !== undefined;
   }
 
@@ -127,7 +128,10 @@ export class Queue {
     claim: Claim<Claimed>,
     options: WaitOptions,
   ): Promise<Claimed | undefined> {
-    const outcome = await this.#session.run(options, (scope) => this.#claim(claim, scope));
+    const timeoutMs = options.timeoutMs ?? this.#session.client.commandTimeoutMs;
+    const outcome = await this.#session.run({ ...options, timeoutMs }, (scope) =>
+      this.#claim(claim, scope),
+    );
     return "result" in outcome ? outcome.result : undefined;
   }
 
@@ -211,11 +215,14 @@ async function enqueue(
       compare: [keyMissing(slot.key), ...slot.compare],
       success: [putOp(slot.key, value), ...slot.success],
     };
-    // This fails if another client has already used the key or the sequence number.
-    if (await idempotencyKey.applyOnce(request, scope)) {
-      idempotencyKey.discard();
-      return slot.key;
-    }
+    const isAdded = await idempotencyKey.applyOnce(request, scope).catch((error: unknown) => {
+      idempotencyKey.abandon();
+      throw error;
+    });
+    // Another client has already used the key or the sequence number.
+    if (!isAdded) continue;
+    idempotencyKey.discard();
+    return slot.key;
   }
 }
 
