@@ -55,6 +55,10 @@ function isExact(field: Field): boolean {
   throw new Error(`${field.fullName}: only a plain int64 field with JS_NUMBER can be exact`);
 }
 
+function hasRestorePoint(field: Field): boolean {
+  return field.options?.["(kvorumpb.restore_point)"] === true;
+}
+
 function getScalarKind(field: Field): ScalarKind {
   if (field.resolvedType instanceof protobuf.Enum) return KINDS["int32"] as ScalarKind;
   const kind = isNumber(field) ? NUMBER_KINDS[field.type] : KINDS[field.type];
@@ -207,7 +211,10 @@ function writeField(field: Field): string {
       : kind.wire === 2
         ? `${value}.length !== 0`
         : `${value} !== ${kind.zero}`;
-  return `  if (${test}) {\n${writeSingle(field, value, "    ")}  }\n`;
+  const point = hasRestorePoint(field)
+    ? `writeRestorePoint(w, ${field.id * 8}, m, "${localName(field)}") || `
+    : "";
+  return `  if (${point}${test}) {\n${writeSingle(field, value, "    ")}  }\n`;
 }
 
 function emitWrite(type: protobuf.Type): string {
@@ -232,6 +239,10 @@ function readValue(field: Field, existing: string): string[] {
   if (isExact(field)) return [`${target} = readExact(r, m, "${localName(field)}");`];
   if (!isMessage(field)) {
     const value = `r.${getScalarKind(field).read}()`;
+    if (hasRestorePoint(field)) {
+      const keep = `if (${target} !== 0) keepRestorePoint(m, "${localName(field)}");`;
+      return [keep, `${target} = ${value};`];
+    }
     return [field.repeated ? `${target}.push(${value});` : `${target} = ${value};`];
   }
   const call = `${codecFunctionName(field, "read")}(r, r.enter()${existing})`;
@@ -393,6 +404,9 @@ function wireImports(code: string): string {
   lines.push(`import type { ${typeNames.join(", ")} } from "../wire/message-type.ts";`);
   const empty = code.includes("EMPTY_BYTES") ? ", EMPTY_BYTES" : "";
   lines.push(`import { type BinaryReader, decodeWith${empty} } from "../wire/reader.ts";`);
+  if (code.includes("keepRestorePoint(")) {
+    lines.push(`import { keepRestorePoint, writeRestorePoint } from "../wire/restore-point.ts";`);
+  }
   lines.push(`import { type BinaryWriter, encodeWith } from "../wire/writer.ts";`);
   return `${lines.join("\n")}\n`;
 }

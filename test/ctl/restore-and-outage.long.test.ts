@@ -4,7 +4,6 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { type Client, prefixRange } from "@kvorum/client";
-import { getRestoreTerm, isTermJump } from "@kvorum/proto";
 import { connect, startCluster } from "../client/connect.ts";
 import type { Cluster } from "../harness/cluster.ts";
 import { type Ctl, kvorumctl } from "../harness/ctl.ts";
@@ -161,13 +160,13 @@ for (const mode of ["offline", "live"] as const) {
     const second = fixture.start(resume);
     await prints(second, /^PUT\nw\/a\nmissed\n$/);
     await second.interrupt();
-    // Two restores within five seconds have terms that elections could explain.
-    const { raftTerm } = (await kv.range({ key: "w/a" })).header!;
-    await waitFor(() => isTermJump(getRestoreTerm(Date.now()), raftTerm, 0), "a distinct term");
     // A second restore keeps the cluster ID, and the revision then passes the saved position.
     await fixture.restore(mode);
     await fixture.save();
-    await prints(fixture.start(resume), /^PUT\nw\/a\nsaved\n.*listing all current keys/);
+    await prints(
+      fixture.start(resume),
+      /^PUT\nw\/a\nsaved\n.*was restored: listing all current keys/,
+    );
   });
 
   test(`holders and waiters that a restore removes fail or start again (${mode})`, async (t) => {

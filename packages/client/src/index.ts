@@ -70,6 +70,7 @@ export { DoubleBarrier } from "./concurrency/recipes/double-barrier.ts";
 export { type AddOptions, Queue, TakeInterruptedError } from "./concurrency/recipes/queue.ts";
 export { RwLock } from "./concurrency/recipes/rw-lock.ts";
 export { Semaphore } from "./concurrency/recipes/semaphore.ts";
+export { type HistoryPosition, RestoreDetector } from "./rpc/restore-detector.ts";
 export { type RetryLimits, retryTransient } from "./rpc/retry.ts";
 export type { SessionOptions } from "./concurrency/obtain-lease.ts";
 export { StmConflictError, type StmOptions, type StmResult } from "./concurrency/stm.ts";

@@ -46,6 +46,7 @@ export type {
   MethodDefinition,
   MethodOptions,
 } from "./wire/message-type.ts";
+export { getRestorePoint, type RestorePoint, setRestorePoint } from "./wire/restore-point.ts";
 export {
   BinaryReader,
   DecodeError,

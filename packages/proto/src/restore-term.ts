@@ -22,6 +22,15 @@ export function isLaterRestore(term: number, otherTerm: number): boolean {
   return isRestoredTerm(term) && term > otherTerm;
 }
 
+/** Reports whether the member has had no leader since it was restored from a backup that lists one of `memberIds`. */
+export function isPendingRestore(
+  term: number,
+  sourceMemberIds: readonly string[] | undefined,
+  memberIds: readonly bigint[],
+): boolean {
+  return term === 1 && memberIds.some((id) => sourceMemberIds?.includes(id.toString(16)) === true);
+}
+
 /** Reports whether the term has risen further from `earlierTerm` than elections can raise it in `elapsedMs`. */
 export function isTermJump(term: number, earlierTerm: number, elapsedMs: number): boolean {
   return (

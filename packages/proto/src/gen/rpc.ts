@@ -3,6 +3,7 @@
 import { getExact, readExact, writeExact } from "../wire/exact-int64.ts";
 import type { ApiMethod, MessageType } from "../wire/message-type.ts";
 import { type BinaryReader, decodeWith, EMPTY_BYTES } from "../wire/reader.ts";
+import { keepRestorePoint, writeRestorePoint } from "../wire/restore-point.ts";
 import { type BinaryWriter, encodeWith } from "../wire/writer.ts";
 import { Permission, UserAddOptions } from "./auth.ts";
 import { Event, KeyValue } from "./kv.ts";
@@ -61,11 +62,11 @@ function writeResponseHeader(m: ResponseHeader, w: BinaryWriter): void {
     w.byte(16);
     w.bigint(m.memberId);
   }
-  if (m.revision !== 0) {
+  if (writeRestorePoint(w, 24, m, "revision") || m.revision !== 0) {
     w.byte(24);
     w.int64Number(m.revision);
   }
-  if (m.raftTerm !== 0) {
+  if (writeRestorePoint(w, 32, m, "raftTerm") || m.raftTerm !== 0) {
     w.byte(32);
     w.uint64Number(m.raftTerm);
   }
@@ -83,9 +84,11 @@ function readResponseHeader(r: BinaryReader, end: number, target?: ResponseHeade
         m.memberId = r.uint64();
         break;
       case 24:
+        if (m.revision !== 0) keepRestorePoint(m, "revision");
         m.revision = r.int64Number();
         break;
       case 32:
+        if (m.raftTerm !== 0) keepRestorePoint(m, "raftTerm");
         m.raftTerm = r.uint64Number();
         break;
       default:

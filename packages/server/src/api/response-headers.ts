@@ -1,4 +1,4 @@
-import { ResponseHeader } from "@kvorum/proto";
+import { ResponseHeader, setRestorePoint } from "@kvorum/proto";
 import type { MemberInterface } from "../member/interfaces.ts";
 
 export interface WithHeader {
@@ -35,9 +35,10 @@ export class ResponseHeaders {
   }
 
   #fill(header: ResponseHeader): void {
-    const { clusterId, memberId, raftTerm } = this.#member.headerFields();
+    const { clusterId, memberId, raftTerm, restorePoint } = this.#member.headerFields();
     header.clusterId = clusterId;
     header.memberId = memberId;
     header.raftTerm = raftTerm;
+    setRestorePoint(header, restorePoint);
   }
 }

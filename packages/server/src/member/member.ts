@@ -312,13 +312,13 @@ export class Member<F extends Features = Features> {
     return this.#opened.state.revisionMeta.lastWriteMs;
   }
 
-  /** The header fields for every response. The object is cached until the term changes. */
+  /** The header fields for every response. The object is cached until one of them changes. */
   headerFields(): HeaderFields {
     const raftTerm = this.core.node.term;
-    if (this.#headerFields?.raftTerm !== raftTerm) {
-      this.#headerFields = { ...this.identity, raftTerm };
-    }
-    return this.#headerFields;
+    const { restorePoint } = this.#opened.state;
+    const cached = this.#headerFields;
+    if (cached?.raftTerm === raftTerm && cached.restorePoint === restorePoint) return cached;
+    return (this.#headerFields = { ...this.identity, raftTerm, restorePoint });
   }
 
   metrics(): MetricFamily[] {

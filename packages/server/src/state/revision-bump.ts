@@ -3,9 +3,9 @@
  * They agree on the final one through the log, before any of them serves clients.
  */
 import type { RevisionBump } from "@kvorum/proto";
-import type { Store } from "../mvcc/store.ts";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
+import type { StateMachine } from "./state-machine.ts";
 
 const KEY = Buffer.from("provisionalRevision");
 
@@ -32,10 +32,12 @@ export function writeProvisionalRevision(
 
 /** Every member proposes a bump. The first one moves the compacted revision, so the others have no effect. */
 export function applyRevisionBump(
-  { store, backend }: { readonly store: Store; readonly backend: Pick<Backend, "delete"> },
+  state: Pick<StateMachine, "store" | "backend" | "loadRestorePoint">,
   { provisionalRevision, revision }: RevisionBump,
 ): undefined {
+  const { store, backend } = state;
   if (store.compactRevision !== provisionalRevision) return;
   backend.delete(buckets.meta, KEY);
   if (revision > store.currentRevision) store.bumpRevision(revision);
+  state.loadRestorePoint();
 }

@@ -3,7 +3,7 @@
  * changes only when log entries are applied, and is replaced entirely by a Raft snapshot or a live restore. It owns
  * that replacement: it hands out the backend only as a `ReplaceableBackend`, and switches all state at once.
  */
-import type { Protection } from "@kvorum/proto";
+import type { Protection, RestorePoint } from "@kvorum/proto";
 import { AuthStore } from "../auth/auth-store.ts";
 import { RequestPermissions } from "../auth/request-permissions.ts";
 import { SimpleTokens } from "../auth/simple-tokens.ts";
@@ -43,6 +43,7 @@ import { AlarmStore } from "./alarm-store.ts";
 import { decodeApplied, encodeApplied } from "./applied.ts";
 import { BackupStore } from "./backup-store.ts";
 import { LogHash } from "./log-hash.ts";
+import { readRestorePoint, recordRestoredTerm } from "./restore-point.ts";
 import { RestoreStore } from "./restore-store.ts";
 import { ResultTable } from "./write-results/result-table.ts";
 import { YieldingView } from "./yielding-view.ts";
@@ -112,6 +113,7 @@ export class StateMachine {
   #settings!: ClusterSettings;
   #backup!: BackupStore;
   #restores!: RestoreStore;
+  #restorePoint: RestorePoint | undefined;
 
   private constructor(
     options: StateMachineOptions,
@@ -239,6 +241,15 @@ export class StateMachine {
     return this.#restores;
   }
 
+  get restorePoint(): RestorePoint | undefined {
+    return this.#restorePoint;
+  }
+
+  /** Call after raising the revision as a restore does. */
+  loadRestorePoint(): void {
+    this.#restorePoint = readRestorePoint(this.backend);
+  }
+
   /** The applied index with its revision, and the current time. */
   get position(): Position {
     const timeMs = Math.floor(this.clock.wallMs());
@@ -265,6 +276,7 @@ export class StateMachine {
   /** Call after applying each entry. */
   setApplied(applied: SnapshotMetadata, entry: Entry): void {
     this.logHash.append(entry);
+    if (recordRestoredTerm(this.backend, this.applied.term, entry.term)) this.loadRestorePoint();
     this.#live.applied = applied;
   }
 
@@ -393,6 +405,7 @@ export class StateMachine {
     this.#settings = new ClusterSettings(backend);
     this.#backup = new BackupStore(backend);
     this.#restores = new RestoreStore(backend);
+    this.loadRestorePoint();
   }
 
   #setAuth(auth: AuthStore): void {

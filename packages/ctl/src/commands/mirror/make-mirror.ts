@@ -9,11 +9,16 @@ import {
   PutRequest,
   RangeRequest,
   RequestOp,
-  RESTORE_BUMP_DEFAULT,
   type ResponseHeader,
   TxnRequest,
 } from "@kvorum/proto";
-import { type Client, putOp, WatchCompactedError, type WatchOptions } from "@kvorum/client";
+import {
+  type Client,
+  putOp,
+  RestoreDetector,
+  WatchCompactedError,
+  type WatchOptions,
+} from "@kvorum/client";
 import { toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError, Explanation } from "../../ctl-error.ts";
@@ -93,19 +98,13 @@ async function isSameCluster({ source, destination, advice }: Clusters): Promise
   }
 }
 
-/** Compares the headers of two successive writes. */
-function isRestored(before: ResponseHeader, after: ResponseHeader): boolean {
-  const advance = after.revision - before.revision;
-  return after.clusterId !== before.clusterId || advance < 0 || advance >= RESTORE_BUMP_DEFAULT;
-}
-
 class Mirror {
   readonly #clusters: Clusters;
   readonly #prefix: string;
   readonly #destinationPrefix: Uint8Array;
   readonly #maxTxnOps: number;
   readonly #warn: (text: string) => void;
-  #lastWrite: ResponseHeader | undefined;
+  #lastWrite = new RestoreDetector();
   /** The number of keys written and deleted so far. */
   total = 0;
 
@@ -145,7 +144,8 @@ class Mirror {
       for (const { key, value } of kvs) {
         const put = PutRequest.create({ key: this.#destinationKey(key), value });
         await window.start(key.length + value.length, async () => {
-          this.#lastWrite = (await advice.track(persist(() => destination.kv.put(put)))).header;
+          const { header } = await advice.track(persist(() => destination.kv.put(put)));
+          this.#lastWrite = new RestoreDetector(header);
           this.total++;
         });
       }
@@ -205,9 +205,10 @@ class Mirror {
       const { header } = await advice.track(
         persist(() => destination.kv.txn(TxnRequest.create({ success }))),
       );
-      if (header && this.#lastWrite && isRestored(this.#lastWrite, header))
+      // However long the mirror was idle, other clients' writes do not explain a bump.
+      if (header && (this.#lastWrite.isRestored(header) || this.#lastWrite.isBumped(header, 0)))
         this.#warn(DESTINATION_RESTORED);
-      this.#lastWrite = header;
+      this.#lastWrite = new RestoreDetector(header);
       this.total += success.length;
     }
   }

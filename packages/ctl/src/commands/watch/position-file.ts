@@ -1,5 +1,6 @@
 import { readFile } from "node:fs/promises";
-import { getRestoreTerm, isTermJump, type ResponseHeader } from "@kvorum/proto";
+import { RestoreDetector } from "@kvorum/client";
+import type { ResponseHeader } from "@kvorum/proto";
 import { toUtf8 } from "@kvorum/proto/text";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -67,11 +68,10 @@ export class PositionFile {
   }
 
   /** Compares the file as `read` found it with a linearizable read, because a restore may keep the cluster ID. */
-  precedesRestore({ revision, raftTerm }: ResponseHeader): boolean {
-    const { revision: position, term, termAt } = this.#stored;
-    if (revision < Number(position) || (raftTerm > 0 && raftTerm < Number(term))) return true;
-    // Elections raise the term too, but more slowly than the clock from which a restore takes it.
-    return isTermJump(raftTerm, Number(term), 0) && raftTerm >= getRestoreTerm(Number(termAt));
+  precedesRestore(header: ResponseHeader): boolean {
+    const { revision = 0, term = 0, termAt } = this.#stored;
+    const saved = { clusterId: 0n, revision: Number(revision), raftTerm: Number(term) };
+    return RestoreDetector.isRestoredSince(saved, Number(termAt), header);
   }
 
   /** Makes the later positions refer to the cluster that has sent this header of a linearizable read. */

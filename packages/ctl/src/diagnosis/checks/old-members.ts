@@ -1,11 +1,10 @@
 /** Detects a restored cluster and members from before the restore that run at the same time. */
-import { isLaterRestore, isRestoredTerm, type OldMember } from "@kvorum/proto";
+import { isLaterRestore, isPendingRestore, isRestoredTerm, type OldMember } from "@kvorum/proto";
 import type { Step } from "../../advice/step.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
 import { type ClusterState, type ForeignEndpoint, responsiveMembers } from "../observations.ts";
-import { isPendingRestore } from "../pending-restore.ts";
 
 export const oldMembers: Check = {
   name: "old-members",

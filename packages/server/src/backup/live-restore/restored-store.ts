@@ -21,6 +21,7 @@ import { type Bucket, buckets } from "../../storage/buckets.ts";
 import { entryBatches } from "../../storage/entry-batches.ts";
 import { backupRecordKey, BackupStore, readBackupOrigin } from "../../state/backup-store.ts";
 import { sourceClusterKey } from "../../state/source-cluster.ts";
+import { restoredTermKey } from "../../state/restore-point.ts";
 import { RestoreStore } from "../../state/restore-store.ts";
 import {
   toImportTarget,
@@ -49,6 +50,7 @@ const META_KEYS = [
   backupRecordKey,
   purgeLogKey,
   sourceClusterKey,
+  restoredTermKey,
 ];
 
 /**

@@ -7,6 +7,8 @@ import {
   type Event,
   type ExactInt64,
   ResponseHeader,
+  type RestorePoint,
+  setRestorePoint,
   WatchResponse,
   writeVarint,
 } from "@kvorum/proto";
@@ -19,6 +21,7 @@ export interface HeaderFields {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   readonly raftTerm: number;
+  readonly restorePoint?: RestorePoint | undefined;
 }
 
 /** An upper bound on the size of a response without its events. */
@@ -150,6 +153,13 @@ export class ResponseEncoder {
       this.#headerBytes = ResponseHeader.encode(this.#header);
     }
     return this.#header;
+  }
+
+  /** Creates the header of a response without events. A restore cancels every watch, so events need no restore point. */
+  controlHeader(revision: number): ResponseHeader {
+    const header = { ...this.header(revision) };
+    setRestorePoint(header, this.#headerFields().restorePoint);
+    return header;
   }
 
   /**

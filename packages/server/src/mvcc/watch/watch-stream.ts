@@ -436,7 +436,7 @@ export class WatchStream implements WatcherStream, Throttled, LaggingStream {
 
   /** Sends a response without events. Without `fields`, it is a progress notification. */
   #sendControl(watchId: WatchId, revision: number, fields?: Partial<WatchResponse>): void {
-    const header = { ...this.#store.encoder.header(revision) };
+    const header = this.#store.encoder.controlHeader(revision);
     this.#send(setExact(WatchResponse.create({ header, ...fields }), "watchId", watchId));
   }
 

@@ -1,11 +1,16 @@
 /** Detects that the endpoints of a save lead both to a cluster and to a later restore of it. */
-import { EtcdError, EtcdErrors, isLaterRestore, type Member } from "@kvorum/proto";
+import {
+  EtcdError,
+  EtcdErrors,
+  isLaterRestore,
+  isPendingRestore,
+  type Member,
+} from "@kvorum/proto";
 import { tlsOptions } from "../../../connection/client-options.ts";
 import { hasAddress } from "../../../contexts/address.ts";
 import { describeLaterRestore, formatLaterRestore } from "../../../contexts/later-restore.ts";
 import { readLocalReport } from "../../../diagnosis/local-view.ts";
 import { requestPage } from "../../../diagnosis/member-http.ts";
-import { isPendingRestore } from "../../../diagnosis/pending-restore.ts";
 import type { Session } from "../../../session/session.ts";
 import type { Survey } from "./choose-source.ts";
 import { isSourceFailure } from "./source-error.ts";
