@@ -87,6 +87,12 @@ export class KeepAliveLoop {
 
   /** Starts renewing immediately. Stops when the generator is closed or `signal` aborts. */
   keepAlive(ID: bigint, options: KeepAliveOptions): DisposableGenerator<LeaseKeepAliveResponse> {
+    // An ID that does not encode would break the stream of all leases, and one that wraps would match no response.
+    if (typeof ID !== "bigint" || BigInt.asIntN(64, ID) !== ID) {
+      throw new TypeError(
+        `a lease ID must be a signed 64-bit bigint, such as the ID from lease.grant, got the ${typeof ID} ${String(ID)}`,
+      );
+    }
     const {
       signal,
       firstAnswerMs = FIRST_RESPONSE_TIMEOUT_MS,

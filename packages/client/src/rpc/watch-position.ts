@@ -18,6 +18,11 @@ export class WatchPosition {
     this.#nextRevision = startRevision;
   }
 
+  /** The revision up to which the watch has had all its events. */
+  get revision(): number {
+    return Math.max(this.#nextRevision - 1, this.#idleRevision);
+  }
+
   /** Returns the `startRevision` for the next create request, and discards the fragments of the previous stream. */
   resume(): number {
     this.#fragments = [];

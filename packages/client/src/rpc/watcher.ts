@@ -3,19 +3,13 @@ import {
   EtcdErrors,
   type Event,
   isTransient,
-  type KeyRange,
   KV,
   type ResponseHeader,
-  toRangeFields,
-  Watch,
-  WatchCreateRequest,
   type WatchInput,
-  WatchRequest,
   type WatchResponse,
 } from "@kvorum/proto";
 import { type CallScope, Canceler } from "../transport/call-scope.ts";
 import type { Invoker } from "../failover/invoker.ts";
-import type { OpenStream } from "../failover/resuming-stream.ts";
 import type { CallOptions } from "../transport/options.ts";
 import { parseCancelReason, toEtcdError } from "../transport/to-etcd-error.ts";
 import { cancelable, type DisposableGenerator } from "./cancelable.ts";
@@ -23,13 +17,8 @@ import type { KeyPrefix } from "./key-prefix.ts";
 import { RestoreDetector } from "./restore-detector.ts";
 import { OUTAGE_ERRORS, RETRY_DELAY_MS } from "./retry.ts";
 import { WatchPosition } from "./watch-position.ts";
-
-/** How often an idle watch asks for its progress, so that it can resume on another member after a compaction. */
-const PROGRESS_INTERVAL_MS = 5000;
-/** The watch ID of the response to a progress request. */
-const NO_WATCH_ID = -1;
-/** The key that servers watch when a request's key is empty. */
-const FIRST_KEY: Uint8Array = Uint8Array.of(0);
+import { checkWatchOptions, toWatchRequest } from "./watch-request.ts";
+import { WatchSubscription } from "./watch-subscription.ts";
 
 /** Options of a watch. Key, range and most other fields are those of the protocol. */
 export type WatchOptions = WatchInput &
@@ -38,7 +27,7 @@ export type WatchOptions = WatchInput &
     readonly after?: ResponseHeader | undefined;
     /** @internal */
     readonly parent?: CallScope | undefined;
-    /** Yields the `created` response of each later stream too. @internal */
+    /** Yields the `created` response of each resumption too. @internal */
     readonly reportsResume?: boolean | undefined;
   };
 
@@ -66,45 +55,61 @@ export class WatchCompactedError extends EtcdError {
  * The watch starts on the first `next()`. The first response has `created` set. Later responses carry events, always
  * for complete revisions, even with `fragment`. Progress notifications have no events. Iteration stops after `cancel()`
  * or an abort. It throws WatchCompactedError after a compaction or a restore, and EtcdError on any other failure.
- * A slow consumer applies backpressure to the server, so responses do not accumulate in the client.
+ *
+ * The watches of a client share a stream. A watch whose consumer is slow stops receiving at a few megabytes of
+ * responses, and continues when they have been read.
  */
 export class Watcher implements AsyncIterable<WatchResponse> {
   readonly #invoker: Invoker;
   readonly #prefix: KeyPrefix;
   readonly #options: WatchOptions;
-  readonly #range: KeyRange;
   readonly #position: WatchPosition;
   readonly #canceled = new Canceler();
   readonly #restores: RestoreDetector;
   readonly #scope: CallScope;
   readonly #responses: AsyncGenerator<WatchResponse, void, void>;
-  #stream: OpenStream<WatchRequest> | undefined;
-  /** When the create request was sent, or Infinity once it has its response. */
-  #creatingSince = Infinity;
-  /** The consumer's progress requests that have had no response. */
-  #progressRequests = 0;
-  #idleIntervals = 0;
+  readonly #subscription: WatchSubscription;
+  readonly #advanceListeners = new Set<() => void>();
   #isRestored = false;
 
   /** @internal */
   constructor(invoker: Invoker, prefix: KeyPrefix, options: WatchOptions) {
+    checkWatchOptions(options);
     this.#invoker = invoker;
     this.#prefix = prefix;
     this.#options = options;
-    const { key, rangeEnd } = toRangeFields(options);
-    this.#range = prefix.add({ key: key.length === 0 ? FIRST_KEY : key, rangeEnd });
     const { after, startRevision = after ? after.revision + 1 : 0, signal, parent } = options;
+    const request = toWatchRequest({ ...options, startRevision }, prefix);
     const origin =
       options.endpoint === undefined ? invoker.findOrigin(startRevision - 1) : undefined;
     this.#restores = new RestoreDetector(after ?? (origin && { ...origin, raftTerm: 0 }));
-    this.#position = new WatchPosition(startRevision);
+    this.#position = new WatchPosition(request.startRevision);
     this.#scope = invoker.scope({ signal, parent }).fork(this.#canceled);
+    this.#subscription = new WatchSubscription(invoker, request, options, this.#scope);
     this.#responses = cancelable(this.#run(), () => this.cancel());
   }
 
   /** True while a member serves the watch. @internal */
   get isOpen(): boolean {
-    return this.#stream !== undefined && this.#creatingSince === Infinity;
+    return this.#subscription.isOpen;
+  }
+
+  /**
+   * Resolves to true once the watch's own stream has shown that the consumer has had all events up to `revision`, and to
+   * false if the scope ends first.
+   * @internal
+   */
+  async reaches(revision: number, scope: CallScope): Promise<boolean> {
+    const hasReached = (): boolean => this.#position.revision >= revision;
+    if (hasReached()) return true;
+    let listener!: () => void;
+    const reached = new Promise<void>((resolve) => (listener = () => hasReached() && resolve()));
+    this.#advanceListeners.add(listener);
+    this.#subscription.awaitRevision(revision);
+    await scope.race(reached).catch(() => undefined);
+    this.#advanceListeners.delete(listener);
+    if (this.#advanceListeners.size === 0) this.#subscription.awaitRevision(0);
+    return hasReached();
   }
 
   [Symbol.asyncIterator](): AsyncGenerator<WatchResponse, void, void> {
@@ -123,8 +128,7 @@ export class Watcher implements AsyncIterable<WatchResponse> {
 
   /** Requests a progress notification, which reports the revision that the watch has reached. */
   requestProgress(): void {
-    this.#progressRequests++;
-    this.#sendProgressRequest();
+    this.#subscription.requestProgress();
   }
 
   cancel(): void {
@@ -145,36 +149,26 @@ export class Watcher implements AsyncIterable<WatchResponse> {
   }
 
   async *#run(): AsyncGenerator<WatchResponse, void, void> {
-    const resuming = this.#invoker.bidiStream(Watch.watch, this.#options, {
-      onOpen: (stream) => this.#sendCreate(stream),
-      onClose: () => (this.#stream = undefined),
-      errorOf: (response) => this.#errorOf(response),
-      waitingSince: () => this.#creatingSince,
-    });
-    const timer = setInterval(() => this.#requestProgressIfIdle(), PROGRESS_INTERVAL_MS).unref();
-    const unsubscribe = this.#scope.onEnd(() => clearInterval(timer));
-    try {
-      while (!this.#scope.isAborted) yield* this.#deliver(resuming.responses(this.#scope));
-    } finally {
-      clearInterval(timer);
-      unsubscribe();
-    }
+    while (!this.#scope.isAborted) yield* this.#deliver();
     if (this.#invoker.isClosed && !this.#canceled.aborted) {
       throw EtcdError.from(EtcdErrors.contextCanceled);
     }
   }
 
-  async *#deliver(
-    responses: AsyncIterable<WatchResponse>,
-  ): AsyncGenerator<WatchResponse, void, void> {
+  async *#deliver(): AsyncGenerator<WatchResponse, void, void> {
     try {
-      for await (const response of responses) {
-        if (response.created) await this.#checkHistory(response.header);
-        if (this.#scope.isAborted) return;
-        const delivered = this.#accept(response);
-        if (delivered === undefined) continue;
-        this.#prefix.stripEvents(delivered.events);
-        yield delivered;
+      for await (const update of this.#subscription.updates(() => this.#position.resume())) {
+        if ("idleRevision" in update) {
+          if (update.header?.clusterId) this.#restores.record(update.header, false);
+          this.#position.markIdle(update.idleRevision);
+        } else {
+          if (update.canceled) throw this.#errorOf(update);
+          if (update.created) await this.#checkHistory(update.header);
+          if (this.#scope.isAborted) return;
+          const delivered = this.#accept(update);
+          if (delivered !== undefined) yield delivered;
+        }
+        for (const listener of this.#advanceListeners) listener();
       }
     } catch (error) {
       const isCompacted = error instanceof WatchCompactedError && !error.isRestored;
@@ -182,13 +176,7 @@ export class Watcher implements AsyncIterable<WatchResponse> {
     }
   }
 
-  #errorOf({
-    canceled,
-    compactRevision,
-    cancelReason,
-    header,
-  }: WatchResponse): EtcdError | undefined {
-    if (!canceled) return undefined;
+  #errorOf({ compactRevision, cancelReason, header }: WatchResponse): EtcdError {
     if (compactRevision <= 0) return parseCancelReason(cancelReason);
     const isBumped =
       header !== undefined && this.#restores.isBumped({ ...header, revision: compactRevision });
@@ -198,7 +186,6 @@ export class Watcher implements AsyncIterable<WatchResponse> {
   /** Throws if a new stream leads to a restored cluster, which would wait silently for the old revision. */
   async #checkHistory(header: ResponseHeader | undefined): Promise<void> {
     const restores = this.#restores;
-    this.#creatingSince = Infinity;
     if (header === undefined || !restores.isRestored(header)) return;
     // The server is about to cancel the watch, with the exact revision.
     this.#isRestored = restores.isBumped(header);
@@ -211,7 +198,7 @@ export class Watcher implements AsyncIterable<WatchResponse> {
   /** Resolves to undefined if the watch has ended, or the member serves no linearizable reads. */
   async #readCurrentHeader(): Promise<ResponseHeader | undefined> {
     const { endpoint, hasLeader } = this.#options;
-    const request = { key: this.#range.key, countOnly: true };
+    const request = { key: this.#subscription.request.key, countOnly: true };
     while (!this.#scope.isAborted) {
       try {
         const options = { endpoint, hasLeader, parent: this.#scope };
@@ -226,44 +213,11 @@ export class Watcher implements AsyncIterable<WatchResponse> {
     return undefined;
   }
 
-  #sendCreate(stream: OpenStream<WatchRequest>): void {
-    const startRevision = this.#position.resume();
-    const createRequest = WatchCreateRequest.create({
-      ...this.#options,
-      ...this.#range,
-      startRevision,
-    });
-    this.#stream = stream;
-    this.#creatingSince = performance.now();
-    stream.write(WatchRequest.create({ createRequest }));
-  }
-
-  #sendProgressRequest(): void {
-    if (this.#creatingSince !== Infinity) return;
-    this.#stream?.write(WatchRequest.create({ progressRequest: {} }));
-  }
-
-  /** Backs off while there is no response, because the consumer may have stopped reading. */
-  #requestProgressIfIdle(): void {
-    const isDue = Number.isInteger(Math.log2(this.#idleIntervals++));
-    if (isDue && this.#invoker.mayMove) this.#sendProgressRequest();
-  }
-
   #accept(response: WatchResponse): WatchResponse | undefined {
-    const isProgress = !response.created && response.watchId === NO_WATCH_ID;
-    this.#idleIntervals = isProgress || response.created ? 1 : 0;
     if (response.header?.clusterId)
       this.#restores.record(response.header, response.events.length > 0);
-    if (response.created) {
-      this.#progressRequests = Math.min(1, this.#progressRequests);
-      if (this.#progressRequests > 0) this.#sendProgressRequest();
-    } else if (isProgress && this.#progressRequests === 0) {
-      this.#position.markIdle(response.header?.revision ?? 0);
-      return undefined;
-    } else if (isProgress) {
-      this.#progressRequests--;
-    }
     const accepted = this.#position.accept(response);
+    if (accepted !== undefined) this.#prefix.stripEvents(accepted.events);
     return response.created && this.#options.reportsResume === true ? response : accepted;
   }
 }

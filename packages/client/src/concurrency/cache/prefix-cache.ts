@@ -16,7 +16,7 @@ const RETRY_MS_MAX = 10_000;
 
 /** The timeout and the signal apply only to the first list. */
 export interface CacheOptions extends WaitOptions {
-  /** The time without both an open watch and a linearizable read after which the cache is stale. Default: 10 s. */
+  /** The time without proof that the contents are current after which the cache is stale. Default: 10 s. */
   readonly staleAfterMs?: number | undefined;
 }
 
@@ -43,7 +43,7 @@ export class PrefixCache implements Iterable<KeyValue> {
     this.#scope = client.scope().fork(this.#closed);
     this.#view = new PrefixView(client, prefix, {
       onError: (error) => (this.#error = toEtcdError(error)),
-      onWatching: () => this.#confirm(),
+      onWatching: () => void this.#check(),
     });
   }
 
@@ -59,7 +59,7 @@ export class PrefixCache implements Iterable<KeyValue> {
     const cache = new PrefixCache(client, prefix, staleAfterMs);
     const scope = client.scope(limits);
     // Unlike the list, this call has the caller's deadline, so its error says why the cluster is unreachable.
-    await retryTransient(scope, (options) => cache.#view.isCurrent(options), "overloaded");
+    await retryTransient(scope, (options) => cache.#view.readRevision(options), "overloaded");
     const changes = cache.#view.changes(cache.#scope);
     try {
       await scope.race(changes.next());
@@ -67,9 +67,9 @@ export class PrefixCache implements Iterable<KeyValue> {
       cache.close();
       throw error;
     }
-    cache.#confirm();
+    cache.#confirm(activeNow(), performance.now());
     void cache.#follow(changes);
-    void cache.#checkQuorum(staleAfterMs / CHECKS_PER_PERIOD);
+    void cache.#checkPeriodically();
     const timer = setInterval(
       () => cache.#setStale(activeNow() - cache.#confirmedAt > staleAfterMs),
       ACTIVE_TICK_MS,
@@ -149,27 +149,37 @@ export class PrefixCache implements Iterable<KeyValue> {
     }
   }
 
-  async #checkQuorum(intervalMs: number): Promise<void> {
+  get #intervalMs(): number {
+    return this.#staleAfterMs / CHECKS_PER_PERIOD;
+  }
+
+  async #checkPeriodically(): Promise<void> {
     const scope = this.#scope;
-    for (await scope.sleep(intervalMs); !scope.isAborted; await scope.sleep(intervalMs)) {
-      try {
-        if (
-          await this.#view.isCurrent({
-            parent: scope,
-            timeoutMs: 2 * intervalMs,
-            renewsTimeout: true,
-          })
-        )
-          this.#confirm();
-      } catch (error) {
-        this.#error = toEtcdError(error);
-      }
+    for (let waitMs = this.#intervalMs; !scope.isAborted; ) {
+      await scope.sleep(waitMs);
+      const startedAt = performance.now();
+      await this.#check();
+      waitMs = Math.max(0, startedAt + this.#intervalMs - performance.now());
     }
   }
 
-  #confirm(): void {
-    this.#confirmedAt = activeNow();
-    this.#freshUntil = performance.now() + this.#staleAfterMs;
+  /** The contents were current when the cluster reported its revision, if they have reached that since. */
+  async #check(): Promise<void> {
+    const [scope, intervalMs] = [this.#scope, this.#intervalMs];
+    try {
+      const options = { parent: scope, timeoutMs: 2 * intervalMs, renewsTimeout: true };
+      const revision = await this.#view.readRevision(options);
+      if (revision === undefined) return;
+      const [activeAt, at] = [activeNow(), performance.now()];
+      if (await this.#view.hasReached(revision, intervalMs, scope)) this.#confirm(activeAt, at);
+    } catch (error) {
+      this.#error = toEtcdError(error);
+    }
+  }
+
+  #confirm(activeAt: number, at: number): void {
+    this.#confirmedAt = Math.max(this.#confirmedAt, activeAt);
+    this.#freshUntil = Math.max(this.#freshUntil, at + this.#staleAfterMs);
     this.#error = undefined;
   }
 

@@ -36,6 +36,8 @@ export class PrefixView {
   #restores = new RestoreDetector();
   /** Set while the keys are known to belong to the history that this watch follows. */
   #watcher: Watcher | undefined;
+  /** The revision at which the keys were last found to equal the cluster's, while that watch was open. */
+  #comparedRevision = 0;
 
   constructor(client: KeyspaceClient, prefix: Bytes, options: ViewOptions) {
     this.#client = client;
@@ -44,23 +46,43 @@ export class PrefixView {
   }
 
   /**
-   * Resolves to true if a watch is open, and a linearizable read shows the history that it follows. A member without a
+   * Reads the cluster's revision. Resolves to it if a watch is open and follows the same history. A member without a
    * quorum keeps its watches open, and so does grpc-proxy while its cluster is restored.
    */
-  async isCurrent(options: CallOptions): Promise<boolean> {
+  async readRevision(options: CallOptions): Promise<number | undefined> {
     const [watcher, revision] = [this.#watcher, this.keys.revision];
     const { header } = await this.#client.kv.range(
       { key: this.#range.key, countOnly: true },
       options,
     );
-    if (watcher === undefined || watcher !== this.#watcher) return false;
+    if (watcher === undefined || watcher !== this.#watcher) return undefined;
     if (this.#restores.isRestored(header) || (header?.revision ?? revision) < revision) {
       // A new list follows the end of the watch.
       watcher.cancel();
-      return false;
+      return undefined;
     }
     this.#restores.record(header);
-    return watcher.isOpen;
+    return watcher.isOpen ? (header?.revision ?? revision) : undefined;
+  }
+
+  /**
+   * Resolves to true if the keys are at least as new as `revision`. Another member may have reported that revision, so
+   * the watch has `waitMs` to show that it has reached it. grpc-proxy reports no progress, so the keys are then compared.
+   */
+  async hasReached(revision: number, waitMs: number, scope: CallScope): Promise<boolean> {
+    const watcher = this.#watcher;
+    if (watcher === undefined) return false;
+    if (revision <= this.#comparedRevision) return true;
+    if (await watcher.reaches(revision, scope.limit(waitMs))) return true;
+    const { size, revision: ownRevision } = this.keys;
+    const { kvs, count } = await this.#client.kv.range(
+      { ...this.#range, minModRevision: ownRevision + 1, limit: 1, keysOnly: true },
+      { parent: scope, timeoutMs: 2 * waitMs },
+    );
+    if (watcher !== this.#watcher) return false;
+    if (kvs.length > 0 || count !== size) return this.keys.revision >= revision;
+    this.#comparedRevision = revision;
+    return true;
   }
 
   /** Yields after each list and each revision. Throws when the scope is aborted, and after a permanent error. */
@@ -109,6 +131,7 @@ export class PrefixView {
           this.#watcher = undefined;
           if (++streams > 1 && !(await this.#matchesCluster(revision, scope))) return;
           this.#watcher = watcher;
+          this.#comparedRevision = 0;
           this.#options.onWatching?.();
         } else {
           yield* this.keys.apply(events);
