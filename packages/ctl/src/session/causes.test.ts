@@ -4,6 +4,7 @@ import { CallError } from "@kvorum/client";
 import { Auth, Backup, EtcdError, EtcdErrors, KV, Lease } from "@kvorum/proto";
 import type { Io } from "../io/io.ts";
 import { printCauses } from "./causes.ts";
+import { summarizeError } from "./error-summary.ts";
 
 async function explainTimeout(method: string, more: Partial<CallError> = {}): Promise<string> {
   let text = "";
@@ -20,6 +21,17 @@ async function explainTimeout(method: string, more: Partial<CallError> = {}): Pr
 test("a write that times out has an unknown outcome, but a live restore reports its own", async () => {
   assert.match(await explainTimeout(KV.put.path), /^Error: the outcome is unknown: .* get KEY\n$/);
   assert.equal(await explainTimeout(Backup.restore.path), "");
+});
+
+test("a summary states an unknown outcome, whichever error came last", () => {
+  const summarize = (isOutcomeUnknown: boolean): string => {
+    const details = { method: KV.put.path, faults: [], isOutcomeUnknown };
+    return summarizeError(
+      new CallError(EtcdError.from(EtcdErrors.permissionDenied), details, undefined),
+    );
+  };
+  assert.equal(summarize(true), "permission denied; the outcome is unknown");
+  assert.equal(summarize(false), "permission denied");
 });
 
 test("the advice names the object of the write", async () => {

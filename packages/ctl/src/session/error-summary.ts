@@ -1,5 +1,5 @@
 /** Describes errors in one line, for the UI and for diagnostic reports. */
-import { NoLeaderError, UnreachableError } from "@kvorum/client";
+import { isOutcomeUnknown, NoLeaderError, UnreachableError } from "@kvorum/client";
 import { EtcdError, EtcdErrors, GrpcCode, isTransient } from "@kvorum/proto";
 import { formatError } from "../format-error.ts";
 import { hintFor } from "./hints.ts";
@@ -10,6 +10,11 @@ const isConnectionError = (error: unknown): error is UnreachableError | NoLeader
   error instanceof UnreachableError || error instanceof NoLeaderError;
 
 export function summarizeError(error: unknown): string {
+  const outcome = isOutcomeUnknown(error) ? "; the outcome is unknown" : "";
+  return `${summarizeCause(error)}${outcome}`;
+}
+
+function summarizeCause(error: unknown): string {
   if (isConnectionError(error)) return error.message;
   if (error instanceof EtcdError) {
     if (isConnectionError(error.cause)) return error.cause.message;
