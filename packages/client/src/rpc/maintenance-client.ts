@@ -51,7 +51,11 @@ export class MaintenanceClient {
     return this.#invoker.unary(Maintenance.alarm, request, policy, options);
   }
 
-  status(endpoint: string, { onAbout, ...options }: StatusOptions = {}): Promise<StatusResponse> {
+  /** Without an endpoint, the call goes to any member. */
+  status(
+    endpoint: string | undefined,
+    { onAbout, ...options }: StatusOptions = {},
+  ): Promise<StatusResponse> {
     const callOptions = { ...options, endpoint };
     if (onAbout === undefined) {
       return this.#invoker.unary(Maintenance.status, {}, "repeatable", callOptions);
@@ -113,9 +117,12 @@ export class MaintenanceClient {
     return status.isBackupRecorded;
   }
 
-  /** Yields the chunks in order. The last one is the digest of the others, which the caller must verify. */
+  /**
+   * Yields the chunks in order. The last one is the digest of the others, which the caller must verify. Without an
+   * endpoint, the snapshot comes from any member.
+   */
   snapshot(
-    endpoint: string,
+    endpoint: string | undefined,
     {
       onLeftOut,
       onSkipped = onLeftOut,

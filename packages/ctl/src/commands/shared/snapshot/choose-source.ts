@@ -1,10 +1,10 @@
 /** Chooses the endpoint to take a snapshot from. It needs only etcd's API. */
 import {
-  type Clients,
+  examineMember,
   type MemberStatus,
-  probeEndpoint,
+  type Route,
   type SnapshotSource,
-} from "./probe-endpoint.ts";
+} from "./examine-member.ts";
 
 export interface SurveyOptions {
   readonly signal: AbortSignal;
@@ -36,8 +36,7 @@ function compareSources(a: SnapshotSource, b: SnapshotSource): number {
 
 /** Asks all endpoints at once. One that is not `isEligible` cannot end the wait for the others. */
 export async function surveySources(
-  clients: Clients,
-  endpoints: readonly string[],
+  routes: readonly Route[],
   isEligible: (status: MemberStatus) => boolean,
   options: SurveyOptions,
 ): Promise<Survey> {
@@ -46,9 +45,9 @@ export async function surveySources(
   const signal = AbortSignal.any([options.signal, decided.signal]);
   const timers: NodeJS.Timeout[] = [];
   const failures = new Map<string, unknown>();
-  const probe = async (endpoint: string): Promise<SnapshotSource> => {
+  const examine = async (route: Route): Promise<SnapshotSource> => {
     let latencyMs = 0;
-    const source = await probeEndpoint(clients, endpoint, {
+    const source = await examineMember(route, {
       signal,
       silent: silent.signal,
       stallMs: options.stallMs,
@@ -65,8 +64,8 @@ export async function surveySources(
     return source;
   };
   const found = await Promise.all(
-    endpoints.map((endpoint) =>
-      probe(endpoint).catch((error: unknown) => void failures.set(endpoint, error)),
+    routes.map((route) =>
+      examine(route).catch((error: unknown) => void failures.set(route.endpoint, error)),
     ),
   );
   for (const timer of timers) clearTimeout(timer);

@@ -14,6 +14,7 @@ type State =
   | "cut off"
   | "lagging"
   | "breaks"
+  | "breaks once"
   | "stalls"
   | "corrupts"
   | "denies";
@@ -28,6 +29,7 @@ async function hang(signal: AbortSignal): Promise<never> {
 /** Members that behave like etcd. An endpoint is an index into `states`, and 0 is the leader. */
 function fakeSession(states: readonly State[]): Session {
   let applied = 100;
+  let snapshots = 0;
   const headerOf = (endpoint: string) => ({
     clusterId: states[Number(endpoint)] === "foreign" ? 0xfn : 0xcn,
     memberId: BigInt(endpoint) + 1n,
@@ -45,7 +47,7 @@ function fakeSession(states: readonly State[]): Session {
       errors: state === "alarmed" ? ["alarm:CORRUPT"] : [],
     });
   };
-  const range = async (_: unknown, { endpoint }: { endpoint: string }) => {
+  const range = async (endpoint: string) => {
     const state = states[Number(endpoint)];
     if (state === "cut off" || state === "lagging") throw EtcdError.from(EtcdErrors.timeout);
     return { header: headerOf(endpoint) };
@@ -58,6 +60,7 @@ function fakeSession(states: readonly State[]): Session {
     // The writer holds back the first MiB.
     if (state === "breaks") yield { blob: Buffer.alloc(1024 * 1024), remainingBytes: 4096 };
     if (state === "breaks") throw EtcdError.from(EtcdErrors.stopped);
+    if (state === "breaks once" && snapshots++ === 0) throw EtcdError.from(EtcdErrors.stopped);
     if (state === "stalls") await hang(signal);
     yield { blob: image.subarray(4096), remainingBytes: 0 };
     yield { blob: sha256(state === "corrupts" ? Buffer.of(1) : image), remainingBytes: 0 };
@@ -66,16 +69,21 @@ function fakeSession(states: readonly State[]): Session {
     header: headerOf("0"),
     members: states.map((_, i) => ({ ID: BigInt(i + 1), clientURLs: [String(i)] })),
   });
-  const client = {
-    maintenance: { status, snapshot },
-    kv: { range },
+  const createExtraClient = ({ endpoints }: { endpoints: string[] }) => ({
+    endpoints,
+    maintenance: {
+      status: (endpoint = endpoints[0]!, options: { signal: AbortSignal }) =>
+        status(endpoint, options),
+      snapshot,
+    },
+    kv: { range: (_: unknown, { endpoint = endpoints[0]! }) => range(endpoint) },
     cluster: { memberList },
-    close: () => undefined,
-  };
+  });
+  const endpoints = Object.keys(states);
   return {
-    client,
-    createExtraClient: () => client,
-    endpoints: Object.keys(states),
+    client: createExtraClient({ endpoints }),
+    createExtraClient,
+    endpoints,
   } as unknown as Session;
 }
 
@@ -107,6 +115,8 @@ for (const [states, endpoint, isConfirmed] of [
   [["healthy", "silent", "foreign"], "0", true],
   [["healthy", "breaks", "stalls", "corrupts"], "0", true],
   [["cut off", "cut off"], "1", false],
+  [["breaks once"], "0", true],
+  [["breaks once", "silent"], "0", true],
 ] as const) {
   test(`of members that are ${states.join(", ")}, number ${endpoint} provides the snapshot`, async () => {
     const { result, committed } = download(states);
@@ -122,6 +132,7 @@ for (const [states, endpoint, isConfirmed] of [
 for (const [states, options, message] of [
   [["cut off"], { requiresQuorum: true }, /no quorum confirmed/],
   [["breaks", "cut off"], {}, /no quorum confirmed/],
+  [["breaks"], {}, /server stopped/],
   [["lagging"], {}, /lags behind/],
   [["stalls", "stalls"], {}, /sent no data/],
   [["corrupts"], {}, /expected sha256/],

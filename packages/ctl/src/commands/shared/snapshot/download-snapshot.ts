@@ -17,17 +17,24 @@ import { pause } from "../../../io/pause.ts";
 import { withOffline } from "../../../offline.ts";
 import type { Session } from "../../../session/session.ts";
 import { type Survey, surveySources } from "./choose-source.ts";
+import type { MemberStatus, Route, SnapshotSource } from "./examine-member.ts";
 import {
   type Expectation,
+  findAdvertisers,
   findExpectation,
   lowerExpectation,
   meetsExpectation,
 } from "./expected-position.ts";
 import { findRestores, findStartingRestore, type ListedCluster } from "./find-restores.ts";
-import type { Clients, MemberStatus, SnapshotSource } from "./probe-endpoint.ts";
 import { receiveSnapshot } from "./receive-snapshot.ts";
 import { type SnapshotDestination, SnapshotWriter } from "./snapshot-writer.ts";
-import { isSourceFailure, MixedClustersError, SourceError, StaleError } from "./source-error.ts";
+import {
+  isSourceFailure,
+  mayRecover,
+  MixedClustersError,
+  SourceError,
+  StaleError,
+} from "./source-error.ts";
 
 export { SourceError } from "./source-error.ts";
 
@@ -80,7 +87,10 @@ export interface DownloadOptions {
   readonly onWarning: (text: string) => void;
 }
 
-type DownloadSession = Clients & Pick<Session, "endpoints" | "flags" | "openProbe">;
+type DownloadSession = Pick<
+  Session,
+  "client" | "createExtraClient" | "endpoints" | "flags" | "openProbe"
+>;
 
 interface Incoming {
   readonly chunks: AsyncIterable<Uint8Array>;
@@ -138,15 +148,18 @@ class Download {
 
   async run(): Promise<DownloadedSnapshot> {
     const cluster = await this.#findCluster();
+    const routes = this.#session.endpoints.map((endpoint) => this.#route(endpoint, cluster));
     for (;;) {
-      const source = await this.#choose(cluster);
+      const untried = routes.filter(({ endpoint }) => !this.#failures.has(endpoint));
+      const [source, next] = await this.#choose(untried, cluster);
       // The cluster has a quorum, so a member without one has old data.
       this.#requiresQuorum ||= source.read !== undefined;
       try {
-        return await this.#tryEndpoint(source);
+        return await this.#tryEndpoint(source, next?.read === undefined);
       } catch (error) {
         this.#failures.set(source.endpoint, error);
-        if (!this.#canRetry(error) || this.#untried().length === 0) throw error;
+        if (!this.#canRetry(error) || untried.every(({ endpoint }) => this.#failures.has(endpoint)))
+          throw error;
         const failure = describeFailure(source.endpoint, error);
         this.#options.onWarning(`${failure}; trying another member`);
       }
@@ -158,8 +171,19 @@ class Download {
     return !isOver && this.#canRestart && isSourceFailure(error);
   }
 
-  #untried(): string[] {
-    return this.#session.endpoints.filter((endpoint) => !this.#failures.has(endpoint));
+  /** A member's own URL leads to no other member, so it needs no failover. */
+  #route(endpoint: string, cluster: ListedCluster | undefined): Route {
+    const { client } = this.#session;
+    const isMemberUrl = findAdvertisers(endpoint, cluster?.members ?? []).length === 1;
+    return isMemberUrl ? { endpoint, client, failsOver: false } : this.#openRoute(endpoint);
+  }
+
+  #openRoute(endpoint: string): Route {
+    const { createExtraClient, endpoints } = this.#session;
+    // The command is not waiting for this endpoint if another one responds.
+    const notices = endpoints.length > 1 && { onWait: undefined };
+    const client = createExtraClient({ endpoints: [endpoint], ...notices });
+    return { endpoint, client, failsOver: true };
   }
 
   #limit(ms: number): number {
@@ -169,7 +193,7 @@ class Download {
   /** Asks the client, because calls to a named endpoint bypass its check of the cluster. */
   async #findCluster(): Promise<ListedCluster | undefined> {
     const { client, endpoints } = this.#session;
-    if (endpoints.length === 1) return undefined;
+    if (endpoints.length === 1 && client.endpoints.length === 1) return undefined;
     const options = { signal: this.#signal, timeoutMs: this.#limit(this.#stallMs) };
     const { header, members } = await client.cluster.memberList({
       ...options,
@@ -178,12 +202,16 @@ class Download {
     return header && { id: header.clusterId, raftTerm: header.raftTerm, members };
   }
 
-  async #choose(cluster: ListedCluster | undefined): Promise<SnapshotSource> {
+  /** Resolves to the sources that belong to the cluster, with the best one first. */
+  async #choose(
+    routes: readonly Route[],
+    cluster: ListedCluster | undefined,
+  ): Promise<[SnapshotSource, ...SnapshotSource[]]> {
     const clusterId = cluster?.id.toString(16);
     const isOwn = (status: MemberStatus): boolean =>
       clusterId === undefined || status.clusterId === clusterId;
     const startMs = performance.now();
-    const survey = await surveySources(this.#session, this.#untried(), isOwn, {
+    const survey = await surveySources(routes, isOwn, {
       signal: this.#signal,
       stallMs: this.#limit(this.#stallMs),
       confirmMs: this.#limit(2 * CONFIRM_MS) / 2,
@@ -207,7 +235,8 @@ class Download {
       this.#failures.set(endpoint, new SourceError(text));
       this.#options.onWarning(text);
     }
-    return survey.sources.find(({ status }) => isOwn(status)) ?? this.#fail(survey);
+    const [best, ...others] = survey.sources.filter(({ status }) => isOwn(status));
+    return [best ?? this.#fail(survey), ...others];
   }
 
   #fail({ failures }: Survey): never {
@@ -218,15 +247,14 @@ class Download {
     throw new SourceError(`no member provided a snapshot: ${causes.join("; ")}`);
   }
 
-  /** The last endpoint gets several rounds, because it may be a proxy with other members behind it. */
-  async #tryEndpoint(first: SnapshotSource): Promise<DownloadedSnapshot> {
+  /** The last endpoint with a quorum gets several rounds, because it may recover, or have other members behind it. */
+  async #tryEndpoint(first: SnapshotSource, isLast: boolean): Promise<DownloadedSnapshot> {
     for (let [source, round] = [first, 1]; ; round++) {
       const limits = { signal: this.#signal, timeoutMs: this.#limit(this.#stallMs) };
       const expectation = await findExpectation(source, limits);
       try {
         return await this.#runRound(source, expectation);
       } catch (error) {
-        const isLast = this.#untried().length === 1;
         if (!isLast || round === ROUNDS || !this.#canRetry(error)) throw error;
         const next = await this.#reconnect(source, expectation, error);
         if (next === undefined) throw error;
@@ -242,13 +270,12 @@ class Download {
     { isBalanced, isDirect }: Expectation,
     error: unknown,
   ): Promise<SnapshotSource | undefined> {
-    const mayBeSameMember = isBalanced || error instanceof StaleError;
+    const mayBeSameMember = isBalanced || mayRecover(error);
     if (error instanceof MixedClustersError || (isDirect && !mayBeSameMember)) return undefined;
-    const { createExtraClient } = this.#session;
     const confirmMs = this.#limit(CONFIRM_MS);
+    // A load balancer chooses another member only for a new connection.
     const { sources } = await surveySources(
-      { client: createExtraClient({ onWait: undefined }), createExtraClient },
-      [endpoint],
+      [this.#openRoute(endpoint)],
       ({ clusterId, memberId }) =>
         clusterId === status.clusterId && (mayBeSameMember || memberId !== status.memberId),
       { signal: this.#signal, stallMs: confirmMs, confirmMs },
@@ -279,12 +306,14 @@ class Download {
   async #transfer(source: SnapshotSource, expectation: Expectation): Promise<DownloadedSnapshot> {
     const { compresses, skipsCorrupt } = this.#options;
     const { endpoint, client } = source;
+    const { memberIds, isBalanced } = expectation;
     let skipped = "";
     this.#scanned = undefined;
     const parts = receiveSnapshot(source, {
       signal: this.#signal,
       timeoutMs: this.#deadline === Infinity ? 0 : this.#limit(Infinity),
       stallMs: this.#stallMs,
+      isBalanced,
       onSkipped: skipsCorrupt === true ? (names) => (skipped = names) : undefined,
     });
     try {
@@ -299,7 +328,6 @@ class Download {
         isPartial,
         ...(compresses === true && { isCompressed: true }),
       };
-      const { memberIds, isBalanced } = expectation;
       const fields = { endpoint, client, provenance, memberIds, version: first.version, skipped };
       const received = this.#readChunks(first, parts);
       const chunks = own ? received : this.#checkPosition(received, fields, expectation);

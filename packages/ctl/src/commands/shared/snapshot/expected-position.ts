@@ -10,7 +10,7 @@ import {
 } from "@kvorum/proto";
 import type { ScannedPosition } from "@kvorum/server/offline";
 import { tryPause } from "../../../io/pause.ts";
-import { type MemberStatus, readStatus, type SnapshotSource } from "./probe-endpoint.ts";
+import { type MemberStatus, readStatus, type SnapshotSource } from "./examine-member.ts";
 import { MixedClustersError, SourceError } from "./source-error.ts";
 
 export interface Expectation {
@@ -44,6 +44,7 @@ const SAMPLES_MAX = 8;
 /** A frozen member never answers, so the calls end this long, and one latency, after the first response. */
 const GRACE_MS = 500;
 
+/** The calls name the endpoint, because the client's failover would hide a member that lags. */
 async function extend(
   sample: Sample,
   { client, endpoint }: SnapshotSource,
@@ -56,7 +57,7 @@ async function extend(
   });
   const startMs = performance.now();
   const calls = Array.from({ length: STATUS_CALLS }, async () => {
-    sample.statuses.push(await readStatus(client, endpoint, options()));
+    sample.statuses.push(await readStatus(client, { ...options(), endpoint }));
   });
   sample.calls += calls.length;
   const listed = client.cluster
@@ -73,12 +74,15 @@ async function extend(
 
 const toAddress = (url: string): string => canonicalUrl(url.replace(/^https?:\/\/|\/+$/g, ""));
 
+export function findAdvertisers(endpoint: string, members: readonly Member[]): Member[] {
+  return members.filter(({ clientURLs }) =>
+    clientURLs.map(toAddress).includes(toAddress(endpoint)),
+  );
+}
+
 /** Reports whether the endpoint can lead to no other member. A proxy may send every status call to one member by chance. */
 function ownsEndpoint(endpoint: string, memberId: string, members: readonly Member[]): boolean {
-  const owners = members.filter(
-    ({ clientURLs }) =>
-      members.length === 1 || clientURLs.map(toAddress).includes(toAddress(endpoint)),
-  );
+  const owners = members.length === 1 ? members : findAdvertisers(endpoint, members);
   return owners.length === 1 && owners[0]!.ID.toString(16) === memberId;
 }
 

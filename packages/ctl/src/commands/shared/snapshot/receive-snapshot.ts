@@ -1,7 +1,7 @@
 /** Streams the responses of one Snapshot call, and fails if the member stalls. */
 import type { SnapshotResponse } from "@kvorum/proto";
 import { kvorumctl } from "../../../advice/suggested-command.ts";
-import type { SnapshotSource } from "./probe-endpoint.ts";
+import type { SnapshotSource } from "./examine-member.ts";
 import { SourceError } from "./source-error.ts";
 
 export interface ReceiveOptions {
@@ -9,6 +9,8 @@ export interface ReceiveOptions {
   /** Zero sets no limit. */
   readonly timeoutMs: number;
   readonly stallMs: number;
+  /** True if a proxy chooses a member for each call, so that only the client can repeat one that went to a silent member. */
+  readonly isBalanced: boolean;
   readonly onSkipped: ((names: string) => void) | undefined;
 }
 
@@ -17,19 +19,22 @@ const SCAN_BYTES_PER_MS = 10_000;
 
 /** Only the time spent waiting for the member counts as a stall, not that spent on a slow destination. */
 export async function* receiveSnapshot(
-  { client, endpoint, status }: SnapshotSource,
-  { signal, timeoutMs, stallMs, onSkipped }: ReceiveOptions,
+  { client, endpoint, failsOver, status }: SnapshotSource,
+  { signal, timeoutMs, stallMs, isBalanced, onSkipped }: ReceiveOptions,
 ): AsyncGenerator<SnapshotResponse, void, void> {
   const stalled = new AbortController();
   const startTimer = (ms: number): NodeJS.Timeout => setTimeout(() => stalled.abort(ms), ms);
   let timer = startTimer(stallMs + status.storeBytes / SCAN_BYTES_PER_MS);
   try {
-    for await (const part of client.maintenance.snapshot(endpoint, {
-      timeoutMs,
-      signal: AbortSignal.any([signal, stalled.signal]),
-      onSkipped,
-      defersBackupRecord: true,
-    })) {
+    for await (const part of client.maintenance.snapshot(
+      failsOver && isBalanced ? undefined : endpoint,
+      {
+        timeoutMs,
+        signal: AbortSignal.any([signal, stalled.signal]),
+        onSkipped,
+        defersBackupRecord: true,
+      },
+    )) {
       clearTimeout(timer);
       yield part;
       timer = startTimer(stallMs);

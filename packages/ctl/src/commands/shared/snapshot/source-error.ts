@@ -1,5 +1,5 @@
 /** Classifies the failures of a download by the attempts that can still succeed. */
-import { EtcdError, GrpcCode } from "@kvorum/proto";
+import { EtcdError, GrpcCode, isTransient } from "@kvorum/proto";
 import { DigestError } from "../snapshot-digest.ts";
 
 /** The other members would reject the caller too. */
@@ -7,6 +7,13 @@ const CALLER_ERRORS: readonly number[] = [
   GrpcCode.PermissionDenied,
   GrpcCode.Unauthenticated,
   GrpcCode.InvalidArgument,
+];
+
+/** A stream ends with one of these when a member stops, a connection breaks or a proxy resets the stream. */
+const INTERRUPTIONS: readonly number[] = [
+  GrpcCode.Unavailable,
+  GrpcCode.Internal,
+  GrpcCode.Canceled,
 ];
 
 /** A failure of one member, which another may not share. */
@@ -22,6 +29,12 @@ export class MixedClustersError extends SourceError {
   constructor() {
     super("the endpoint leads to several clusters; use a member's own address");
   }
+}
+
+/** Reports whether the member that has failed with this error may succeed on another call. */
+export function mayRecover(error: unknown): boolean {
+  if (error instanceof EtcdError) return INTERRUPTIONS.includes(error.code) || isTransient(error);
+  return error instanceof StaleError;
 }
 
 export function isSourceFailure(error: unknown): boolean {
