@@ -1,9 +1,12 @@
 /** The commands of the failover matrix, each with the library's equivalent. */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { type Client, Election, Mutex, prefixRange, toText } from "@kvorum/client";
 import { type BackgroundCommand, runInBackground } from "../ctl/background.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import type { Ctl } from "../harness/ctl.ts";
 import { PermanentError, waitFor } from "../harness/wait-for.ts";
 
@@ -75,6 +78,13 @@ export const COMMANDS: Record<string, Command> = {
     await election.campaign("second");
     assert.equal(toText((await election.leader())?.value), "second");
   },
+};
+
+/** The key 2 under the prefix must have been written. */
+export const saveSnapshot: Command = async (ctl, _connect, prefix) => {
+  const file = join(makeTempDir("snapshot"), "backup.db");
+  await ctl.out("snapshot", "save", file, "--require-quorum", "--quiet");
+  assert.ok(readFileSync(file).includes(`${prefix}2`), "the snapshot lacks the latest write");
 };
 
 /** The command first inspects the members, and each of those requests can time out on the failed one. */

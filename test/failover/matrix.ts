@@ -19,6 +19,7 @@ import {
   openStreams,
   put,
   removeMember,
+  saveSnapshot,
 } from "./commands.ts";
 import { type AuthKind, Scene } from "./scene.ts";
 import { findSkipReason, type Topology } from "./topologies.ts";
@@ -28,7 +29,7 @@ const LAG_MS = 6000;
 /** A stream has no timeout of its own. */
 const STREAM_LIMIT = { timeout: 45_000 };
 
-const STATES = {
+export const STATES = {
   dead: (_scene, member) => member.kill(),
   frozen: (_scene, member) => member.pause(),
   "black-holed": (scene, member, id) => {
@@ -138,9 +139,10 @@ export function testFailover(
   const isGrpcProxy = topology === "grpc-proxy per member";
   // grpc-proxy renews leases without the client's credentials.
   const auth = isGrpcProxy ? "no" : drawnAuth;
-  // One nginx keeps giving requests to a member that does not respond, and a write without an ID cannot be resent.
+  // One proxy keeps giving requests to a member that does not respond, and a write without an ID cannot be resent.
   const keepsLosingCalls =
-    topology === "one nginx" && ["frozen", "black-holed", "lagging"].includes(state);
+    ["one nginx", "one HAProxy"].includes(topology) &&
+    ["frozen", "black-holed", "lagging"].includes(state);
   const hasWriteIds = kind === "kvorum" && !isGrpcProxy;
   test(`${server} with ${auth} auth through ${topology}: ${role} ${state}`, { skip }, async (t) => {
     const reason = await findSkipReason(topology);
@@ -206,6 +208,8 @@ export function testFailover(
     for (const [name, command] of Object.entries(COMMANDS)) {
       await t.test(`${name} after the fault`, STREAM_LIMIT, () => run(command).catch(onWriteError));
     }
+    // `backup/current-snapshots.ts` covers a list.
+    if (topology !== "a list") await t.test("snapshot save", () => run(saveSnapshot));
     // etcd adds no learner while one of three voters is down.
     if (kind !== "etcd")
       await t.test("member add and remove", () => run(addAndRemoveMember).catch(onChangeError));

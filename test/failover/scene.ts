@@ -2,7 +2,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { type Client, type ClientOptions, createClient, passwordToken } from "@kvorum/client";
+import * as currentLibrary from "@kvorum/client";
+import type { Client, ClientOptions } from "@kvorum/client";
 import { Auth } from "@kvorum/proto";
 import { Cluster } from "../harness/cluster.ts";
 import { ClusterCertificates } from "../harness/cluster-certificates.ts";
@@ -16,6 +17,12 @@ import { type Frontend, MEMBER_HOSTS, TOPOLOGIES, type Topology } from "./topolo
 
 export const AUTH_KINDS = ["certificate", "password", "JWT"] as const;
 export type AuthKind = (typeof AUTH_KINDS)[number] | "no";
+
+/** The exports of `@kvorum/client` that every release from 0.6.0 on has. */
+export type Library = Pick<
+  typeof currentLibrary,
+  "createClient" | "isOutcomeUnknown" | "passwordToken"
+>;
 
 const ROOT = { name: "root", password: "secret" };
 
@@ -122,14 +129,22 @@ export class Scene {
     this.#relays.get(member)!.reshape({ roundTripMs: 3_600_000 });
   }
 
+  limitClientTraffic(bitsPerSecond: number): void {
+    for (const relay of this.#relays.values()) relay.reshape({ roundTripMs: 0, bitsPerSecond });
+  }
+
   /** Makes later clients and commands reach the members through this topology, beginning with `first`. */
   async useTopology(topology: Topology, first: Member): Promise<void> {
     this.#frontend = await TOPOLOGIES[topology](this.#t, this.#ports(first), this.#certificates);
   }
 
   /** Returns a client of all members that begins with `first`, and has kvorumctl's default timeout. */
-  connect(first: Member, balancing: ClientOptions["balancing"] = "ordered"): Client {
-    return this.#createClient({ endpoints: this.#endpoints(first), balancing });
+  connect(
+    first: Member,
+    balancing: ClientOptions["balancing"] = "ordered",
+    library?: Library,
+  ): Client {
+    return this.#createClient({ endpoints: this.#endpoints(first), balancing }, library);
   }
 
   /** Returns kvorumctl with its default timeouts. */
@@ -153,7 +168,10 @@ export class Scene {
     return this.#frontend?.endpoints ?? this.#ports(first).map((port) => `127.0.0.1:${port}`);
   }
 
-  #createClient(options: ClientOptions): Client {
+  #createClient(
+    options: ClientOptions,
+    { createClient, passwordToken }: Library = currentLibrary,
+  ): Client {
     const tls = this.#certificates?.rootTls();
     const authToken = this.#usesPassword
       ? (own: Client) => passwordToken(own, ROOT, 5000)

@@ -1,11 +1,15 @@
 /** The ways in which clients reach the members. No proxy has health checks, so the client has to avoid a failed member. */
 import { once } from "node:events";
+import { readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
+import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { balanceConnections } from "../backup/balancers.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import type { ClusterCertificates } from "../harness/cluster-certificates.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { goTools } from "../harness/go-tools.ts";
+import { skipWithoutHaproxy, spawnHaproxy } from "../harness/haproxy.ts";
 import { startLinkRelay } from "../harness/link-relay.ts";
 import { skipWithoutNginx, spawnNginx } from "../harness/nginx.ts";
 import { startCommand } from "../harness/run-command.ts";
@@ -78,6 +82,27 @@ async function startNginx(
   return waitForListeners(listeners);
 }
 
+/** HAProxy sends each call to the next port, and resets the streams of a member that it loses. With TLS, it logs in as root. */
+const startHaproxy: Start = async (t, ports, tls) => {
+  const [listener = 0] = await freePorts(1);
+  let protocol = "proto h2";
+  if (tls) {
+    const identity = join(makeTempDir("haproxy"), "root.pem");
+    const parts = [tls.root.certFile, tls.root.keyFile].map((file) => readFileSync(file));
+    writeFileSync(identity, parts.join("\n"), { mode: 0o600 });
+    protocol = `ssl crt ${identity} alpn h2 verify none`;
+  }
+  spawnHaproxy(t, [
+    "option redispatch",
+    ...["connect 5s", "client 1h", "server 1h"].map((rest) => `timeout ${rest}`),
+    "listen members",
+    `bind ${toAddress(listener)} ${protocol}`,
+    "balance roundrobin",
+    ...ports.map((port) => `server port${port} ${toAddress(port)} ${protocol}`),
+  ]);
+  return waitForListeners([listener]);
+};
+
 const startGrpcProxies: Start = async (t, ports) => {
   const [etcd = ""] = await serverCommand("etcd");
   const listeners = await freePorts(ports.length);
@@ -107,6 +132,7 @@ export const TOPOLOGIES = {
     ],
   }),
   "one nginx": (t, ports, tls) => startNginx(t, [ports], tls),
+  "one HAProxy": startHaproxy,
   "nginx per member": (t, ports, tls) =>
     startNginx(
       t,
@@ -120,5 +146,6 @@ export type Topology = keyof typeof TOPOLOGIES;
 
 export async function findSkipReason(topology: Topology): Promise<string | false> {
   if (topology === "grpc-proxy per member") return (await goTools("etcd")).skip;
+  if (topology === "one HAProxy") return skipWithoutHaproxy();
   return topology.includes("nginx") && skipWithoutNginx();
 }

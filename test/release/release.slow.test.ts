@@ -6,7 +6,8 @@ import { test } from "node:test";
 import { parse } from "yaml";
 import { SCRIPTS } from "../../scripts/tasks.ts";
 import { listChecks } from "../deploy/checks.ts";
-import { rotate, ROTATIONS } from "../failover/rotation.ts";
+import { rotate } from "../failover/rotation.ts";
+import { AUTH_KINDS } from "../failover/scene.ts";
 import { TOPOLOGIES } from "../failover/topologies.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { minimalEnv } from "../harness/run-command.ts";
@@ -80,7 +81,10 @@ test("each sample has every part but QEMU, both engines, and one failover matrix
 test("a full run gives a situation of the failover matrix each kind of auth on each engine, and each topology", () => {
   const { steps } = selectParts(ALL, ["failover/matrix"])[0]!;
   const setups = steps.map(({ env }) => rotate(5, Number(env?.["SEED"])));
-  assert.equal(new Set(setups.map(({ auth, engine }) => auth + engine)).size, ROTATIONS);
+  assert.equal(
+    new Set(setups.map(({ auth, engine }) => auth + engine)).size,
+    AUTH_KINDS.length * 2,
+  );
   assert.deepEqual(
     new Set(setups.map(({ topology }) => topology)),
     new Set(Object.keys(TOPOLOGIES)),
