@@ -2,7 +2,7 @@
  * Batches many changes into few transactions, each guarded by the mod revisions that its keys had when they
  * were read. Each change is atomic, so an interrupted run never leaves one partially applied.
  */
-import { compare } from "@kvorum/client";
+import { CallError, compare } from "@kvorum/client";
 import {
   EtcdError,
   isOutcomeUnknown,
@@ -130,6 +130,8 @@ export class GuardedWriter<S extends Step> {
     try {
       await this.#commit(steps, (error) => {
         mayBeApplied ||= !(error instanceof EtcdError) || isOutcomeUnknown(error);
+        // The last status of a call does not describe its earlier attempts.
+        mayBeApplied ||= error instanceof CallError && error.isOutcomeUnknown;
         throw error;
       });
     } catch (error) {

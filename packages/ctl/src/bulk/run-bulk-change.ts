@@ -3,7 +3,7 @@
  * report. A dry run follows the same flow up to the first write. Nothing is printed while keys are written,
  * so that a slow or closed stdout cannot stop a change halfway.
  */
-import { EtcdError, isOutcomeUnknown, isTransient } from "@kvorum/proto";
+import { isTransient } from "@kvorum/proto";
 import type { CommandContext } from "../command.ts";
 import { CtlError, SilentExit } from "../ctl-error.ts";
 import { formatError } from "../format-error.ts";
@@ -153,7 +153,7 @@ async function write(
     }),
   );
   interruption.release();
-  const { count, revision, failure } = outcome;
+  const { count, revision, failure, isUncertain } = outcome;
   const wayBack = previous === undefined ? undefined : findWayBack(plan, undo!, previous, outcome);
   const totals = { changes: count, unchanged: plan.unchanged, revision, wayBack };
   try {
@@ -168,7 +168,8 @@ async function write(
     }
   }
   const error =
-    failure && partialWriteError(failure.error, { count, total: plan.length, resumeHint });
+    failure &&
+    partialWriteError(failure.error, { count, total: plan.length, isUncertain, resumeHint });
   if (signal.aborted) {
     if (error !== undefined) io.err(`Error: ${formatError(error)}\n`);
     await io.flush();
@@ -183,18 +184,18 @@ async function write(
 /** Adds to the cause of a failed write how much was changed, and how to finish. */
 export function partialWriteError(
   error: unknown,
-  { count, total, resumeHint }: { count: number; total: number; resumeHint: () => string },
+  {
+    count,
+    total,
+    isUncertain,
+    resumeHint,
+  }: { count: number; isUncertain: boolean; total: number; resumeHint: () => string },
 ): CtlError {
   const isConflict = error instanceof ConcurrentModificationError;
   const isSignal = typeof error === "string";
   const reason = isSignal ? "interrupted" : isConflict ? error.reason : formatError(error);
   const done = `${count} of ${formatKeyCount(total)} changed`;
-  const state =
-    error instanceof EtcdError && isOutcomeUnknown(error)
-      ? `at least ${done}`
-      : count === 0
-        ? "nothing was changed"
-        : done;
+  const state = isUncertain ? `at least ${done}` : count === 0 ? "nothing was changed" : done;
   const code = isSignal ? ExitCode.interrupted : ExitCode.error;
   return new CtlError(code, `${reason}; ${state}; ${resumeHint()}`, { cause: error });
 }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { CallError } from "@kvorum/client";
+import { EtcdError, EtcdErrors, KV } from "@kvorum/proto";
 import { backOff } from "./back-off.ts";
 
 const wait = (): Promise<void> => Promise.resolve();
@@ -12,6 +13,15 @@ test("a rejected request is repeated with growing delays of at most two seconds"
   const send = (): Promise<string> => (delays.length < 10 ? reject() : Promise.resolve("done"));
   assert.equal(await backOff(send, { wait: record }), "done");
   assert.ok(delays[0]! <= 100 && delays[9]! >= 1000 && Math.max(...delays) <= 2000);
+});
+
+test("a rejected write is not repeated if an earlier attempt may have been applied", async () => {
+  const details = { method: KV.put.path, faults: [], isOutcomeUnknown: true };
+  const error = new CallError(EtcdError.from(EtcdErrors.tooManyRequests), details, undefined);
+  await assert.rejects(
+    backOff(() => Promise.reject(error), { wait }),
+    (thrown) => thrown === error,
+  );
 });
 
 test("a request that may have been applied is not repeated", async () => {

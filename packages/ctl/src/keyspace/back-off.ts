@@ -1,7 +1,9 @@
 /**
  * Repeats requests that a member rejects with "too many requests", because of a rate limit or a full proposal queue.
- * Such a request has had no effect, so repeating it is safe even if it is not idempotent.
+ * Such a request has had no effect, so repeating it is safe even if it is not idempotent, unless the client had sent it
+ * before and that attempt may have been applied.
  */
+import { isOutcomeUnknown } from "@kvorum/client";
 import { Backoff, EtcdError, EtcdErrors } from "@kvorum/proto";
 import { kvorumctl } from "../advice/suggested-command.ts";
 import { CtlError } from "../ctl-error.ts";
@@ -38,6 +40,7 @@ export async function backOff<T>(send: () => Promise<T>, options: BackoffOptions
       return await send();
     } catch (error) {
       if (!(error instanceof EtcdError && error.is(EtcdErrors.tooManyRequests))) throw error;
+      if (isOutcomeUnknown(error)) throw error;
       if (waitedMs >= patienceMs) {
         const text = `${error.message}, still after ${patienceMs / 1000} s (for the cause, see ${kvorumctl("limit list")} and ${kvorumctl("top")})`;
         throw new CtlError(ExitCode.error, text);

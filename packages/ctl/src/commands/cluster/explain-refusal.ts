@@ -49,6 +49,9 @@ async function explain(context: CommandContext, action: Action, error: unknown):
   if (error instanceof NameLookupError) return explainLookup(context, action, error);
   const isRejection = error instanceof EtcdError && !(error.cause instanceof UnreachableError);
   if (!isRejection && !(error instanceof LeaderNotListedError)) return error;
+  const isUnknown = error instanceof CallError && error.isOutcomeUnknown;
+  // An earlier attempt that was applied can be the reason for a refusal.
+  if (isUnknown && CAUSES.has(error.status)) return error;
   const describe = isRejection ? CAUSES.get(error.status) : describeLeader;
   const isStalled = isRejection && (isTransient(error) || error.code === GrpcCode.DeadlineExceeded);
   const members = describe !== undefined || isStalled ? await readMembers(context) : [];
@@ -64,7 +67,6 @@ async function explain(context: CommandContext, action: Action, error: unknown):
   const cause = isStalled ? describeStall(action, change) : summarizeError(error);
   if (cause === undefined) return error;
   // The error is kept, because it prints lines of its own: the failed endpoints, and whether the change may still apply.
-  const isUnknown = error instanceof CallError && error.isOutcomeUnknown;
   const { bad } = await context.io.loadStyle("stderr");
   context.io.err(
     `${bad("Error:")} ${isUnknown ? "no response to the request to" : "cannot"} ${subject}: ${cause}\n`,

@@ -209,13 +209,13 @@ export class KeyWriter {
   }
 
   async #write(plan: Plan): Promise<void> {
-    const { count, failure } = await writePlan(this.#store, plan);
+    const { count, failure, isUncertain } = await writePlan(this.#store, plan);
     await plan.close();
     if (failure === undefined) return;
     const { error } = failure;
     if (plan.length === 1 || error instanceof ConcurrentModificationError) throw error;
     const resumeHint = (): string => "press u to restore the remaining keys";
-    throw partialWriteError(error, { count, total: plan.length, resumeHint });
+    throw partialWriteError(error, { count, total: plan.length, isUncertain, resumeHint });
   }
 
   /** Resolves to the revision of the change. */
