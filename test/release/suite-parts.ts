@@ -22,7 +22,10 @@ export const REPLACED_BY_TASK: Readonly<Record<string, string>> = {
 export const LONG_PERIOD = 8;
 
 const FAILOVER_MATRIX = "test/failover/matrix.long.test.ts";
-const ETCD_FAILOVER_MATRIX = "test/failover/etcd.long.test.ts";
+const ROTATED_BY_SEED = [
+  "test/failover/etcd.long.test.ts",
+  "test/failover/earlier-clients.long.test.ts",
+];
 const BACKUP_MODEL = "test/backup/model.long.test.ts";
 /** It rebuilds dist/, which the steps of `install` and `deploy` pack. */
 const INSTALL_SUITE = "test/package/install.long.test.ts";
@@ -56,7 +59,7 @@ function longSteps(suites: readonly Step[], scope: Scope): Step[] {
         (suite): Step => (suite.name === INSTALL_SUITE ? { ...suite, isExclusive: true } : suite),
       )
       .map((suite) =>
-        suite.name === ETCD_FAILOVER_MATRIX
+        ROTATED_BY_SEED.includes(suite.name)
           ? { ...suite, env: { SEED: String(scope.seed) } }
           : suite,
       ),
