@@ -1,4 +1,12 @@
+import { subscribe } from "node:diagnostics_channel";
 import { setTimeout as pause } from "node:timers/promises";
+
+const INTERVAL_MS = 50;
+/** Without a longer pause, a condition that starts a process would occupy a core for the whole wait. */
+const PROCESS_INTERVAL_MS = 400;
+
+let startedProcesses = 0;
+subscribe("child_process", () => void startedProcesses++);
 
 /** Thrown by a condition that can never become true. Aborts the wait immediately. */
 export class PermanentError extends Error {}
@@ -21,6 +29,7 @@ export async function waitFor<T>(
   const deadline = performance.now() + timeoutMs;
   let last: unknown;
   for (;;) {
+    const startedBefore = startedProcesses;
     try {
       const result = await condition();
       if (result) return result;
@@ -33,7 +42,8 @@ export async function waitFor<T>(
       const reason = last instanceof Error ? `; last error: ${last.message}` : "";
       throw new Error(`timed out after ${timeoutMs} ms waiting for ${description}${reason}`);
     }
-    await pause(options.intervalMs ?? 50);
+    const hasStartedProcess = startedProcesses > startedBefore;
+    await pause(options.intervalMs ?? (hasStartedProcess ? PROCESS_INTERVAL_MS : INTERVAL_MS));
   }
 }
 
