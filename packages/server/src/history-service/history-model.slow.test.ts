@@ -13,10 +13,11 @@ import { Prng } from "../lib/testing/prng.ts";
 import type { RaftRequest } from "../state/raft-request.ts";
 import { changesOf, stateAt } from "../history/testing/history-queries.ts";
 import { Replica } from "../state/testing/replica.ts";
+import { caseCount } from "../testing/cases.ts";
 
 const KEYS = 40;
 /** Each seed takes one second of CPU time. */
-const seeds = (process.env["SEEDS"] ?? "1,2").split(",").map(Number);
+const seeds = process.env["SEEDS"]?.split(",").map(Number) ?? [1, 2].slice(0, caseCount(1, 2));
 
 interface Step {
   readonly timeMs: number;

@@ -20,8 +20,9 @@ test("a prefix deleted yesterday survives many compactions and expires two days 
   const createdMs = fixture.nowMs;
   fixture.nowMs += MINUTE_MS;
   await fixture.delete("app/", "app0");
-  for (let minute = 0; minute < 23 * 60; minute += 5) {
-    fixture.nowMs += 5 * MINUTE_MS;
+  const intervalMinutes = 60 / caseCount(4, 12);
+  for (let minute = 0; minute < 23 * 60; minute += intervalMinutes) {
+    fixture.nowMs += intervalMinutes * MINUTE_MS;
     await fixture.put("other", String(minute));
     await fixture.compact();
     await fixture.replica.tick();

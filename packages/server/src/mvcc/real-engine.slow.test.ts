@@ -14,7 +14,7 @@ import { classicLevelOpener } from "../storage/level/classic-level.ts";
 import { caseCount } from "../testing/cases.ts";
 import { formatKvs, rangeRequest, TestStore } from "./testing/test-store.ts";
 
-const ROUNDS = caseCount(6, 12);
+const ROUNDS = caseCount(4, 12);
 const WRITES = 5_000;
 const KEYS = 3_000;
 const VALUE_BYTES_MAX = 600;

@@ -8,6 +8,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { buckets } from "../storage/buckets.ts";
 import { entryBatches } from "../storage/entry-batches.ts";
+import { caseCount } from "../testing/cases.ts";
 import { toKeyInterval } from "./key-interval.ts";
 import { MvccModel, type ModelVersion, type ModelWrite } from "./testing/mvcc-model.ts";
 import { reloadIndex, steppingSlicer } from "./testing/test-index.ts";
@@ -317,7 +318,7 @@ test("the store matches its model across writes, compactions and restarts, for a
         line.includes("from its image"),
       ).length;
     }),
-    { numRuns: 60 },
+    { numRuns: caseCount(20, 60) },
   );
   assert.ok(imageLoads > 0, "the persisted index was never loaded");
 });

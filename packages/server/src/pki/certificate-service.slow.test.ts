@@ -5,6 +5,7 @@ import { EtcdError, GrpcCode } from "@kvorum/proto";
 import { nodeRandom } from "../env/node-env.ts";
 import { getPurpose } from "../lib/certificate-purpose.ts";
 import { Prng } from "../lib/testing/prng.ts";
+import { caseCount } from "../testing/cases.ts";
 import { createCertificateRequest } from "../tls/certificate-request.ts";
 import { generateCa } from "./bootstrap.ts";
 import {
@@ -183,7 +184,7 @@ test("a client certificate is for one user, and cannot serve", async () => {
   }
 });
 
-for (const seed of [1, 2, 3]) {
+for (let seed = 1; seed <= caseCount(1, 3); seed++) {
   test(`members stay connected through rotations that lose requests (seed ${seed})`, async () => {
     const cluster = await PkiTestCluster.create(3);
     const prng = new Prng(seed);

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { caseCount } from "../testing/cases.ts";
 import { RandomCluster } from "./testing/random-cluster.ts";
 
-const SEEDS = 25;
+const SEEDS = caseCount(10, 25);
 const STEPS = 2500;
 
 test("safety holds under random faults, and the group makes progress afterward", () => {

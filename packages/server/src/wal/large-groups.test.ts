@@ -3,6 +3,7 @@ import { test } from "node:test";
 import type { File, OpenOptions } from "../env/file-system.ts";
 import { FaultFileSystem, faultAt } from "../env/testing/fault-file-system.ts";
 import { Prng } from "../lib/testing/prng.ts";
+import { caseCount } from "../testing/cases.ts";
 import { createWal, openWal } from "./open-wal.ts";
 import { createTestEnv, entries, metadata, sync } from "./testing/wal-fixture.ts";
 
@@ -47,7 +48,7 @@ test("large groups are written once, and a small group after them zeroes the spa
 });
 
 test("a power failure in a sparse segment loses no acknowledged entry", async () => {
-  for (let seed = 1; seed <= 12; seed++) {
+  for (let seed = 1; seed <= caseCount(4, 12); seed++) {
     const { env, append } = await setUp();
     await append(12, 100_000);
     await new Promise<void>((resolve) => {

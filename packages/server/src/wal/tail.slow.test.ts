@@ -8,6 +8,7 @@ import { CorruptionError } from "../lib/corruption-error.ts";
 import { crc32c } from "../lib/crc32c.ts";
 import { Prng } from "../lib/testing/prng.ts";
 import { isZero } from "../lib/bytes.ts";
+import { caseCount } from "../testing/cases.ts";
 import { SECTOR_BYTES } from "./segment-header.ts";
 import { readSegment } from "./segment-reader.ts";
 import { classifyTail } from "./tail.ts";
@@ -48,7 +49,8 @@ function read(bytes: Uint8Array): { count: number; tail: string } | CorruptionEr
 for (const build of ["this", "released"] as const) {
   test(`the log opens with all earlier groups, whichever sectors a crash loses (${build} build)`, () => {
     let torn = 0;
-    for (let seed = 0; seed < 1000; seed++) {
+    const seeds = caseCount(300, 1000);
+    for (let seed = 0; seed < seeds; seed++) {
       const prng = new Prng(seed);
       const { bytes, lastGroupStart, end, entries, entriesBeforeLastGroup } = randomSegment(
         prng,
@@ -63,12 +65,13 @@ for (const build of ["this", "released"] as const) {
       assert.ok(result.count >= entriesBeforeLastGroup && result.count <= entries, `seed ${seed}`);
       torn += result.tail === "torn" ? 1 : 0;
     }
-    assert.ok(torn > 300, `only ${torn} torn`);
+    assert.ok(torn > 0.3 * seeds, `only ${torn} torn`);
   });
 
   test(`a flipped bit never silently drops an entry (${build} build)`, () => {
     let lookedTorn = 0;
-    for (let seed = 0; seed < 3000; seed++) {
+    const seeds = caseCount(900, 3000);
+    for (let seed = 0; seed < seeds; seed++) {
       const prng = new Prng(seed);
       const { bytes, lastGroupStart, end, entries } = randomSegment(prng, build);
       const offset = lastGroupStart + prng.nextInt(end - lastGroupStart);
@@ -80,7 +83,7 @@ for (const build of ["this", "released"] as const) {
       assert.ok(isZero(bytes, sector, sector + SECTOR_BYTES), `seed ${seed}: bit at ${offset}`);
       lookedTorn += 1;
     }
-    assert.ok(lookedTorn < 10, `${lookedTorn} sectors with one bit`);
+    assert.ok(lookedTorn < seeds / 300, `${lookedTorn} sectors with one bit`);
   });
 }
 

@@ -10,6 +10,7 @@ import {
 import type { CrashOutcome } from "../env/testing/memory-inode.ts";
 import { Prng } from "../lib/testing/prng.ts";
 import type { Entry } from "../raft/messages.ts";
+import { caseCount } from "../testing/cases.ts";
 import { createWal, hasWal, openWal } from "./open-wal.ts";
 import {
   entries,
@@ -143,7 +144,7 @@ for (const crashMode of ["before", "torn", "random", "lost", "kept"] as const) {
   test(`nothing acknowledged is lost, whichever operation a crash interrupts (${crashMode})`, async () => {
     const operations = await countOperations();
     assert.ok(operations > 30, `only ${operations} operations`);
-    const seeds = crashMode === "lost" || crashMode === "kept" ? 1 : 4;
+    const seeds = crashMode === "lost" || crashMode === "kept" ? 1 : caseCount(1, 4);
     for (let n = 0; n < operations; n++) {
       for (let seed = 0; seed < seeds; seed++) {
         const env = createTestEnv();
@@ -159,7 +160,8 @@ for (const crashMode of ["before", "torn", "random", "lost", "kept"] as const) {
 test("the log recovers from a crash during crash recovery", async () => {
   const operations = await countOperations();
   for (let n = 0; n < operations; n++) {
-    for (let second = 0; second < 10; second++) {
+    const stride = 10 / caseCount(2, 10);
+    for (let second = n % stride; second < 10; second += stride) {
       const env = createTestEnv();
       const progress: Progress = { acked: [], inFlight: [] };
       const prng = new Prng(n * 100 + second);

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { LeaseGrantRequest, RangeRequest } from "@kvorum/proto";
+import { caseCount } from "../../testing/cases.ts";
 import { get, put, type SimCluster, SimWorld } from "../../testing/sim/sim-cluster.ts";
 import type { SimMember } from "../../testing/sim/sim-member.ts";
 
@@ -22,11 +23,13 @@ async function getVersion({ api }: SimMember, key: string): Promise<number | und
   return (await api!.range(RangeRequest.create({ key: Buffer.from(key) }))).kvs[0]?.version;
 }
 
-for (const [size, preVote] of [
+const SETUPS = [
   [3, true],
   [3, false],
   [5, true],
-] as const) {
+] as const;
+
+for (const [size, preVote] of SETUPS) {
   test(`requests in flight survive a killed leader: ${size} members, pre-vote ${preVote}`, () =>
     SimWorld.run(async (world) => {
       const { cluster } = await startCluster(world, size, preVote);
@@ -48,7 +51,9 @@ for (const [size, preVote] of [
         await world.clock.sleep(ELECTION_TIMEOUT_MS / 2);
       }
     }));
+}
 
+for (const [size, preVote] of SETUPS.slice(0, caseCount(2, 3))) {
   test(`a flapping link does not depose the leader: ${size} members, pre-vote ${preVote}`, () =>
     SimWorld.run(async (world) => {
       const { cluster, leader, followers } = await startCluster(world, size, preVote);

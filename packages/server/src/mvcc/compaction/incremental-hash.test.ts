@@ -65,7 +65,7 @@ function writeRandomTxn(t: TestStore, prng: Prng, keys: number): void {
 }
 
 test("a compaction's hash and summaries match a full scan, through restarts, bumps and memory pressure", async () => {
-  for (let seed = 1; seed <= caseCount(12, 100); seed++) {
+  for (let seed = 1; seed <= caseCount(4, 100); seed++) {
     const prng = new Prng(seed);
     const keys = seed % 3 === 0 ? 3 : 400;
     const t = await TestStore.open({ images: prng.chance(0.5) });

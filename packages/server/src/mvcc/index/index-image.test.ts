@@ -7,6 +7,7 @@ import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { FaultFileSystem, MUTATING_KINDS } from "../../env/testing/fault-file-system.ts";
 import { Prng } from "../../lib/testing/prng.ts";
+import { caseCount } from "../../testing/cases.ts";
 import type { ImageHeader, ImageOrigin } from "./image-header.ts";
 import {
   type ImageMetadata,
@@ -127,7 +128,7 @@ test("an index loaded from its image equals the original and behaves the same af
       assert.deepEqual(dump(reloaded), dump(original.index));
       assert.deepEqual(dump(loaded.index), dump(original.index));
     }),
-    { numRuns: 30 },
+    { numRuns: caseCount(10, 30) },
   );
 });
 

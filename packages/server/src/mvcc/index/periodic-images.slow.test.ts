@@ -13,7 +13,7 @@ import { DIRECTORY, dumpState, alwaysYieldClock, TestStore } from "../testing/te
 const path = `${DIRECTORY}/index-image`;
 const ACCEPTED = "loaded the index from its image";
 const clock = alwaysYieldClock();
-const SEEDS = caseCount(20, 60);
+const SEEDS = caseCount(8, 60);
 
 async function runEventLoop(count: number): Promise<void> {
   for (let remaining = count; remaining > 0; remaining--) await yieldToEventLoop(clock);

@@ -12,6 +12,7 @@ import {
 import type { ReadMemory } from "../../lib/read-memory.ts";
 import { type Meter, runToEnd, UNMETERED } from "../../lib/steps.ts";
 import { Prng } from "../../lib/testing/prng.ts";
+import { caseCount } from "../../testing/cases.ts";
 import { scan } from "../index/scan.ts";
 import { putRequest, rangeRequest, TestStore } from "../testing/test-store.ts";
 import { TxnModel } from "../testing/txn-model.ts";
@@ -64,7 +65,7 @@ test("sorted and filtered ranges over many leaves equal the model, including tie
   for (let round = 0; round < 3; round++) {
     writeRuns(t, model, prng, 15);
     await t.checkpoint();
-    for (let i = 0; i < 60; i++) {
+    for (let i = 0; i < caseCount(20, 60); i++) {
       const options = randomOptions(prng, model.revision);
       const request = rangeRequest("k", "l", options);
       const { header, kvs, more, count } = await t.store.range(request);

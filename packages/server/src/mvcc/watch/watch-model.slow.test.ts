@@ -9,6 +9,7 @@ import { test } from "node:test";
 import type { WatchResponse } from "@kvorum/proto";
 import fc from "fast-check";
 import type { Clock } from "../../env/env.ts";
+import { caseCount } from "../../testing/cases.ts";
 import { toKeyInterval } from "../key-interval.ts";
 import { MvccModel } from "../testing/mvcc-model.ts";
 import { alwaysYieldClock, TestStore } from "../testing/test-store.ts";
@@ -408,6 +409,6 @@ test("watchers receive all events in order or are canceled", async () => {
         await harness.check();
       },
     ),
-    { numRuns: 90 },
+    { numRuns: caseCount(30, 90) },
   );
 });

@@ -1,11 +1,13 @@
 /** Tests the simulator itself: it is deterministic, and its checks detect an injected bug. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { caseCount } from "../cases.ts";
+import { longTest } from "../long-test.ts";
 import { PLANTED_BUGS, runSeed } from "./run-seed.ts";
 
 const SEEDS_MAX = 20;
 
-test("the same seed produces the same run, and a different seed a different one", async () => {
+longTest("the same seed produces the same run, and a different seed a different one", async () => {
   const first = await runSeed({ seed: 7 });
   const second = await runSeed({ seed: 7 });
   const other = await runSeed({ seed: 3 });
@@ -15,18 +17,21 @@ test("the same seed produces the same run, and a different seed a different one"
   assert.ok(first.acknowledged > 0, "a run without an acknowledged write proves nothing");
 });
 
-test("some seeds cover a restart from the index image and the replacement of a lost machine", async () => {
-  const missing = new Set(["loaded the index from its image", "replacement is done"]);
-  const print = (line: string): void => {
-    for (const event of missing) if (line.includes(event)) missing.delete(event);
-  };
-  for (let seed = 1; seed <= SEEDS_MAX && missing.size > 0; seed++) {
-    assert.equal((await runSeed({ seed, print })).violation, undefined);
-  }
-  assert.deepEqual([...missing], [], `events not seen in ${SEEDS_MAX} seeds`);
-});
+longTest(
+  "some seeds cover a restart from the index image and the replacement of a lost machine",
+  async () => {
+    const missing = new Set(["loaded the index from its image", "replacement is done"]);
+    const print = (line: string): void => {
+      for (const event of missing) if (line.includes(event)) missing.delete(event);
+    };
+    for (let seed = 1; seed <= SEEDS_MAX && missing.size > 0; seed++) {
+      assert.equal((await runSeed({ seed, print })).violation, undefined);
+    }
+    assert.deepEqual([...missing], [], `events not seen in ${SEEDS_MAX} seeds`);
+  },
+);
 
-for (const plant of PLANTED_BUGS) {
+for (const plant of PLANTED_BUGS.slice(0, caseCount(1, PLANTED_BUGS.length))) {
   test(`the checks detect the planted bug ${plant}`, async () => {
     for (let seed = 1; seed <= SEEDS_MAX; seed++) {
       const { violation } = await runSeed({

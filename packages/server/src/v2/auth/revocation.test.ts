@@ -198,6 +198,6 @@ for (const kind of ["simple", "jwt"] as const) {
       for (const step of steps) await runStep(server, step);
       server.close();
     });
-    await fc.assert(property, { numRuns: caseCount(40, 400) });
+    await fc.assert(property, { numRuns: caseCount(20, 400) });
   });
 }
