@@ -47,6 +47,9 @@ for (const kind of ["kvorum", "etcd"] as const) {
       assert.deepEqual(await runDoctor(), ["m2 down"]);
     });
 
+    // Only the long tier repeats the other findings on etcd.
+    if (kind === "etcd" && process.env["KVORUM_TEST_LONG"] === undefined) return;
+
     test("doctor reports a member with a different quota", async (t) => {
       t.after(
         await restartWith(cluster, cluster.member(2), { "quota-backend-bytes": "1000000000" }),

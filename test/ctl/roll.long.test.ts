@@ -1,6 +1,7 @@
 /** Failures, consent and the lock in `cluster roll`. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { longTest } from "../../packages/server/src/testing/long-test.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import { OPTIONS, ROLL, setUp, WAIT } from "./roll-setup.ts";
 
@@ -25,7 +26,7 @@ test("a roll stops at a failure, and resumes with the member that is down", OPTI
   assert.match(await ctl.out("lease", "list"), /found 0 leases/);
 });
 
-test("a roll fails if a member that was done restarts again", OPTIONS, async (t) => {
+longTest("a roll fails if a member that was done restarts again", OPTIONS, async (t) => {
   const { cluster, ctl, restarted, hooks, roll } = await setUp(t, 3);
   const local = await ctl.run([...ROLL, "--", "false"]);
   assert.match(local.stderr, /the command is the same for m0 and m1/);

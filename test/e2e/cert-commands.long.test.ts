@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { longTest } from "../../packages/server/src/testing/long-test.ts";
 import { joinError } from "./invitation-helpers.ts";
 import { ManagedCluster } from "./managed-cluster.ts";
 
@@ -95,7 +96,7 @@ test("a rotation updates the context, and finishes once the clients have moved",
   assert.match(await cluster.out("status"), /All is well/);
 });
 
-test("a forced finish completes although it locks out the caller", async () => {
+longTest("a forced finish completes although it locks out the caller", async () => {
   await cluster.out("cert", "rotate-ca", ...AS_APP);
   await fails(
     ["cert", "rotate-ca", "--finish", ...AS_APP],
@@ -110,7 +111,7 @@ test("a forced finish completes although it locks out the caller", async () => {
   assert.equal(countContextCas(), 1);
 });
 
-test("a rotation replaces a lost key", async () => {
+longTest("a rotation replaces a lost key", async () => {
   for (const name of ["m1", "m2"]) {
     await cluster.stopMember(name);
     rmSync(join(cluster.dir, name, "joined/authority-key-file.pem"));
@@ -125,7 +126,7 @@ test("a rotation replaces a lost key", async () => {
   assert.match(await cluster.out("status"), /All is well/);
 });
 
-test("a removed signer calls for a rotation", async () => {
+longTest("a removed signer calls for a rotation", async () => {
   await cluster.out("member", "remove", "m3");
   await fails(["doctor"], /rotate the certificate authority \(CA\)/);
 });

@@ -1,8 +1,9 @@
 // @repeat rocksdb
 import { test } from "node:test";
+import { longTest } from "../../packages/server/src/testing/long-test.ts";
 import { FREQUENT_SNAPSHOTS, runKillRounds } from "./kill-rounds.ts";
 
-test("no acknowledged put is lost when any member, then the leader, is killed", async () => {
+longTest("no acknowledged put is lost when any member, then the leader, is killed", async () => {
   await runKillRounds({ rounds: 1, log: (line) => console.log(line) });
 });
 

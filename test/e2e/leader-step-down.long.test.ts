@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Lease } from "etcd3";
+import { longTest } from "../../packages/server/src/testing/long-test.ts";
 import { Cluster } from "../harness/cluster.ts";
 import type { Member } from "../harness/member.ts";
 import { serverKind } from "../harness/server-kind.ts";
@@ -108,7 +109,7 @@ test("a leader with a stalled disk transfers leadership", { skip }, async (t) =>
   await fixture.check(lease);
 });
 
-test("a leader whose process freezes is replaced", { skip }, async (t) => {
+longTest("a leader whose process freezes is replaced", { skip }, async (t) => {
   const fixture = await Fixture.start(t);
   const { oldLeader, others } = fixture;
   const lease = await fixture.holdLease(others[0]!);

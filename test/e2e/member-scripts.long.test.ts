@@ -4,6 +4,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { generateSampleFile } from "../../packages/server/src/config/sample-file.ts";
+import { longTest } from "../../packages/server/src/testing/long-test.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { InitHost } from "../harness/init-host.ts";
@@ -133,7 +134,7 @@ test("the replacement of the only signer becomes a signer", async () => {
   assert.equal((await ctl(...args)).changed, false);
 });
 
-test("after the only signer has failed, the advised commands work", async () => {
+longTest("after the only signer has failed, the advised commands work", async () => {
   await kill("m4");
   const { code, stderr } = await run("member", "replace", "m4", "--name=m5");
   assert.equal(code, 1);
@@ -147,12 +148,15 @@ test("after the only signer has failed, the advised commands work", async () => 
   await start("m5", token);
 });
 
-test("removing the only signer passes on the key, so that invitations keep working", async () => {
-  await ctl("cert", "rotate-ca", "--finish");
-  type CertStatus = { members: { name: string; signer: boolean | null }[] };
-  const status = JSON.parse((await run("cert", "status", "-o", "json")).stdout) as CertStatus;
-  const { stdout, stderr } = await remove(status.members.find(({ signer }) => signer)!.name);
-  assert.match(stderr, /was the only signer, so m\d now holds the CA key/);
-  assert.match(stdout, /"changed":true,"rotateCa":/);
-  await invite("m6");
-});
+longTest(
+  "removing the only signer passes on the key, so that invitations keep working",
+  async () => {
+    await ctl("cert", "rotate-ca", "--finish");
+    type CertStatus = { members: { name: string; signer: boolean | null }[] };
+    const status = JSON.parse((await run("cert", "status", "-o", "json")).stdout) as CertStatus;
+    const { stdout, stderr } = await remove(status.members.find(({ signer }) => signer)!.name);
+    assert.match(stderr, /was the only signer, so m\d now holds the CA key/);
+    assert.match(stdout, /"changed":true,"rotateCa":/);
+    await invite("m6");
+  },
+);

@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { connect } from "node:http2";
 import { type TestContext, test } from "node:test";
 import { type Client, createClient, prefixRange, putOp } from "@kvorum/client";
+import { longTest } from "../../packages/server/src/testing/long-test.ts";
 import { openWatchStream, watchFrame } from "../growth/watch-frames.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
@@ -125,7 +126,7 @@ test("leaked connections are closed, while another client writes and watches", a
   assert.match(await status(member), /limits the connections from 127\.0\.0\.1/);
 });
 
-test("a read replica that is too small stops serving until it has more memory", async (t) => {
+longTest("a read replica that is too small stops serving until it has more memory", async (t) => {
   const cluster = await startCluster(t, 1, { "memory-limit": "1GiB" });
   const voter = cluster.member(0);
   const ctl = kvorumctl(voter.endpoint);

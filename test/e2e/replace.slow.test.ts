@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { Prng } from "../../packages/server/src/lib/testing/prng.ts";
+import { caseCount } from "../../packages/server/src/testing/cases.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { killAndReplace } from "./replace-workload.ts";
 
@@ -16,7 +17,7 @@ before(async () => {
 });
 after(() => cluster.dispose());
 
-for (const index of [0, 1, 2]) {
+for (let index = 0; index < caseCount(1, 3); index++) {
   test(`m${index} is killed and replaced, even if the command is interrupted`, async () => {
     const victim = cluster.member(index);
     for (const key of await killAndReplace({ cluster, victim, random, log })) written.add(key);

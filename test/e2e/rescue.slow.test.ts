@@ -12,6 +12,7 @@ import {
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { createClient } from "@kvorum/client";
+import { longTest } from "../../packages/server/src/testing/long-test.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { Ctl } from "../harness/ctl.ts";
@@ -106,41 +107,47 @@ test("two of three are lost: one command restores a cluster that accepts writes 
   assert.equal((await joinerClient.kv.get("alone"))?.value.toString(), "1");
 });
 
-test("three of five are lost: the more up-to-date member continues, and the other cannot rejoin", async (t) => {
-  const cluster = await startCluster(t, 5);
-  const [lagging, newest, ...others] = cluster.members as [Member, Member, ...Member[]];
-  await put(cluster, newest, 0, 10);
-  await lagging.stop();
-  await put(cluster, newest, 10, 30);
-  await waitFor(
-    async () => (await cluster.statusOf(newest)).revision === 31,
-    "the member to apply all writes",
-  );
-  await Promise.all(
-    cluster.members.filter(({ running }) => running).map((member) => member.kill()),
-  );
-  others.forEach(destroy);
+longTest(
+  "three of five are lost: the more up-to-date member continues, and the other cannot rejoin",
+  async (t) => {
+    const cluster = await startCluster(t, 5);
+    const [lagging, newest, ...others] = cluster.members as [Member, Member, ...Member[]];
+    await put(cluster, newest, 0, 10);
+    await lagging.stop();
+    await put(cluster, newest, 10, 30);
+    await waitFor(
+      async () => (await cluster.statusOf(newest)).revision === 31,
+      "the member to apply all writes",
+    );
+    await Promise.all(
+      cluster.members.filter(({ running }) => running).map((member) => member.kill()),
+    );
+    others.forEach(destroy);
 
-  const directories = [lagging.dataDir, newest.dataDir];
-  const dryRun = await rescue([...directories, "--dry-run", "-w", "json"]);
-  const report = JSON.parse(dryRun.stdout) as { members: { name: string }[]; rescued: boolean };
-  assert.deepEqual([report.members.map(({ name }) => name), report.rescued], [["m1", "m0"], false]);
-  assert.equal((await rescue([...directories, "--yes"])).code, 0);
-  const rerun = await rescue([...directories, "--yes"]);
-  assert.equal(rerun.code, 0);
-  assert.match(rerun.stdout, /^m1 is a cluster of its own already\.$/m);
+    const directories = [lagging.dataDir, newest.dataDir];
+    const dryRun = await rescue([...directories, "--dry-run", "-w", "json"]);
+    const report = JSON.parse(dryRun.stdout) as { members: { name: string }[]; rescued: boolean };
+    assert.deepEqual(
+      [report.members.map(({ name }) => name), report.rescued],
+      [["m1", "m0"], false],
+    );
+    assert.equal((await rescue([...directories, "--yes"])).code, 0);
+    const rerun = await rescue([...directories, "--yes"]);
+    assert.equal(rerun.code, 0);
+    assert.match(rerun.stdout, /^m1 is a cluster of its own already\.$/m);
 
-  await newest.start();
-  assert.equal(await cluster.clientOf(newest).getAll().prefix("key/").count(), 30);
-  lagging.spawn();
-  await lagging.exited();
-  assert.ok(lagging.hasLogged("the cluster was rescued without this member"));
-  // The cluster also rejects a release that does not recognize the marker file.
-  rmSync(join(lagging.dataDir, "member", "LEFT-BEHIND"));
-  lagging.spawn();
-  await lagging.exited();
-  assert.ok(lagging.hasLogged("this member was removed from the cluster"));
-});
+    await newest.start();
+    assert.equal(await cluster.clientOf(newest).getAll().prefix("key/").count(), 30);
+    lagging.spawn();
+    await lagging.exited();
+    assert.ok(lagging.hasLogged("the cluster was rescued without this member"));
+    // The cluster also rejects a release that does not recognize the marker file.
+    rmSync(join(lagging.dataDir, "member", "LEFT-BEHIND"));
+    lagging.spawn();
+    await lagging.exited();
+    assert.ok(lagging.hasLogged("this member was removed from the cluster"));
+  },
+);
 
 test("rescue compares running members without a quorum, and prints the command for the most up-to-date one", async (t) => {
   const cluster = await startCluster(t, 3);

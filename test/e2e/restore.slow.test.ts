@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { before, test, type TestContext } from "node:test";
+import { longTest } from "../../packages/server/src/testing/long-test.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
@@ -118,42 +119,51 @@ test("a second restore of a snapshot has a higher term, and rejects members of t
   assert.equal(await cluster.clientOf(added).get("a").string(), "late");
 });
 
-test("a member from the first restore that starts later does not undo the second", async (t) => {
-  const cluster = await createCluster(t, 3);
-  const [old, reused, added] = [cluster.member(0), cluster.member(1), cluster.member(2)];
-  await restoreAndStart("late", [old, reused]);
-  await cluster.clientOf(old).put("a").value("first");
-  await Promise.all([old.stop(), reused.stop()]);
-  reused.wipe();
-  await Promise.all([restore("late", reused), restore("late", added)]);
-  reused.spawn();
-  await waitFor(async () => (await fetch(`${reused.peerUrl}/members`)).ok, "the peer port to open");
-  old.spawn();
-  await reused.waitForLog("still runs an earlier restore");
-  await old.kill();
-  await added.start();
-  assert.equal(await cluster.clientOf(added).get("a").string(), "late");
-});
-
-test("a member restored without the cluster's flags does not run alongside the others", async (t) => {
-  const cluster = await createCluster(t, 3);
-  const [first, second] = [cluster.member(0), cluster.member(1)];
-  for (const { dataDir } of [first, second]) {
-    await kvorumctl("").out(
-      "snapshot",
-      "restore",
-      join(dir, "late"),
-      `--data-dir=${dataDir}`,
-      ...engineFlags(),
+longTest(
+  "a member from the first restore that starts later does not undo the second",
+  async (t) => {
+    const cluster = await createCluster(t, 3);
+    const [old, reused, added] = [cluster.member(0), cluster.member(1), cluster.member(2)];
+    await restoreAndStart("late", [old, reused]);
+    await cluster.clientOf(old).put("a").value("first");
+    await Promise.all([old.stop(), reused.stop()]);
+    reused.wipe();
+    await Promise.all([restore("late", reused), restore("late", added)]);
+    reused.spawn();
+    await waitFor(
+      async () => (await fetch(`${reused.peerUrl}/members`)).ok,
+      "the peer port to open",
     );
-  }
-  await first.start();
-  assert.ok(first.hasLogged("using the restored membership"));
-  await assertStartFails(second, "runs as a separate cluster");
-  await first.kill();
-  await restoreAndStart("late", [first, cluster.member(2)]);
-  await assertStartFails(second, REMEDY);
-});
+    old.spawn();
+    await reused.waitForLog("still runs an earlier restore");
+    await old.kill();
+    await added.start();
+    assert.equal(await cluster.clientOf(added).get("a").string(), "late");
+  },
+);
+
+longTest(
+  "a member restored without the cluster's flags does not run alongside the others",
+  async (t) => {
+    const cluster = await createCluster(t, 3);
+    const [first, second] = [cluster.member(0), cluster.member(1)];
+    for (const { dataDir } of [first, second]) {
+      await kvorumctl("").out(
+        "snapshot",
+        "restore",
+        join(dir, "late"),
+        `--data-dir=${dataDir}`,
+        ...engineFlags(),
+      );
+    }
+    await first.start();
+    assert.ok(first.hasLogged("using the restored membership"));
+    await assertStartFails(second, "runs as a separate cluster");
+    await first.kill();
+    await restoreAndStart("late", [first, cluster.member(2)]);
+    await assertStartFails(second, REMEDY);
+  },
+);
 
 test("an interrupted restore prevents startup, and exactly one of several concurrent reruns succeeds", async (t) => {
   const cluster = await createCluster(t, 1);

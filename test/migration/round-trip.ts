@@ -8,8 +8,12 @@ import { findKubeApiserver, KubeApiserver } from "../soak/kube-apiserver.ts";
 import { Application } from "./application.ts";
 import { behaves, type EtcdVersion, type MixedCluster, withCluster } from "./mixed-cluster.ts";
 
-/** `log` is told each stage that has been completed. */
-async function runRoundTrip(mixed: MixedCluster, log: (stage: string) => void): Promise<void> {
+/** `log` is told each stage that has been completed. `returnCount` members go back to etcd, by default all. */
+async function runRoundTrip(
+  mixed: MixedCluster,
+  log: (stage: string) => void,
+  returnCount = mixed.members.length,
+): Promise<void> {
   const members = [...mixed.members];
   const application = await Application.start(mixed.deployment!);
   const check = async (stage: string, phase: string): Promise<void> => {
@@ -18,15 +22,15 @@ async function runRoundTrip(mixed: MixedCluster, log: (stage: string) => void): 
     await mixed.checkHashes();
     log(`${stage}; writes stalled for up to ${await application.takeStallMs()} ms`);
   };
-  const convertAll = async (): Promise<void> => {
-    for (const member of members) {
+  const convert = async (onEtcd: typeof members): Promise<void> => {
+    for (const member of onEtcd) {
       const id = await mixed.idOf(member);
       if ((await mixed.leader()) === member) {
         await mixed.moveLeader(members.find((other) => other !== member)!);
       }
       await mixed.adopt(member);
       assert.equal(await mixed.idOf(member), id);
-      await check(`${member.name} adopted`, member === members.at(-1) ? "converted" : "mixed");
+      await check(`${member.name} adopted`, member === onEtcd.at(-1) ? "converted" : "mixed");
       await mixed.moveLeader(member);
     }
   };
@@ -35,17 +39,18 @@ async function runRoundTrip(mixed: MixedCluster, log: (stage: string) => void): 
     const shadow = await mixed.startShadow();
     await check("shadow", "shadow");
     await mixed.removeShadow(shadow);
-    await convertAll();
+    await convert(members);
     const early = await mixed.ctl().run(["config", "set", "history-retention", "1h"]);
     assert.match(
       early.stderr,
       /migrating from etcd: run "kvorumctl --endpoints=.* migrate finalize"/,
     );
-    for (const member of members) {
+    const returning = members.slice(0, returnCount);
+    for (const member of returning) {
       await mixed.replace(member, "etcd");
       await check(`${member.name} back on etcd`, member === members.at(-1) ? "etcd" : "mixed");
     }
-    await convertAll();
+    await convert(returning);
     assert.match(await mixed.ctl().out("migrate", "finalize", "--yes"), /is finalized/);
     await check("finalized", "none");
     await mixed.ctl().out("config", "set", "history-retention", "1h");
@@ -57,9 +62,15 @@ async function runRoundTrip(mixed: MixedCluster, log: (stage: string) => void): 
 }
 
 /** Has mTLS, and auth if Kvorum can vote beside the release with it. */
-export function runRoundTripOn(version: EtcdVersion, log: (stage: string) => void): Promise<void> {
+export function runRoundTripOn(
+  version: EtcdVersion,
+  log: (stage: string) => void,
+  returnCount?: number,
+): Promise<void> {
   const hasAuth = behaves(version, "auth");
-  return withCluster({ version, isSecure: true, hasAuth }, (mixed) => runRoundTrip(mixed, log));
+  return withCluster({ version, isSecure: true, hasAuth }, (mixed) =>
+    runRoundTrip(mixed, log, returnCount),
+  );
 }
 
 export function runLargeRoundTrip(

@@ -4,6 +4,7 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { test } from "node:test";
 import { build } from "esbuild";
+import { longTest } from "../../packages/server/src/testing/long-test.ts";
 import { readExamples } from "../harness/code-examples.ts";
 import { createSecureCluster } from "../harness/secure-cluster.ts";
 import { checkApplication } from "./application.ts";
@@ -27,7 +28,7 @@ writeTests(project, ["leveldb"]);
 test("Jest runs embedded members without configuration", () =>
   checkJest(project, ...JEST, "jest-cjs"));
 
-test("Vitest runs embedded members without configuration", () => checkVitest(project));
+longTest("Vitest runs embedded members without configuration", () => checkVitest(project));
 
 for (const name of PACKAGES) {
   test(`${name} passes publint and arethetypeswrong`, async () => {

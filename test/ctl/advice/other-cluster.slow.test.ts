@@ -1,6 +1,7 @@
 /** Pastes advice for three members with mTLS and auth into a shell whose current context is another cluster. */
 import assert from "node:assert/strict";
 import { after, afterEach, test } from "node:test";
+import { caseCount } from "../../../packages/server/src/testing/cases.ts";
 import { createSecureCluster } from "../../harness/secure-cluster.ts";
 import { Bystander } from "./bystander.ts";
 
@@ -29,14 +30,16 @@ function findAdvice(output: string, command: string): string {
   return found[0];
 }
 
-for (const [source, program, setup = ""] of [
-  ["a context", "kvorumctl --context drill"],
-  ["a context in a variable", "KVORUMCTL_CONTEXT=drill kvorumctl"],
+const SOURCES = [
   ["another contexts file", "KVORUMCTL_CONTEXTS=other.json kvorumctl --context prod"],
   ["flags with a password", `kvorumctl ${flags} --user root:hunter2`],
-  ["variables of one command", `${variables} kvorumctl`],
   ["exported variables", "kvorumctl", `export ${variables} ETCDCTL_USER=root:hunter2; `],
-] as const) {
+  ["variables of one command", `${variables} kvorumctl`],
+  ["a context", "kvorumctl --context drill"],
+  ["a context in a variable", "KVORUMCTL_CONTEXT=drill kvorumctl"],
+] as const;
+
+for (const [source, program, setup = ""] of SOURCES.slice(0, caseCount(3, SOURCES.length))) {
   test(`the advice of status keeps ${source}`, async () => {
     await drill(`block set user "it's me" --for 10m`);
     const { stdout } = await shell.run(`${setup}${program} status`);
