@@ -57,7 +57,8 @@ const generate: Tasks = {
 
 const test: Tasks = {
   "": {
-    usage: "[--tiers TIER,...] [--node MAJOR | --archive] [PART-OF-A-PATH ...]",
+    usage:
+      "[--tiers TIER,...] [--node MAJOR | --archive | --also-on-archive PART ...] [PART-OF-A-PATH ...]",
     summary: "the core tier, or the suites of any tier that match, such as diff/ or e2e/tls",
     needs: "compile",
     programs: [["test/run.ts"]],

@@ -4,10 +4,10 @@
  *
  * A path substring selects suites from any tier. The extended tier repeats a few suites on the other supported Node.js
  * releases, where a deprecation warning fails the test, and a few on RocksDB. `--node 24` runs the selection on that
- * release only, and `--archive` on the programs and the runtime of the release archive. With the long tier, randomized
- * tests try more cases.
+ * release only, and `--archive` on the programs and the runtime of the release archive. `--also-on-archive` adds suites
+ * that run on the archive to the selection. With the long tier, randomized tests try more cases.
  *
- * Usage: `pnpm test [--tiers core,extended,long] [--node MAJOR | --archive] [part-of-a-path …]`
+ * Usage: `pnpm test [--tiers core,extended,long] [--node MAJOR | --archive | --also-on-archive PART …] [part-of-a-path …]`
  */
 import { parseArgs } from "node:util";
 import { skipWithoutRocks } from "../packages/server/src/storage/testing/rocks-available.ts";
@@ -16,11 +16,12 @@ import { NODE_MAJORS, fetchNodeRelease, CURRENT_MAJOR } from "./harness/node-rel
 import { prebuildTools } from "./harness/prebuild-tools.ts";
 import { forEachSuite, type Outcome, runSuite, type Suite } from "./harness/suite-process.ts";
 import { transpileSources } from "./harness/transpiled-sources.ts";
-import { allSuites, onRocksdb, type Repeat, TIERS, UNIT } from "./suites.ts";
+import { allSuites, onRocksdb, type Repeat, type TieredSuite, TIERS, UNIT } from "./suites.ts";
 
 const { values: options, positionals: filters } = parseArgs({
   allowPositionals: true,
   options: {
+    "also-on-archive": { type: "string", multiple: true, default: [] },
     archive: { type: "boolean", default: false },
     node: { type: "string" },
     tiers: { type: "string", default: "core" },
@@ -32,12 +33,13 @@ if (unknownTier !== undefined) {
   console.error(`unknown tier "${unknownTier}": use ${TIERS.join(", ")}`);
   process.exit(2);
 }
-if (options.archive && options.node !== undefined) {
-  console.error("--archive and --node cannot be combined: the archive has its own Node.js");
+const archiveFilters = options["also-on-archive"];
+if ([options.archive, archiveFilters.length > 0, options.node].filter(Boolean).length > 1) {
+  console.error("use only one of --node, --archive and --also-on-archive");
   process.exit(2);
 }
-const isCoreOnly = options.tiers === "core" && filters.length === 0;
 const isLong = tiers.includes("long");
+if (isLong) process.env["KVORUM_TEST_LONG"] = "1";
 /** Transpiling everything costs as much as it saves in about this many suites. */
 const TRANSPILED_SUITES_MIN = 10;
 
@@ -103,31 +105,51 @@ async function nodeMatrix(): Promise<Suite[]> {
   return suites;
 }
 
-if (isLong) process.env["KVORUM_TEST_LONG"] = "1";
-if (isCoreOnly) process.env["KVORUM_TEST_CORE"] = "1";
-
-let suites: Suite[] = SUITES.filter((suite) =>
-  filters.length === 0 ? tiers.includes(suite.tier) : matchesFilter(suite),
-);
-const unmatched = filters.find((part) => !suites.some(({ name }) => name.includes(part)));
-if (unmatched !== undefined) {
+function matchingSuites(parts: readonly string[]): TieredSuite[] {
+  const unmatched = parts.find((part) => !SUITES.some(({ name }) => name.includes(part)));
+  if (unmatched === undefined) {
+    return SUITES.filter(({ name }) => parts.some((part) => name.includes(part)));
+  }
   console.error(
     `no suite matches "${unmatched}"; try "pnpm test unit ${unmatched}", or see "pnpm test --help"`,
   );
-  process.exit(2);
+  return process.exit(2);
 }
-if (options.archive) {
+
+/** The variable makes a core suite fail if it needs Go. */
+function suitesOfTiers(): Suite[] {
+  return SUITES.filter(({ tier }) => tiers.includes(tier)).map((suite) =>
+    suite.tier === "core" && !isLong ? { ...suite, env: { KVORUM_TEST_CORE: "1" } } : suite,
+  );
+}
+
+async function suitesForArchive(suites: readonly Suite[]): Promise<Suite[]> {
+  if (suites.length === 0) return [];
   const { unpackArchive } = await import("./harness/unpacked-archive.ts");
   const { node, env } = await unpackArchive();
-  Object.assign(process.env, env);
-  suites = suites.map((suite) => ({ ...suite, name: `${suite.name} (archive)`, node }));
+  // The repeats of the extended tier also run the archive's programs.
+  if (options.archive) Object.assign(process.env, env);
+  return suites.map((suite) => ({
+    ...suite,
+    name: `${suite.name} (archive)`,
+    node,
+    env: { ...suite.env, ...env },
+  }));
 }
-const [programs, loaderFlags] = await Promise.all([
-  options.archive ? process.env["KVORUM_TEST_PROGRAMS"] : bundlePrograms(),
-  suites.length < TRANSPILED_SUITES_MIN ? ["--import", "tsx"] : transpileSources(),
+
+const selection = filters.length === 0 ? suitesOfTiers() : matchingSuites(filters);
+const added = matchingSuites(archiveFilters);
+const [onArchive, programs, loaderFlags] = await Promise.all([
+  suitesForArchive(options.archive ? selection : added),
+  options.archive ? undefined : bundlePrograms(),
+  selection.length + added.length < TRANSPILED_SUITES_MIN
+    ? ["--import", "tsx"]
+    : transpileSources(),
+  prebuildTools([...selection, ...added], tiers.includes("extended")),
 ]);
-process.env["KVORUM_TEST_PROGRAMS"] = programs;
-await prebuildTools(suites, tiers.includes("extended"));
+if (programs !== undefined) process.env["KVORUM_TEST_PROGRAMS"] = programs;
+// The archive's suites are long, so they must not start last.
+let suites = options.archive ? onArchive : [...onArchive, ...selection];
 if (options.node !== undefined) suites = await suitesForNode(Number(options.node), suites);
 else if (tiers.includes("extended")) suites.push(...rocksdbSuites(), ...(await nodeMatrix()));
 await forEachSuite(suites, runAndReport);

@@ -5,6 +5,7 @@
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
+import { caseCount } from "../packages/server/src/testing/cases.ts";
 import type { Suite } from "./harness/suite-process.ts";
 
 export const TIERS = ["core", "extended", "long"] as const;
@@ -34,9 +35,10 @@ function unitShards(name: string, tier: Tier, ...flags: string[]): TieredSuite[]
   }));
 }
 
+/** These are not marked as CPU-bound, because both must start at once: they take as long as the whole core tier. */
 export const UNIT = unitShards("unit", "core");
 
-const SIMULATIONS: readonly TieredSuite[] = [
+const simulations = (): TieredSuite[] => [
   {
     name: "simulation",
     tier: "core",
@@ -46,13 +48,13 @@ const SIMULATIONS: readonly TieredSuite[] = [
   {
     name: "simulation, more seeds",
     tier: "extended",
-    script: ["test/sim/main.ts", "--from", "2", "--seeds", "10"],
+    script: ["test/sim/main.ts", "--from", "2", "--seeds", String(caseCount(5, 10))],
     isScript: true,
   },
   {
     name: "simulation, write IDs",
     tier: "extended",
-    script: ["test/sim/main.ts", "--write-ids", "--seeds", "4"],
+    script: ["test/sim/main.ts", "--write-ids", "--seeds", String(caseCount(2, 4))],
     isScript: true,
   },
   {
@@ -64,10 +66,14 @@ const SIMULATIONS: readonly TieredSuite[] = [
   {
     name: "simulation, self-replacement",
     tier: "extended",
-    script: ["test/sim/self-replacement.ts", "--seeds", "4"],
+    script: ["test/sim/self-replacement.ts", "--seeds", String(caseCount(2, 4))],
     isScript: true,
   },
 ];
+
+export function cpuBound<T extends Suite>(suite: T): T {
+  return { ...suite, isCpuBound: true };
+}
 
 export function onRocksdb<T extends Suite>(suite: T): T {
   return { ...suite, name: `${suite.name} (RocksDB)`, env: { KVORUM_TEST_ENGINE: "rocksdb" } };
@@ -101,8 +107,7 @@ export function allSuites(): TieredSuite[] {
     .sort();
   return [
     ...UNIT,
-    ...unitShards("unit, slow", "extended", "--slow"),
-    ...SIMULATIONS,
+    ...[...unitShards("unit, slow", "extended", "--slow"), ...simulations()].map(cpuBound),
     ...files.map((file) => ({
       name: file,
       tier: tierOf(file),

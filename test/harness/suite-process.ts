@@ -9,8 +9,8 @@ const root = join(import.meta.dirname, "../..");
 const SUITE_TIMEOUT_MS = 300_000;
 /** How long a timed-out suite gets to print its open handles. */
 const REPORT_MS = 5_000;
-/** Suites spend about half of their time waiting for elections, leases and syncs, so two would not fill two cores. */
-const CONCURRENCY = 3;
+/** Most suites spend half of their time waiting for elections, leases and syncs, so fewer would not fill two cores. */
+const CONCURRENCY = 4;
 
 export interface Suite {
   readonly name: string;
@@ -18,6 +18,8 @@ export interface Suite {
   readonly script: readonly string[];
   /** Set for a suite that does not use node:test. Such a suite counts as one test. */
   readonly isScript?: true;
+  /** Set for a suite that computes for a long time without waiting. */
+  readonly isCpuBound?: true;
   /** The Node executable that runs the script. Defaults to the current one. */
   readonly node?: string;
   /** Variables in addition to those of the runner. */
@@ -94,17 +96,27 @@ export function runSuite(suite: Suite, loaderFlags: readonly string[]): Promise<
   });
 }
 
-/** Calls `run` for each suite in order, for several at a time. */
+/**
+ * Calls `run` for each suite in order, for several at a time. The CPU-bound suites run one after another while other
+ * suites remain, so that they use the time that those spend waiting.
+ */
 export async function forEachSuite<T extends Suite>(
   suites: readonly T[],
   run: (suite: T) => Promise<void>,
-  concurrency: number = Number(process.env["KVORUM_TEST_CONCURRENCY"] ?? CONCURRENCY),
+  concurrency: number = configuredConcurrency(),
 ): Promise<void> {
-  const queue = [...suites];
-  const work = async (): Promise<void> => {
-    for (let suite = queue.shift(); suite !== undefined; suite = queue.shift()) await run(suite);
+  const cpuBound = suites.filter(({ isCpuBound }) => isCpuBound);
+  const others = suites.filter(({ isCpuBound }) => !isCpuBound);
+  const work = async (_item: unknown, worker: number): Promise<void> => {
+    for (const queue of worker === 0 ? [cpuBound, others] : [others, cpuBound]) {
+      for (let suite = queue.shift(); suite !== undefined; suite = queue.shift()) await run(suite);
+    }
   };
   await Promise.all(Array.from({ length: concurrency }, work));
+}
+
+export function configuredConcurrency(): number {
+  return Number(process.env["KVORUM_TEST_CONCURRENCY"] ?? CONCURRENCY);
 }
 
 function countsFromExitCode(code: number | null): Counts {
