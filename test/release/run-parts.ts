@@ -53,8 +53,9 @@ export async function runParts(
   const run = async (step: Step): Promise<void> => {
     const command = formatCommand(step);
     if (step.isScript) console.log(`       ${command}`);
-    // Scripts pass their loader flags into namespaces, from which the transpiled files may be hidden.
-    const outcome = await runStep(step, archive, step.isScript ? ["--import", "tsx"] : transpiled);
+    // Scripts, except the simulators, pass their loader flags into namespaces that may hide the transpiled files.
+    const needsTsx = step.isScript && !step.isCpuBound;
+    const outcome = await runStep(step, archive, needsTsx ? ["--import", "tsx"] : transpiled);
     const { code, prose } = readSource(root);
     if (code !== results.source.code || (prose !== results.source.prose && readsProse(step))) {
       throw new Error(`the checkout changed during ${step.name}; see "git status"`);

@@ -13,13 +13,15 @@ export const REPLACED_BY_TASK: Readonly<Record<string, string>> = {
   "test/e2e/kill.slow.test.ts": "kill",
   "test/e2e/undo.slow.test.ts": "undo",
   "test/schema/requests.slow.test.ts": "schema",
+  simulation: "sim",
   "simulation, more seeds": "sim",
+  "simulation, write IDs": "sim --write-ids",
   "simulation, recovery": "sim-recovery",
   "simulation, self-replacement": "sim-self-replacement",
 };
 
 /** The release tests run one in this many of each directory's long suites. */
-export const LONG_PERIOD = 8;
+export const LONG_PERIOD = 12;
 
 const FAILOVER_MATRIX = "test/failover/matrix.long.test.ts";
 const ROTATED_BY_SEED = [

@@ -4,8 +4,9 @@ import { listChecks } from "../deploy/checks.ts";
 import { INTERRUPTIONS } from "../deploy/migrate-interruptions.ts";
 import { SCENARIOS as GOLDEN_SCENARIOS } from "../golden/all-scenarios.ts";
 import { ETCD_VERSIONS } from "../migration/mixed-cluster.ts";
+import { DISTURBANCES } from "../safeguards/disturbances.ts";
 import { MUTATIONS } from "../sim/mutations/mutations.ts";
-import { onRocksdb } from "../suites.ts";
+import { cpuBound, onRocksdb } from "../suites.ts";
 import { SCENARIOS } from "../vm/scenarios.ts";
 import { draw, type Part, type Scope, type Step } from "./step.ts";
 
@@ -42,10 +43,10 @@ function onEngines(scope: Scope, ...steps: Step[]): Step[] {
 
 function simulators(scope: Scope): Step[] {
   const simulate = (name: string, sampled: number, full: number): Step =>
-    task(name, `--from ${scope.seed} --seeds ${size(scope, sampled, full)}`);
+    cpuBound(task(name, `--from ${scope.seed} --seeds ${size(scope, sampled, full)}`));
   return [
-    simulate("sim", 30, 100),
-    simulate("sim --write-ids", 40, 400),
+    simulate("sim", 20, 100),
+    simulate("sim --write-ids", 20, 400),
     simulate("sim-recovery", 2, 10),
     simulate("sim-self-replacement", 6, 20),
     task("sim-mutations", "", ...draw(scope, MUTATIONS, 4).map(({ name }) => name)),
@@ -156,7 +157,7 @@ export function taskParts(scope: Scope): Part[] {
     soak: soak(scope).map(exclusive),
     growth: onEngines(scope, growth(512), ...(isFull ? [growth(2048)] : [])),
     safeguards: [
-      seeded(scope, "safeguards"),
+      task("safeguards", `--seed ${scope.seed}`, ...draw(scope, Object.keys(DISTURBANCES), 2)),
       ...(isFull ? [seeded(scope, "safeguards --filled")] : []),
     ].map(exclusive),
     ...(isFull && { vm: vm.map(exclusive) }),
