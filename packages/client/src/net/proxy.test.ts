@@ -37,6 +37,7 @@ describe("proxyFor", () => {
     ["db.example:2380", "db.example"],
     ["10.0.0.0/16,10.0.0.0/99", "10.1.2.3"],
     ["10.1.2.3:2380,:2379", "10.1.2.3"],
+    ["10.0.0.0/,10.0.0.0/-1,[,%,/", "10.1.2.3"],
     ["2.3", "10.1.2.3"],
     ["localhost", "fd12::1"],
   ];
@@ -56,6 +57,22 @@ describe("proxyFor", () => {
     const proxy = proxyFor("db.example", 2379, { https_proxy: "me:p%40ss@proxy.example" });
     const { host, port, credentials } = proxy ?? assert.fail("no proxy");
     assert.deepEqual([host, port, credentials], ["proxy.example", 80, "me:p@ss"]);
+  });
+
+  for (const HTTPS_PROXY of [
+    "http://me:50%off@proxy.example",
+    "me%:a@proxy.example",
+    "socks5://",
+  ]) {
+    test(`${HTTPS_PROXY} is ignored, as in Go`, () => {
+      for (const host of ["127.0.0.1", "db.example"]) {
+        assert.equal(proxyFor(host, 2379, { HTTPS_PROXY }), undefined);
+      }
+    });
+  }
+
+  test("a password that is not UTF-8 fails no direct connection", () => {
+    assert.equal(proxyFor("localhost", 2379, { HTTPS_PROXY: "me:%ff@proxy.example" }), undefined);
   });
 
   test("other variables and invalid URLs are ignored", () => {

@@ -1,5 +1,6 @@
 /** Selects the proxy for a host from HTTPS_PROXY and NO_PROXY, following Go's rules. */
 import { BlockList, isIP } from "node:net";
+import { unescape } from "node:querystring";
 import { canonicalHost, isLoopbackHost, withScheme } from "@kvorum/proto";
 
 export interface Proxy {
@@ -26,23 +27,25 @@ function parseProxy(text: string): Proxy | undefined {
   const url = withScheme(text, "http");
   if (text === "" || !URL.canParse(url)) return undefined;
   const { hostname, port, protocol, username, password, href } = new URL(url);
+  const userInfo = username === "" ? "" : `${username}:${password}`;
+  if (hostname === "" || /%(?![\da-f]{2})/i.test(userInfo)) return undefined;
   return {
     host: hostname.replace(/^\[(.*)\]$/, "$1"),
     port: Number(port) || (DEFAULT_PORTS[protocol] ?? 80),
-    credentials: username === "" ? "" : decodeURIComponent(`${username}:${password}`),
+    credentials: unescape(userInfo),
     url: href,
   };
 }
 
 /** Reports whether the host is an IP address in `range`, which is a CIDR block or a single address. */
 function isInIpRange(host: string, range: string): boolean {
-  const [address = "", bits] = range.split("/");
+  const [, address = "", bits] = /^([^/]*)(?:\/(\d+))?$/.exec(range) ?? [];
   const family = isIP(address);
   if (family === 0 || isIP(host) !== family) return false;
   const [type, bitsMax] =
     family === 6 ? (["ipv6", IPV6_BITS] as const) : (["ipv4", IPV4_BITS] as const);
   const prefix = Number(bits ?? bitsMax);
-  if (!Number.isInteger(prefix) || prefix < 0 || prefix > bitsMax) return false;
+  if (prefix > bitsMax) return false;
   const list = new BlockList();
   list.addSubnet(address, prefix, type);
   return list.check(host, type);
