@@ -99,15 +99,6 @@ export async function buildModules(root: string, target: string): Promise<string
   return listInputs(metafile);
 }
 
-export const grpcClientOnly: Plugin = {
-  name: "grpc-client-only",
-  setup(build) {
-    build.onResolve({ filter: /\/grpc-js-library\.ts$/ }, () => ({
-      path: join(import.meta.dirname, "grpc-js-client.ts"),
-    }));
-  },
-};
-
 export function listInputs(metafile: Metafile): string[] {
   return Object.values(metafile.outputs).flatMap((output) =>
     Object.entries(output.inputs).flatMap(([path, { bytesInOutput }]) =>

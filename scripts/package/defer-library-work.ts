@@ -3,14 +3,9 @@ import { readFileSync } from "node:fs";
 import type { Plugin } from "esbuild";
 
 const EDITS: readonly (readonly [file: RegExp, eager: string, lazy: string])[] = [
-  [
-    /grpc-js.build.src.resolver-dns\.js$/,
-    "this.alternativeResolver = new dns_1.promises.Resolver();",
-    `let resolver;
-    Object.defineProperty(this, "alternativeResolver", { get: () => (resolver ??= new dns_1.promises.Resolver()) });`,
-  ],
-  // Only the load reports of ORCA use this module, and the bundle has no balancer that asks for them.
-  [/grpc-js.build.src.subchannel\.js$/, 'require("./single-subchannel-channel")', "undefined"],
+  // The client uses only the transport of grpc-js. These imports would load its channels and its DNS resolver too.
+  [/grpc-js.build.src.channelz\.js$/, 'require("./make-client")', "undefined"],
+  [/grpc-js.build.src.transport\.js$/, 'require("./http_proxy")', "undefined"],
   [
     /yargs-parser.build.lib.index\.js$/,
     "createRequire ? createRequire(import.meta.url) : undefined",

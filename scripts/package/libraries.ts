@@ -6,7 +6,7 @@ import { writeFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { join } from "node:path";
 import { build as bundle, type BuildOptions, type Plugin } from "esbuild";
-import { commonOptions, grpcClientOnly, listInputs, REAL_TIMERS } from "./bundles.ts";
+import { commonOptions, listInputs, REAL_TIMERS } from "./bundles.ts";
 import { requireMatches } from "./require-matches.ts";
 
 async function buildEntry(
@@ -35,7 +35,7 @@ export function buildClient(root: string, target: string, name = "client"): Prom
   return buildEntry(root, target, name, {
     entryPoints: ["scripts/package/client-entry.ts"],
     inject: [REAL_TIMERS],
-    plugins: [grpcClientOnly, withoutRequire].map(requireMatches),
+    plugins: [withoutRequire].map(requireMatches),
   });
 }
 

@@ -9,7 +9,6 @@ import { build as bundle, type BuildOptions, type Plugin } from "esbuild";
 import {
   buildModules,
   commonOptions,
-  grpcClientOnly,
   listInputs,
   QUIET_AWS_SDK,
   WITH_SOURCE_MAP,
@@ -30,6 +29,10 @@ import { requireMatches } from "./require-matches.ts";
 const LAZY_LIBRARIES: Readonly<Record<string, readonly string[]>> = {
   "rare-libraries.cjs": [
     "@grpc/grpc-js",
+    "@grpc/grpc-js/build/src/metadata.js",
+    "@grpc/grpc-js/build/src/resolver-uds.js",
+    "@grpc/grpc-js/build/src/tls-helpers.js",
+    "@grpc/grpc-js/build/src/transport.js",
     "@opentelemetry/api",
     "@opentelemetry/core",
     "@opentelemetry/exporter-trace-otlp-grpc",
@@ -147,7 +150,7 @@ const COMMON_CLI_SOURCES = [
   "packages/ctl/src/commands/kv/get.ts",
   "packages/ctl/src/commands/lease/lease.ts",
   "packages/ctl/src/commands/cluster/member.ts",
-  "scripts/package/grpc-js-client.ts",
+  "packages/client/src/transport/dialer.ts",
 ];
 
 export async function buildCli(root: string, target: string): Promise<string[]> {
@@ -169,7 +172,6 @@ export async function buildCli(root: string, target: string): Promise<string[]> 
       externalModules,
       fastNet,
       lazyStringWidth,
-      grpcClientOnly,
       deferLibraryWork,
       lazyCodecs,
       lazyImports,
@@ -235,7 +237,7 @@ const externalModules: Plugin = {
 
 /**
  * Node.js compiles a long regular expression on the first `isIPv6` call, which takes 5% of a short command's
- * run time. grpc-js calls it for every address, so skip it for addresses with fewer than two colons.
+ * run time. The client calls it for every address, so skip it for addresses with fewer than two colons.
  */
 const fastNet: Plugin = {
   name: "fast-net",

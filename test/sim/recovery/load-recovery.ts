@@ -21,7 +21,7 @@ type Substitute = keyof typeof substitutes;
 /** The exports that are replaced, for importers anywhere in `packages/`. */
 const REPLACED_IN_FILES: Readonly<Record<string, readonly Substitute[]>> = {
   "client/src/diagnostics/probe-endpoint.ts": ["probeEndpoint"],
-  "client/src/transport/grpc-js.ts": ["loadGrpcJs"],
+  "client/src/transport/load-dialer.ts": ["loadDialer"],
   "ctl/src/io/signals.ts": ["trapSignals"],
   "ctl/src/io/work-directory.ts": ["withWorkDirectory"],
   "server/src/env/node-env.ts": ["createNodeEnv"],

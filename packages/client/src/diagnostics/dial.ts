@@ -1,13 +1,13 @@
 /** Connects to an endpoint the way gRPC does, and reports the reason if that fails. */
-import { connect, isIP, type NetConnectOpts, type Socket } from "node:net";
+import { connect, type NetConnectOpts, type Socket } from "node:net";
 import { parseAddress, type Endpoint, DEFAULT_PORT } from "../net/endpoint.ts";
 import { type Proxy, proxyFor } from "../net/proxy.ts";
+import { requestTunnel } from "../net/request-tunnel.ts";
 import { type FailureCause, NO_RESPONSE } from "./errors.ts";
 
 /** The timeout for each step of a probe. */
 export const PROBE_TIMEOUT_MS = 1000;
 
-const HTTP_OK = 200;
 const HTTP_SERVER_ERROR = 500;
 
 const CONNECTION_REFUSED = { reason: "connectionRefused", isTransient: true } as const;
@@ -23,8 +23,9 @@ const FAILURES_BY_CODE: Readonly<Record<string, FailureCause>> = {
 };
 
 /** Resolves to a connection, or to the reason why there is none. The caller destroys the socket. */
-function openSocket(options: NetConnectOpts): Promise<Socket | FailureCause> {
+function openSocket(options: NetConnectOpts, signal?: AbortSignal): Promise<Socket | FailureCause> {
   return new Promise((resolve) => {
+    signal?.throwIfAborted();
     const socket = connect(options);
     const fail = (finding: FailureCause): void => {
       socket.destroy();
@@ -33,6 +34,8 @@ function openSocket(options: NetConnectOpts): Promise<Socket | FailureCause> {
     const onError = ({ code = "", message }: NodeJS.ErrnoException): void =>
       fail(FAILURES_BY_CODE[code] ?? { reason: "other", text: message || code, isTransient: true });
     const onTimeout = (): void => fail(NO_RESPONSE);
+    signal?.addEventListener("abort", onTimeout);
+    socket.once("close", () => signal?.removeEventListener("abort", onTimeout));
     socket.once("error", onError);
     socket.setTimeout(PROBE_TIMEOUT_MS, onTimeout);
     socket.once("connect", () => {
@@ -43,15 +46,18 @@ function openSocket(options: NetConnectOpts): Promise<Socket | FailureCause> {
   });
 }
 
-/** The caller destroys the socket. */
-export async function dial(endpoint: Endpoint): Promise<Socket | FailureCause> {
+/** The caller destroys the socket, and so does `signal`. */
+export async function dial(
+  endpoint: Endpoint,
+  signal?: AbortSignal,
+): Promise<Socket | FailureCause> {
   const address = parseAddress(endpoint);
   if (address === undefined) return { reason: "addressInvalid", text: "not of the form host:port" };
-  if ("path" in address) return openSocket(address);
+  if ("path" in address) return openSocket(address, signal);
   const { host, port, hasPort } = address;
   const proxy = proxyFor(host, port);
-  if (proxy !== undefined) return dialViaProxy(proxy, host, port);
-  const socket = await openSocket({ host, port });
+  if (proxy !== undefined) return dialViaProxy(proxy, host, port, signal);
+  const socket = await openSocket({ host, port }, signal);
   if (hasPort || !("reason" in socket)) return socket;
   return { ...socket, text: `${socket.text}; no port was specified, so ${DEFAULT_PORT} was tried` };
 }
@@ -61,31 +67,23 @@ async function dialViaProxy(
   proxy: Proxy,
   host: string,
   port: number,
+  signal?: AbortSignal,
 ): Promise<Socket | FailureCause> {
-  const { request } = await import("node:http");
   const name = `proxy ${proxy.host}:${proxy.port}`;
   const fail = (text: string, isTransient: boolean): FailureCause => ({
     reason: "proxyFailed",
     text: `${name}: ${text}`,
     isTransient,
   });
-  const tunnel = await openSocket({ host: proxy.host, port: proxy.port });
+  const tunnel = await openSocket({ host: proxy.host, port: proxy.port }, signal);
   if ("reason" in tunnel) return fail(tunnel.text, tunnel.isTransient === true);
-  const path = `${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
-  const basic = `Basic ${Buffer.from(proxy.credentials).toString("base64")}`;
-  const headers = { Host: path, ...(proxy.credentials && { "Proxy-Authorization": basic }) };
-  return new Promise((resolve) => {
-    const call = request({ method: "CONNECT", path, headers, createConnection: () => tunnel });
-    call.setTimeout(PROBE_TIMEOUT_MS, () => call.destroy(new Error("no response")));
-    call.once("connect", ({ statusCode = 0, statusMessage = "" }, socket, head) => {
-      if (statusCode === HTTP_OK) {
-        if (head.length > 0) socket.unshift(head);
-        return resolve(socket as Socket);
-      }
-      socket.destroy();
-      return resolve(fail(`${statusCode} ${statusMessage}`, statusCode >= HTTP_SERVER_ERROR));
-    });
-    call.on("error", ({ message }) => resolve(fail(message, true)));
-    call.end();
-  });
+  const onTimeout = (): void => void tunnel.destroy(new Error("no response"));
+  tunnel.on("error", () => undefined).once("timeout", onTimeout);
+  const failure = await requestTunnel(tunnel, proxy, host, port).then(
+    (refusal) => refusal && fail(refusal.text, refusal.status >= HTTP_SERVER_ERROR),
+    (error: Error) => fail(error.message, true),
+  );
+  tunnel.off("timeout", onTimeout);
+  if (failure !== undefined) tunnel.destroy();
+  return failure ?? tunnel;
 }

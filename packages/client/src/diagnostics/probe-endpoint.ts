@@ -99,8 +99,10 @@ function handshake(raw: Socket, host: string, tls: TlsOptions): Promise<Handshak
 class Probe {
   readonly #endpoint: Endpoint;
   readonly #tls: TlsOptions;
+  readonly #signal: AbortSignal | undefined;
 
-  constructor(endpoint: Endpoint, tls: TlsOptions) {
+  constructor(endpoint: Endpoint, tls: TlsOptions, signal: AbortSignal | undefined) {
+    this.#signal = signal;
     this.#endpoint = endpoint;
     this.#tls = tls;
   }
@@ -111,12 +113,12 @@ class Probe {
   }
 
   async #speaksPlainText(): Promise<boolean> {
-    const socket = await dial(this.#endpoint);
+    const socket = await dial(this.#endpoint, this.#signal);
     return !("reason" in socket) && speaksHttp2(await sendPreface(socket));
   }
 
   async #speaksTls(): Promise<boolean> {
-    const raw = await dial(this.#endpoint);
+    const raw = await dial(this.#endpoint, this.#signal);
     if ("reason" in raw) return false;
     const { socket, error } = await handshake(raw, "", {});
     socket.destroy();
@@ -131,7 +133,7 @@ class Probe {
   }
 
   async probePlaintext(): Promise<FailureCause | undefined> {
-    const socket = await dial(this.#endpoint);
+    const socket = await dial(this.#endpoint, this.#signal);
     if ("reason" in socket) return socket;
     const reply = await sendPreface(socket);
     if (speaksHttp2(reply)) return undefined;
@@ -143,7 +145,7 @@ class Probe {
   }
 
   async probeTls(): Promise<FailureCause | undefined> {
-    const raw = await dial(this.#endpoint);
+    const raw = await dial(this.#endpoint, this.#signal);
     if ("reason" in raw) return raw;
     const host = this.#tls.serverName ?? this.#endpoint.serverName ?? this.#host();
     const { socket, error } = await handshake(raw, host, this.#tls);
@@ -221,8 +223,9 @@ function isAlert(code: string | undefined): boolean {
 export async function probeEndpoint(
   endpoint: Endpoint,
   tls: TlsOptions = {},
+  signal?: AbortSignal,
 ): Promise<EndpointFailure | undefined> {
-  const probe = new Probe(endpoint, tls);
+  const probe = new Probe(endpoint, tls, signal);
   const probing = endpoint.isSecure ? probe.probeTls() : probe.probePlaintext();
   const cause = await probing.catch(
     (error: unknown): FailureCause => ({ reason: "other", text: String(error), isTransient: true }),

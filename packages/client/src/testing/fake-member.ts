@@ -11,6 +11,7 @@ export class FakeMember {
   /** The names of the RPCs received. */
   readonly calls: string[] = [];
   readonly watchStarts: number[] = [];
+  readonly watchStreams: Set<object> = new Set();
   state: "healthy" | "leaderless" | "frozen" | "stalled" | "lagging" | "learner" = "healthy";
   clusterId = 7n;
   puts = 0;
@@ -66,6 +67,7 @@ export class FakeMember {
     this.server.bidi(rpc.Watch.watch, (stream) =>
       stream.once("data", ({ createRequest }: rpc.WatchRequest) => {
         this.watchStarts.push(createRequest!.startRevision);
+        this.watchStreams.add(stream.on("cancelled", () => this.watchStreams.delete(stream)));
         stream.write(rpc.WatchResponse.create({ header: header(), created: true }));
       }),
     );

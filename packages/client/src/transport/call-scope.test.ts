@@ -33,7 +33,7 @@ describe("CallScope", () => {
     for (const now of [Date.UTC(2027, 0, 1), Date.UTC(2025, 0, 1)]) {
       t.mock.timers.setTime(now);
       assert.equal(scope.isExpired, false);
-      for (const remainingMs of [scope.deadline - now, scope.callOptions().timeoutMs ?? 0]) {
+      for (const remainingMs of [scope.remainingMs, scope.callOptions().timeoutMs ?? 0]) {
         assert.ok(remainingMs > 0 && remainingMs <= 60_000);
       }
     }

@@ -1,4 +1,4 @@
-import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 
 /** The longest delay that Node's timers accept. */
 export const TIMER_MS_MAX: number = 2 ** 31 - 1;
@@ -80,14 +80,6 @@ export class CallScope {
     return this.isAborted || this.isExpired;
   }
 
-  /**
-   * The deadline for grpc-js, as a wall-clock time, which it converts to a timeout immediately. Its timer would keep the
-   * process alive, so a background call has none, and ends through `onCancel`.
-   */
-  get deadline(): number {
-    return this.#isBackground ? Infinity : Date.now() + this.remainingMs;
-  }
-
   /** Makes this a background scope, like `unref` of a timer. */
   unref(): this {
     this.#isBackground = true;
@@ -147,14 +139,9 @@ export class CallScope {
     };
   }
 
-  /** Calls `cancel` when a gRPC call with `deadline` must be canceled. Returns a function that removes it. */
-  onCancel(cancel: () => void): () => void {
-    return this.#isBackground ? this.onEnd(cancel) : this.onAbort(cancel);
-  }
-
-  /** Reports the cancellation of a background call at its deadline as the timeout that it is. */
+  /** Reports the cancellation of a call at its deadline, by either side, as the timeout that it is. */
   explain(error: EtcdError): EtcdError {
-    const isTimeout = this.#isBackground && !this.isAborted && this.isExpired;
+    const isTimeout = error.code === GrpcCode.Canceled && !this.isAborted && this.isExpired;
     return isTimeout ? EtcdError.from(EtcdErrors.contextDeadlineExceeded) : error;
   }
 

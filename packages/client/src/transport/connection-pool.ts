@@ -4,9 +4,8 @@ import { type EndpointFailure, UnreachableError } from "../diagnostics/errors.ts
 import { parseEndpoint } from "../net/endpoint.ts";
 import type { CallScope } from "./call-scope.ts";
 import { Connection } from "./connection.ts";
-import { type GrpcJs, loadGrpcJs } from "./grpc-js.ts";
-import type { TransportOptions } from "./options.ts";
-import type { Rotation } from "./rotating-resolver.ts";
+import { type DialerModule, loadDialer } from "./load-dialer.ts";
+import type { Rotation, TransportOptions } from "./options.ts";
 
 /** A choice also depends on the time, so it is repeated at this interval. */
 const POLL_MS = 50;
@@ -27,8 +26,11 @@ export interface Choice<T> {
 export class ConnectionPool {
   readonly #options: TransportOptions;
   readonly #connections = new Map<string, Connection>();
-  #grpc: GrpcJs | undefined;
-  #loading: Promise<GrpcJs> | undefined;
+  /** Includes the further connections from `open`. */
+  readonly #unclosed = new Set<Connection>();
+  #isClosed = false;
+  #module: DialerModule | undefined;
+  #loading: Promise<DialerModule> | undefined;
 
   constructor(options: TransportOptions) {
     this.#options = options;
@@ -37,7 +39,7 @@ export class ConnectionPool {
   /** Must precede `get`. */
   async load(): Promise<void> {
     // Separate imports may finish in any order, which would reorder the first calls.
-    this.#grpc ??= await (this.#loading ??= loadGrpcJs());
+    this.#module ??= await (this.#loading ??= loadDialer());
   }
 
   get(text: string): Connection {
@@ -56,7 +58,11 @@ export class ConnectionPool {
   /** Returns a further connection, which the caller must close or pass to `replace`. */
   open(text: string, rotation?: Rotation): Connection {
     const endpoint = parseEndpoint(text, this.#options.tls !== undefined);
-    return new Connection(this.#grpc!, endpoint, { ...this.#options, rotation });
+    const connection = new Connection(this.#module!, endpoint, { ...this.#options, rotation });
+    this.#unclosed.add(connection);
+    connection.onChange(() => connection.isClosed && this.#unclosed.delete(connection));
+    if (this.#isClosed) connection.close();
+    return connection;
   }
 
   replace(connection: Connection): void {
@@ -106,10 +112,10 @@ export class ConnectionPool {
     this.#connections.delete(text);
   }
 
+  /** A connection that is requested later is closed from the start. */
   close(): void {
-    for (const connection of this.#connections.values()) {
-      connection.close();
-    }
+    this.#isClosed = true;
+    for (const connection of this.#unclosed) connection.close();
   }
 }
 

@@ -1,6 +1,5 @@
 /** The connection to one endpoint, with its connectivity state and the reason for its last failure. */
-import type { EventEmitter } from "node:events";
-import type { ClientDuplexStream, ClientReadableStream, Metadata } from "@grpc/grpc-js";
+import type { Metadata } from "@grpc/grpc-js";
 import {
   Backoff,
   Cluster,
@@ -18,29 +17,36 @@ import {
   type ResponseHeader,
   WRITE_ID_METADATA,
 } from "@kvorum/proto";
+import { channels, type ConnectionMessage } from "../diagnostics/channels.ts";
 import { type EndpointFailure, NO_RESPONSE, toFailure } from "../diagnostics/errors.ts";
 import type { Endpoint } from "../net/endpoint.ts";
+import { API_VERSION, Call, type CallSettings } from "./call.ts";
 import { type CallScope, TIMER_MS_MAX } from "./call-scope.ts";
-import { API_VERSION, Channel, type DialOptions } from "./channel.ts";
-import type { GrpcJs } from "./grpc-js.ts";
+import { CallStream } from "./call-stream.ts";
+import { Channel } from "./channel.ts";
+import { getPingIntervalMs } from "./keepalive.ts";
+import type { DialerModule } from "./load-dialer.ts";
 import { hasReachedHandler, type LogPosition } from "./log-position.ts";
+import type { DialOptions } from "./options.ts";
 import { readStream } from "./read-stream.ts";
 import { toEtcdError } from "./to-etcd-error.ts";
-import { UnaryCall } from "./unary-call.ts";
 
-const HEDGE_INITIAL_MS = 2000;
+const HEDGE_MS_MIN = 1000;
 /** The time that gRPC's connection backoff protocol gives an attempt. */
 const HEDGE_MS_MAX = 20_000;
-/** The host of a frozen member, or a balancer in front of it, accepts a connection and then sends nothing. */
-const SILENCE_MS = 750;
-const SILENCE_HEDGES_MAX = 4;
+/** An endpoint that one call has named would otherwise be dialed for as long as the client runs. */
+const UNWANTED_MS = 30 * 60_000;
+const REDIAL_BACKOFF = new Backoff(50, 1000);
 /** Connections that end sooner than this are reopened with a backoff, from the second in a row. */
 const STABLE_MS = 1000;
-const REOPEN_INITIAL_MS = 25;
+/** A proxy that limits the requests per connection ends a busy one sooner, which is no reason to wait. */
+const STABLE_BYTES = 16 * 1024;
 /** How long a diagnosis is cached. */
 const FAILURE_CACHE_MS = 1000;
 /** Pings and probes add up to less than this. */
 const PROGRESS_BYTES_MIN = 32 * 1024;
+
+let lastId = 0;
 
 export interface RequestMetadata {
   readonly token?: string | undefined;
@@ -61,40 +67,40 @@ export interface UnaryScope {
 
 export class Connection {
   readonly endpoint: Endpoint;
-  readonly #grpc: GrpcJs;
+  readonly #module: DialerModule;
   #options: DialOptions;
   readonly #listeners = new Set<() => void>();
-  readonly #hedgeBackoff = new Backoff(HEDGE_INITIAL_MS, HEDGE_MS_MAX);
-  readonly #reopenBackoff = new Backoff(REOPEN_INITIAL_MS, STABLE_MS);
-  #reopenAt = 0;
-  #wasStable = true;
-  #isClosed = false;
+  /** Identifies the current or next HTTP/2 connection in diagnostics. */
+  #id = ++lastId;
   #channel: Channel;
-  /** Replaces `#channel` if it is ready first. */
+  /** Replaces `#channel` if it connects first. */
   #hedge: Channel | undefined;
-  /** Earlier channels that have run out of stream IDs. Each closes after its last call. */
-  readonly #exhausted = new Set<Channel>();
-  #hedgeAt = Infinity;
-  #hedges = 0;
-  #calls = 0;
+  #dialTimer: NodeJS.Timeout | undefined;
+  #connectingSince: number | undefined;
+  #wantedAt = 0;
+  #failedDials = 0;
+  #shortConnections = 0;
+  #reopenAt = 0;
+  #isClosed = false;
   #failure: Promise<EndpointFailure | undefined> | undefined;
   #failureAt = 0;
-  #connectingSince: number | undefined;
+  #diagnosis: AbortController | undefined;
   #loggedFailure = "";
 
-  constructor(grpc: GrpcJs, endpoint: Endpoint, options: DialOptions) {
+  constructor(module: DialerModule, endpoint: Endpoint, options: DialOptions) {
     this.endpoint = endpoint;
-    this.#grpc = grpc;
+    this.#module = module;
     this.#options = options;
-    this.#channel = this.#openChannel();
+    this.#channel = this.#createChannel();
   }
 
   get isReady(): boolean {
-    return this.#channel.isReady;
+    return this.#channel.state === "connected";
   }
 
+  /** True from a failed attempt until one succeeds. */
   get hasFailed(): boolean {
-    return this.#channel.hasFailed;
+    return this.#failedDials > 0 && !this.#isClosed;
   }
 
   get isClosed(): boolean {
@@ -112,16 +118,16 @@ export class Connection {
   }
 
   get handshakeMs(): number {
-    return this.#channel.handshakeMs;
+    return this.#channel.dialed?.handshakeMs ?? 0;
   }
 
   /** The bytes received on the current socket, which show progress within a large response. */
   get bytesRead(): number {
-    return this.#channel.bytesRead;
+    return this.#channel.dialed?.socket.bytesRead ?? 0;
   }
 
   get remoteAddress(): string | undefined {
-    return this.#channel.remoteAddress;
+    return this.#channel.dialed?.socket.remoteAddress;
   }
 
   /** The time since the first call of `connect` after the connection was last ready. */
@@ -129,27 +135,13 @@ export class Connection {
     return this.#connectingSince === undefined ? 0 : performance.now() - this.#connectingSince;
   }
 
-  /**
-   * Call repeatedly while waiting for the connection. grpc-js never times out an attempt, so one that DNS or a load
-   * balancer has routed to a dead host would block the endpoint. It is hedged, not aborted, because the link may be slow.
-   */
+  /** Dials until the connection is ready or closed. After it is lost, only another call of this method dials again. */
   connect(): void {
-    if (this.isReady || this.isClosed) return;
-    const now = performance.now();
-    if (this.#connectingSince === undefined) {
-      this.#connectingSince = now;
-      this.#hedges = 0;
-      this.#hedgeBackoff.reset();
-      this.#hedgeAt = now + this.#hedgeBackoff.nextMs();
-    } else if (now >= this.#hedgeAt || this.#isSilent()) {
-      this.#hedgeAt = now + (now >= this.#hedgeAt ? this.#hedgeBackoff.nextMs() : HEDGE_INITIAL_MS);
-      this.#hedges++;
-      this.#hedge?.close();
-      this.#hedge = this.#openChannel();
-    }
-    if (now < this.#reopenAt) return;
-    this.#channel.connect();
-    this.#hedge?.connect();
+    this.#wantedAt = performance.now();
+    if (this.isReady || this.#isClosed || this.#connectingSince !== undefined) return;
+    this.#connectingSince = this.#wantedAt;
+    if (this.#connectingSince >= this.#reopenAt) this.#dial();
+    else this.#dialAfter(this.#reopenAt - this.#connectingSince);
   }
 
   /** Calls `listener` whenever `isReady` or `hasFailed` may have changed. Returns a function that removes it. */
@@ -170,40 +162,43 @@ export class Connection {
     const { id, isResend } = metadata.write ?? {};
     const isProbe = method.path === Health.check.path || method.path === Cluster.memberList.path;
     const isQuery = id === undefined && (isProbe || position.value === undefined);
-    const encoded = this.#encode(metadata);
+    const settings = this.#settings(metadata, isRenewable ? scope.child(undefined) : scope);
+    const encoded = settings.metadata;
     if (isQuery || id !== undefined) encoded.set(WRITE_ID_METADATA, id ?? POSITION_QUERY);
     if (id !== undefined) {
       encoded.set(CLUSTER_ID_METADATA, isResend ? RESEND_CLUSTER_ID : FIRST_ATTEMPT_CLUSTER_ID);
     }
     let headers: Metadata | undefined;
+    let response: Response | undefined;
     return new Promise((resolve, reject) => {
-      const deadline = isRenewable ? Infinity : scope.deadline;
-      const call = new UnaryCall(channel.client.getChannel(), method, deadline);
-      const setHeaders = (received: Metadata): void => {
-        headers = received;
-        onHeaders?.(headers);
-      };
-      call.start(request, encoded, setHeaders, (error, response) => {
-        clearTimeout(timer);
-        unsubscribe();
-        const failure = error && scope.explain(toEtcdError(error));
-        channel.lacksHealthService ||=
-          failure?.code === GrpcCode.Unimplemented && method.path === Health.check.path;
-        headers ??= error?.metadata;
-        const [value] = headers?.get(LOG_POSITION_METADATA) ?? [];
-        const isAnswered = isQuery && (failure === null || hasReachedHandler(failure));
-        if (isAnswered || value !== undefined)
-          position.update(value, findClusterId(headers, response));
-        else if (id !== undefined && failure === null) position.confirmedAt = performance.now();
-        if (failure === null) resolve(response as Response);
-        else reject(failure);
-        release();
+      const call: Call<Request, Response> = new Call(method, settings, {
+        onHeaders: (received) => {
+          headers = received;
+          onHeaders?.(headers);
+        },
+        onResponse: (received) => {
+          response = received;
+          call.read();
+        },
+        onEnd: (error) => {
+          clearTimeout(timer);
+          const failure = error && settings.scope.explain(toEtcdError(error));
+          channel.lacksHealthService ||=
+            failure?.code === GrpcCode.Unimplemented && method.path === Health.check.path;
+          headers ??= error?.metadata;
+          const [value] = headers?.get(LOG_POSITION_METADATA) ?? [];
+          const isAnswered = isQuery && (failure ? hasReachedHandler(failure) : response);
+          if (isAnswered || value !== undefined)
+            position.update(value, findClusterId(headers, response));
+          else if (id !== undefined && !failure) position.confirmedAt = performance.now();
+          if (!failure && response !== undefined) resolve(response);
+          else reject(failure ?? new EtcdError(GrpcCode.Unimplemented, "No message received"));
+        },
       });
-      const release = this.#retain(scope);
-      const unsubscribe = scope.onCancel(() => call.cancel());
-      const expireAfter = (ms: number, bytesBefore = channel.bytesRead): NodeJS.Timeout =>
+      const bytesRead = (): number => channel.dialed?.socket.bytesRead ?? 0;
+      const expireAfter = (ms: number, bytesBefore = bytesRead()): NodeJS.Timeout =>
         setTimeout(() => {
-          if (channel.bytesRead - bytesBefore >= PROGRESS_BYTES_MIN) {
+          if (bytesRead() - bytesBefore >= PROGRESS_BYTES_MIN) {
             timer = expireAfter(renewalMs);
           } else {
             reject(EtcdError.from(EtcdErrors.contextDeadlineExceeded));
@@ -211,6 +206,10 @@ export class Connection {
           }
         }, ms);
       let timer = isRenewable ? expireAfter(scope.remainingMs) : undefined;
+      call.write(request);
+      call.end();
+      call.read();
+      channel.start(call);
     });
   }
 
@@ -219,42 +218,21 @@ export class Connection {
     request: Request,
     metadata: RequestMetadata,
     scope: CallScope,
-  ): ClientReadableStream<Response> {
-    const { encode } = method.requestType;
-    const { decode } = method.responseType;
-    const options = { deadline: scope.deadline };
-    const stream = this.#channel.client.makeServerStreamRequest(
-      method.path,
-      encode,
-      decode,
-      request,
-      this.#encode(metadata),
-      options,
-    );
-    return this.#count(stream, scope);
+  ): CallStream<Request, Response> {
+    const stream = this.bidiStream(method, metadata, scope);
+    stream.write(request);
+    stream.end();
+    return stream;
   }
 
   bidiStream<Request, Response>(
     method: MethodDefinition<Request, Response>,
     metadata: RequestMetadata,
     scope: CallScope,
-  ): ClientDuplexStream<Request, Response> {
-    const { encode } = method.requestType;
-    const { decode } = method.responseType;
-    const stream = this.#channel.client.makeBidiStreamRequest(
-      method.path,
-      encode,
-      decode,
-      this.#encode(metadata),
-      {
-        deadline: scope.deadline,
-      },
-    );
-    // grpc-js reports a proxy's error page only after both sides have ended the stream.
-    stream.on("metadata", (headers: Metadata) => {
-      if (!String(headers.get("content-type")[0]).startsWith("application/grpc")) stream.end();
-    });
-    return this.#count(stream, scope);
+  ): CallStream<Request, Response> {
+    const stream = new CallStream(method, this.#settings(metadata, scope));
+    this.#channel.start(stream.call);
+    return stream;
   }
 
   /** Sends one request on a bidirectional stream, and resolves to the first response. */
@@ -275,6 +253,7 @@ export class Connection {
    * has not failed yet and the probe takes longer than `timeoutMs`, reports "no response". Never rejects.
    */
   async failure(timeoutMs: number): Promise<EndpointFailure | undefined> {
+    if (this.#isClosed) return undefined;
     const now = performance.now();
     if (this.#failure === undefined || now - this.#failureAt > FAILURE_CACHE_MS) {
       this.#failureAt = now;
@@ -294,73 +273,45 @@ export class Connection {
     }
   }
 
+  /** Nothing dials after this. Calls that have started may finish, and the socket closes after the last one. */
   close(): void {
-    this.#isClosed = true;
+    this.drain();
     this.#channel.close();
-    this.#hedge?.close();
-    for (const channel of this.#exhausted) channel.close();
   }
 
-  /** Closes after the last call. On a closed channel, the next keepalive ping would fail the calls that remain. */
+  /** Like `close`, but accepts further calls for as long as one is running. */
   drain(): void {
+    if (this.#isClosed) return;
     this.#isClosed = true;
-    if (this.#calls === 0 || !this.isReady) this.close();
+    clearTimeout(this.#dialTimer);
+    this.#diagnosis?.abort();
+    this.#hedge?.close();
+    this.#channel.drain();
+    this.#notify();
   }
 
-  #count<Call extends EventEmitter>(call: Call, scope: CallScope): Call {
-    return call.on("status", this.#retain(scope));
-  }
-
-  /** Counts a call. Returns a function to call when it has ended. */
-  #retain(scope: CallScope): () => void {
-    const channel = this.#channel;
-    const sockets = scope.isBackground ? undefined : channel.sockets;
-    sockets?.ref();
-    this.#calls++;
-    channel.openCalls++;
-    channel.callsLeft--;
-    return () => {
-      sockets?.unref();
-      channel.openCalls--;
-      if (channel.callsLeft <= 0) this.#retire(channel);
-      if (--this.#calls === 0 && this.#isClosed) this.close();
-    };
-  }
-
-  /** To the listeners, this looks like the loss of the connection, so they check the server of the next one. */
-  #retire(channel: Channel): void {
-    if (channel === this.#channel && !this.#isClosed) {
-      this.#exhausted.add(channel);
-      this.#replaceChannel();
-      this.#onChannelChange();
-    }
-    if (channel.openCalls === 0 && this.#exhausted.delete(channel)) channel.close();
-  }
-
-  #isSilent(): boolean {
-    if (this.#hedges >= SILENCE_HEDGES_MAX) return false;
-    return Math.min(this.#channel.silentMs, this.#hedge?.silentMs ?? Infinity) >= SILENCE_MS;
-  }
-
-  #encode({ token, hasLeader, canFailOver, clusterId, extra }: RequestMetadata): Metadata {
-    const metadata = new this.#grpc.Metadata();
+  #settings(request: RequestMetadata, scope: CallScope): CallSettings {
+    const { token, hasLeader, canFailOver, clusterId, extra } = request;
+    const metadata = new this.#module.Metadata();
     metadata.set("client-api-version", API_VERSION);
     if (hasLeader === true) metadata.set("hasleader", "true");
     if (canFailOver === true) metadata.set(FAILOVER_METADATA, "true");
     if (clusterId !== undefined) metadata.set(CLUSTER_ID_METADATA, clusterId.toString(16));
     if (token !== undefined && token !== "") metadata.set("token", token);
     for (const [name, value] of Object.entries(extra ?? {})) metadata.set(name, value);
-    return metadata;
+    return { metadata, scope, maxSendBytes: this.#options.maxSendBytes };
   }
 
   async #probe(): Promise<EndpointFailure | undefined> {
+    const { signal } = (this.#diagnosis ??= new AbortController());
     const { probeEndpoint } = await import("../diagnostics/probe-endpoint.ts");
     const { tls, certificates } = this.#options;
     const text = this.endpoint.isSecure ? certificates?.failure : undefined;
     const failure =
       text === undefined
-        ? await probeEndpoint(this.endpoint, { ...tls, ...certificates?.current })
+        ? await probeEndpoint(this.endpoint, { ...tls, ...certificates?.current }, signal)
         : toFailure(this.endpoint, { reason: "other", text, isTransient: true });
+    if (signal.aborted) return undefined;
     if (failure !== undefined && failure.text !== this.#loggedFailure) {
       this.#loggedFailure = failure.text;
       const fields = { target: this.endpoint.text, error: failure.text };
@@ -369,33 +320,80 @@ export class Connection {
     return failure;
   }
 
-  #openChannel(): Channel {
-    return new Channel(this.#grpc, this.endpoint, this.#options, () => this.#onChannelChange());
+  #createChannel(): Channel {
+    return new Channel(this.#options, (channel) => {
+      if (channel.state === "connected") this.#onConnected(channel);
+      else if (channel.state === "failed") this.#onFailed(channel);
+      else this.#onEnded(channel.state === "lost" ? "lost" : "closed");
+      this.#notify();
+    });
   }
 
-  #replaceChannel(): void {
-    const isStable = this.#channel.ageMs >= STABLE_MS;
-    if (isStable) this.#reopenBackoff.reset();
-    else if (!this.#wasStable) this.#reopenAt = performance.now() + this.#reopenBackoff.nextMs();
-    this.#wasStable = isStable;
-    const keepaliveTimeMs = this.#channel.nextKeepaliveMs;
-    if (keepaliveTimeMs !== undefined) this.#options = { ...this.#options, keepaliveTimeMs };
-    this.#channel = this.#openChannel();
+  /**
+   * An attempt that DNS or a load balancer has routed to a dead host would block the endpoint. The oldest attempt is
+   * hedged, not aborted, because the link may be slow. Each hedge gets half as much time as that attempt has had.
+   */
+  #dial(): void {
+    this.#hedge?.close();
+    if (performance.now() - this.#wantedAt > UNWANTED_MS) {
+      this.#channel.close();
+      this.#channel = this.#createChannel();
+      this.#hedge = this.#connectingSince = undefined;
+      return;
+    }
+    this.#hedge = this.#channel.state === "idle" ? undefined : this.#createChannel();
+    const channel = this.#hedge ?? this.#channel;
+    channel.connect(new this.#module.Dialer(this.endpoint, this.#options, channel.position));
+    const elapsedMs = performance.now() - this.#channel.since;
+    this.#dialAfter(Math.min(Math.max(HEDGE_MS_MIN, elapsedMs / 2), HEDGE_MS_MAX));
   }
 
-  #onChannelChange(): void {
-    if (this.#channel.isClosed && !this.#isClosed) this.#replaceChannel();
-    if (!this.isReady && this.#hedge?.isReady === true) {
-      [this.#channel, this.#hedge] = [this.#hedge, this.#channel];
+  #dialAfter(delayMs: number): void {
+    clearTimeout(this.#dialTimer);
+    this.#dialTimer = setTimeout(() => this.#dial(), delayMs).unref();
+  }
+
+  #onConnected(channel: Channel): void {
+    clearTimeout(this.#dialTimer);
+    (channel === this.#channel ? this.#hedge : this.#channel)?.close();
+    this.#channel = channel;
+    this.#hedge = undefined;
+    this.#connectingSince = undefined;
+    this.#failedDials = 0;
+    this.#publish("connected");
+  }
+
+  #onFailed(channel: Channel): void {
+    if (channel === this.#channel) this.#channel = this.#hedge ?? this.#createChannel();
+    this.#hedge = undefined;
+    // The jitter spreads the clients of a member that restarts.
+    this.#dialAfter(REDIAL_BACKOFF.delayMs(this.#failedDials++) * (0.8 + 0.2 * Math.random()));
+    if (this.#failedDials === 1) this.#publish("failed");
+  }
+
+  /** The listeners see that the connection is not ready, so they check the server of the next one. */
+  #onEnded(state: "lost" | "closed"): void {
+    const { since, hadTooManyPings } = this.#channel;
+    const now = performance.now();
+    const isStable = now - since >= STABLE_MS || this.bytesRead >= STABLE_BYTES;
+    this.#shortConnections = isStable ? 0 : this.#shortConnections + 1;
+    if (this.#shortConnections > 1) {
+      this.#reopenAt = now + REDIAL_BACKOFF.delayMs(this.#shortConnections - 2);
     }
-    if (this.isReady) {
-      this.#connectingSince = undefined;
-      this.#hedge?.close();
-      this.#hedge = undefined;
+    if (hadTooManyPings) {
+      this.#options = { ...this.#options, keepaliveTimeMs: 2 * getPingIntervalMs(this.#options) };
     }
-    for (const listener of this.#listeners) {
-      listener();
-    }
+    this.#publish(state);
+    this.#id = ++lastId;
+    if (!this.#isClosed) this.#channel = this.#createChannel();
+  }
+
+  #publish(state: ConnectionMessage["state"]): void {
+    channels.connection.publish({ id: this.#id, endpoint: this.endpoint.text, state });
+  }
+
+  #notify(): void {
+    for (const listener of this.#listeners) listener();
   }
 }
 

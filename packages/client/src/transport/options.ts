@@ -93,6 +93,20 @@ export interface TransportOptions {
   readonly guard?: ((method: string, request: object) => EndpointCheck | void) | undefined;
 }
 
+/** Varies the first address of a name. */
+export interface Rotation {
+  /** The index of the first address to try, modulo their number. */
+  readonly offset: number;
+  /** An address that has failed, and is tried last. */
+  readonly failed: string | undefined;
+  readonly onResolved: (addresses: readonly string[]) => void;
+}
+
+export interface DialOptions extends TransportOptions {
+  /** Default: the addresses of a name are tried in the order of the system's resolver. */
+  readonly rotation?: Rotation | undefined;
+}
+
 /**
  * Called with the target endpoint before each attempt. If it rejects, the call fails, except that it moves to another
  * endpoint after an error that is specific to this one, such as `clusterIdMismatch`. Its duration does not

@@ -1,5 +1,5 @@
 import type { ServiceError } from "@grpc/grpc-js";
-import { EtcdError, EtcdErrors, GrpcCode, isError, WRITE_RECORDED_METADATA } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, GrpcCode, WRITE_RECORDED_METADATA } from "@kvorum/proto";
 
 /**
  * Converts a grpc-js error. Errors that originate in grpc-js get the messages of grpc-go, which scripts match.
@@ -8,10 +8,6 @@ import { EtcdError, EtcdErrors, GrpcCode, isError, WRITE_RECORDED_METADATA } fro
 export function toEtcdError(error: unknown): EtcdError {
   if (error instanceof EtcdError) return error;
   const { code, details } = error as Partial<ServiceError>;
-  // A connection can be replaced between its choice and the call.
-  if (isError(error) && error.message === "Channel has been shut down") {
-    return new EtcdError(GrpcCode.Unavailable, "Channel closed before call started");
-  }
   if (typeof code !== "number") {
     return new EtcdError(GrpcCode.Unknown, String(error), { cause: error });
   }
@@ -28,9 +24,7 @@ export function toEtcdError(error: unknown): EtcdError {
     const message = `grpc: received message larger than max (${size} vs. ${max})`;
     return new EtcdError(code, message, { cause: error });
   }
-  const sent = /^Attempted to send message with a size larger than (\d+)/.exec(text);
-  const tooLarge = sent === null ? text : `trying to send message larger than max (${sent[1]})`;
-  return new EtcdError(code, tooLarge, { cause: error });
+  return new EtcdError(code, text, { cause: error });
 }
 
 /** Reports whether the error is the result of all attempts that have the same write ID. */

@@ -16,7 +16,7 @@ import { MemoryEngines } from "../../../../packages/server/src/storage/testing/m
 import { simGrpc } from "./grpc.ts";
 import { getHost } from "./host.ts";
 
-export const loadGrpcJs = (): Promise<object> => Promise.resolve(simGrpc);
+export const loadDialer = (): Promise<object> => Promise.resolve(simGrpc);
 
 export const probeEndpoint: typeof probes.probeEndpoint = (endpoint) =>
   Promise.resolve(

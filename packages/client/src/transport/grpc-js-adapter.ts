@@ -1,0 +1,140 @@
+/**
+ * Runs the HTTP/2 transport of grpc-js on a socket that the client has opened. This file holds every use of grpc-js's
+ * internals. A public channel of grpc-js would resolve, reconnect and retry by itself, so a call could reach another
+ * server than the one that the caller has checked, and closing it would not stop an attempt to connect.
+ */
+import { type ClientHttp2Session, type OutgoingHttpHeaders, sensitiveHeaders } from "node:http2";
+import type { Socket } from "node:net";
+import type { SecureContextOptions } from "node:tls";
+import type { ChannelOptions, Metadata, StatusObject } from "@grpc/grpc-js";
+import { setup as registerUnixScheme } from "@grpc/grpc-js/build/src/resolver-uds.js";
+import { CIPHER_SUITES, getDefaultRootsData } from "@grpc/grpc-js/build/src/tls-helpers.js";
+import { Http2SubchannelConnector, type Transport } from "@grpc/grpc-js/build/src/transport.js";
+import { WRITE_ID_METADATA } from "@kvorum/proto";
+import type { TransportOptions } from "./options.ts";
+
+export { Metadata } from "@grpc/grpc-js/build/src/metadata.js";
+
+/** The default of 64 KiB per round trip would limit snapshots and large ranges on a busy member or a distant one. */
+const RECEIVE_WINDOW_BYTES = 4 * 1024 * 1024;
+const NEVER_INDEXED = [WRITE_ID_METADATA];
+
+/** The transport needs a target of a registered scheme, but only for a default authority, which every call overrides. */
+const TARGET = { scheme: "unix", path: "" };
+registerUnixScheme();
+
+/** The private members of `Http2SubchannelConnector`. */
+interface Connector {
+  readonly session: ClientHttp2Session | null;
+  createSession(
+    connected: { socket: Socket; secure: boolean },
+    address: { path: string },
+    options: ChannelOptions,
+  ): Promise<Transport>;
+}
+
+/** One HTTP/2 stream. Its messages include their 5-byte prefix. */
+export interface RawCall {
+  sendMessageWithContext(context: object, message: Buffer): void;
+  halfClose(): void;
+  /** Asks for one message. */
+  startRead(): void;
+  cancelWithStatus(code: number, details: string): void;
+}
+
+export interface RawListener {
+  onReceiveMetadata(headers: Metadata): void;
+  onReceiveMessage(message: Buffer): void;
+  onReceiveStatus(status: StatusObject & { rstCode?: number }): void;
+}
+
+/** Returns the defaults that grpc-js takes from GRPC_DEFAULT_SSL_ROOTS_FILE_PATH and GRPC_SSL_CIPHER_SUITES. */
+export function getTlsDefaults(): SecureContextOptions {
+  return { ca: getDefaultRootsData() ?? undefined, ciphers: CIPHER_SUITES };
+}
+
+export class GrpcSession {
+  readonly http2: ClientHttp2Session;
+  /** Resolves when the server's SETTINGS frame has arrived. No method may be called before. */
+  readonly ready: Promise<void>;
+  /** The server's limit on concurrent streams. */
+  streamsMax: number = Infinity;
+  readonly #socket: Socket;
+  readonly #authority: string;
+  #transport!: Transport;
+
+  constructor(socket: Socket, authority: string, options: TransportOptions) {
+    this.#socket = socket;
+    this.#authority = authority;
+    const connector = new Http2SubchannelConnector(TARGET) as unknown as Connector;
+    const created = connector.createSession({ socket, secure: "encrypted" in socket }, TARGET, {
+      "grpc.enable_channelz": 0,
+      "grpc.max_receive_message_length": options.maxRecvBytes ?? -1,
+      "grpc-node.flow_control_window": options.receiveWindowBytes ?? RECEIVE_WINDOW_BYTES,
+    });
+    this.http2 = connector.session!;
+    this.ready = created.then((transport) => this.#adopt(transport));
+  }
+
+  /** Throws if the session has ended. */
+  startCall(path: string, metadata: Metadata, listener: RawListener): RawCall {
+    return this.#transport.createCall(metadata, this.#authority, path, listener, {});
+  }
+
+  /** Calls `listener` once, when the connection is lost or the server sends GOAWAY. */
+  onDisconnect(listener: (hadTooManyPings: boolean) => void): void {
+    this.#transport.addDisconnectListener(listener);
+  }
+
+  /** Calls `onResponse` only if the server responds. */
+  ping(onResponse: () => void): void {
+    if (!this.http2.destroyed) this.http2.ping((error) => error ?? onResponse());
+  }
+
+  setKeepsProcessAlive(isNeeded: boolean): void {
+    if (isNeeded) this.#socket.ref();
+    else this.#socket.unref();
+  }
+
+  /** Ends the remaining calls with "Connection dropped". */
+  drop(): void {
+    this.#socket.destroy();
+  }
+
+  /** Sends GOAWAY, but does not wait for a server that has stopped reading. */
+  close(): void {
+    // The session may be in the middle of an event, such as GOAWAY, whose remaining steps need it.
+    setImmediate(() => {
+      this.http2.destroy();
+      setImmediate(() => this.drop());
+    });
+  }
+
+  #adopt(transport: Transport): void {
+    const { http2 } = this;
+    if (http2.closed || http2.destroyed) throw new Error("the server has ended the session");
+    this.#transport = transport;
+    const readLimit = (): void => {
+      this.streamsMax = http2.remoteSettings.maxConcurrentStreams ?? Infinity;
+    };
+    readLimit();
+    http2.on("remoteSettings", readLimit).on("error", () => undefined);
+    // Node.js closes a session on GOAWAY, and a closed session cannot ping on behalf of the calls that remain.
+    http2.close = () => undefined;
+    // grpc-js would keep the process alive during any call, including a probe of a frozen member.
+    http2.ref = http2.unref = () => undefined;
+    neverIndexWriteIds(http2);
+  }
+}
+
+/**
+ * Keeps write IDs out of the HPACK dynamic table, for which grpc-js has no option. Each ID would shift and evict the
+ * other fields, so that the member would have to decode all of them again.
+ */
+function neverIndexWriteIds(session: ClientHttp2Session): void {
+  const request = session.request.bind(session);
+  session.request = (headers: OutgoingHttpHeaders = {}, options) => {
+    if (WRITE_ID_METADATA in headers) Reflect.set(headers, sensitiveHeaders, NEVER_INDEXED);
+    return request(headers, options);
+  };
+}
