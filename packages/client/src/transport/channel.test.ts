@@ -41,6 +41,7 @@ async function setUp(t: TestContext, maxConcurrentStreams = 100) {
 }
 
 test("a call outlives a GOAWAY and the pings that follow it", async (t) => {
+  const sessions = t.mock.method(http2, "connect").mock;
   const { connection, connect, put, accept } = await setUp(t);
   t.mock.timers.enable({ apis: ["setTimeout"] });
   await connect();
@@ -52,7 +53,7 @@ test("a call outlives a GOAWAY and the pings that follow it", async (t) => {
   const pinged = once(session, "ping");
   t.mock.timers.tick(30_000);
   await Promise.race([pinged, response]);
-  const closed = once(session, "close");
+  const closed = once(sessions.calls[0]!.result!, "close");
   respond(stream);
   await response;
   await closed;
