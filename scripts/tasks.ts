@@ -92,6 +92,11 @@ const test: Tasks = {
     summary: "deterministic cluster simulation",
     programs: [["test/sim/main.ts"]],
   },
+  "sim-failover": {
+    usage: "[--seeds N] [--from N] [--seed N]",
+    summary: "the client's failover policy against modeled members and proxies",
+    programs: [["test/sim/failover.ts"]],
+  },
   "sim-mutations": {
     usage: "[PART-OF-A-NAME ...]",
     summary:

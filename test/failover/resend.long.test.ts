@@ -4,9 +4,6 @@ import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, isOutcomeUnknown } from "@kvorum/client";
 import { EtcdErrors } from "@kvorum/proto";
-import { Router } from "../../packages/client/src/failover/router.ts";
-import { WriteMonitor } from "../../packages/client/src/failover/write-monitor.ts";
-import { CallScope } from "../../packages/client/src/transport/call-scope.ts";
 import { connect, startCluster } from "../client/connect.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { goTools } from "../harness/go-tools.ts";
@@ -191,27 +188,6 @@ test("a write that may be applied does not fail with a status that denies it", a
   );
   const put = connect(t, cluster).kv.put({ key: "k" }, { endpoint, hasLeader: true });
   await assert.rejects(put, { ...EtcdErrors.contextDeadlineExceeded, isOutcomeUnknown: true });
-});
-
-test("the connection that confirms a fault carries no token", async (t) => {
-  const cluster = await startWithIds(t, 1);
-  const tokens: unknown[] = [];
-  const proxy = await startFaultProxy(
-    t,
-    cluster.member(0).clientUrl,
-    (_, { token }) => void tokens.push(token),
-  );
-  const closed = new AbortController();
-  const router = new Router({ endpoints: [proxy.endpoint] }, closed.signal);
-  t.after(() => router.close());
-  router.tokens.use(() => Promise.resolve("secret"));
-  const route = await router.route(
-    new CallScope(10_000),
-    { endpoint: proxy.endpoint },
-    { canFallBack: true, waitMs: 0 },
-  );
-  await new WriteMonitor(router, closed.signal).isDown(route);
-  assert.deepEqual(tokens, [undefined]);
 });
 
 for (const isListed of [false, true]) {

@@ -162,7 +162,10 @@ describe("with proof", { concurrency: 4 }, () => {
     });
   }
 
-  for (const status of [WRITE_ID_EXPIRED, EtcdErrors.clusterIdMismatch]) {
+  for (const [status, expected] of [
+    [WRITE_ID_EXPIRED, [true, true, true, false]],
+    [EtcdErrors.clusterIdMismatch, [true, false]],
+  ] as const) {
     test(`"${status.message}" for every ID leads to a write without one`, async (t) => {
       const { put, expect, ids } = await setUp(t, (_, headers) =>
         headers[WRITE_ID_METADATA] === "?"
@@ -173,7 +176,7 @@ describe("with proof", { concurrency: 4 }, () => {
       );
       await put();
       await expect(1);
-      assert.deepEqual(ids().map(Boolean), [true, true, true, false]);
+      assert.deepEqual(ids().map(Boolean), expected);
     });
   }
 

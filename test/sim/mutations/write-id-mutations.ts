@@ -202,15 +202,15 @@ export const WRITE_ID_MUTATIONS: readonly Mutation[] = [
       'POSITION.exec(header) : null) ?? POSITION.exec("0000000000000001.1") ??',
     ),
   ),
-  inClient("resends-over-any-connection", attempts(" && this.epoch === position?.epoch")),
+  inClient("resends-over-any-connection", attempts(" && last.epoch === position?.epoch")),
   inClient(
     "resends-with-new-id",
-    attempts(
-      "{ ...first, isResend: true }",
-      "{ ...first, id: first.id + createNonce(), isResend: true }",
-    ),
+    attempts("if (!this.canResend(position)) {", "if (this.#idFailures >= 0) {"),
   ),
-  inClient("starts-over-after-expiry", attempts("this.reject(attempt);", "this.discard(attempt);")),
+  inClient(
+    "starts-over-after-expiry",
+    attempts("    if (!group.isClosed) this.#idFailures++;", "    this.discard(group);"),
+  ),
   inClient(
     "omits-cluster-id",
     inFile("transport/connection.ts")(

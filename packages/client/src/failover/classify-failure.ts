@@ -8,16 +8,36 @@ import {
   GrpcCode,
   isError,
   isOutcomeUnknown,
+  WRITE_ID_EXPIRED,
 } from "@kvorum/proto";
 import { NO_RESPONSE } from "../diagnostics/errors.ts";
 
-// grpc-js uses these messages for a call that had no connection, or that a GOAWAY or REFUSED_STREAM rejected.
+export type FailureKind =
+  /** The request has not reached a server. */
+  | "unsent"
+  /** A member or a proxy did not process it, for a reason that another member, a login or time may remove. */
+  | "refused"
+  /** The request may have been processed. */
+  | "lost"
+  /** It was processed, and another attempt would get the same unusable response. */
+  | "unreadable"
+  /** The cluster or a proxy has rejected the request itself. */
+  | "rejected";
+
+// grpc-js uses these messages for a call that had no connection.
 const NOT_SENT =
-  /^(No connection established|Name resolution failed|Channel closed before call|Stream refused by server)/;
+  /^(No connection established|Name resolution failed|Channel closed before call|Failed to start HTTP\/2 stream)/;
+
+// grpc-js uses these messages for RST_STREAM, with a status code that depends on the frame's.
+const RESET =
+  /^(Received RST_STREAM|Call cancelled$|Bandwidth exhausted|Protocol not secure enough|Stream refused by server)/;
+
+/** The errors of a member name their Go package, as do those of the gRPC library. */
+const MEMBER_ERROR =
+  /^(etcdserver|kvorum|mvcc|auth|election|mutex|raft|membership|lease|grpc): |^(Request|Response) message /;
 
 /** The response was lost after the server had processed the request, although the status code does not say so. */
-const RESPONSE_LOST =
-  /^(Bandwidth exhausted|context deadline exceeded|context canceled|etcdserver: request timed out)/;
+const RESPONSE_LOST = /^(context deadline exceeded|context canceled|etcdserver: request timed out)/;
 
 /**
  * Kvorum before 0.6.0 also responds with "no leader" when a proposal times out, and may still apply it. That timeout is
@@ -25,9 +45,27 @@ const RESPONSE_LOST =
  */
 const PROPOSAL_TIMEOUT_MS_MIN = 5000;
 
+/** `isDirect` rules out that a proxy has made up the status. */
+export function classifyFailure(
+  error: EtcdError,
+  elapsedMs: number,
+  isDirect: boolean,
+): FailureKind {
+  if (isNotSent(error)) return "unsent";
+  if (isUnreadable(error)) return "unreadable";
+  if (isRefusal(error, elapsedMs) || isStaleToken(error) || isProxyRefusal(error)) return "refused";
+  if (mayBeApplied(error, elapsedMs) || (isProxyFailure(error) && !isDirect)) return "lost";
+  return error.message === WRITE_ID_EXPIRED.message ? "refused" : "rejected";
+}
+
 /** True when the request certainly did not reach a server. */
-export function isNotSent(error: EtcdError): boolean {
-  return error.code === GrpcCode.Unavailable && NOT_SENT.test(error.message);
+export function isNotSent({ code, message }: EtcdError): boolean {
+  return (code === GrpcCode.Unavailable || code === GrpcCode.Internal) && NOT_SENT.test(message);
+}
+
+/** True after REFUSED_STREAM, or if a GOAWAY has rejected the call. */
+export function isStreamRefused({ message }: EtcdError): boolean {
+  return message === "Stream refused by server";
 }
 
 /** True if the member refused the request without processing it, for a reason that need not apply to other members. */
@@ -48,22 +86,20 @@ export function mayBeApplied(error: EtcdError, elapsedMs: number): boolean {
   return (
     isOutcomeUnknown(error) ||
     isReset(error) ||
-    isResponseTooLarge(error) ||
+    isUnreadable(error) ||
     RESPONSE_LOST.test(error.message)
   );
 }
 
 /** A server rejects a large request with the same status, so only grpc-js's own text shows that it was the response. */
-function isResponseTooLarge({ cause }: EtcdError): boolean {
-  return isError(cause) && cause.message.includes("Received message larger than max");
+function isUnreadable({ cause, message }: EtcdError): boolean {
+  const isTooLarge = isError(cause) && cause.message.includes("Received message larger than max");
+  return isTooLarge || message.startsWith("Response message parsing error");
 }
 
 /** True if the stream or its connection ended without a status from the server. */
-function isReset({ code, message }: EtcdError): boolean {
-  return (
-    (code === GrpcCode.Internal && message.startsWith("Received RST_STREAM")) ||
-    (code === GrpcCode.Canceled && message === "Call cancelled")
-  );
+function isReset({ message }: EtcdError): boolean {
+  return RESET.test(message);
 }
 
 /** True if the same member may serve the request later. */
@@ -72,9 +108,17 @@ export function isUnavailable(error: EtcdError): boolean {
   return canonicalCode(error) === GrpcCode.Unavailable || isReset(error);
 }
 
-/** True if a proxy got no response from the member that it chose. */
-export function isProxyFailure({ message }: EtcdError): boolean {
-  return /^Received HTTP status code 5\d\d$/.test(message);
+/** True if a proxy got no response from the member that it chose, or if the status may be a proxy's own. */
+export function isProxyFailure({ code, message, status, cause }: EtcdError): boolean {
+  if (message.startsWith("Received HTTP status code")) return /5\d\d$/.test(message);
+  const isReceived = isError(cause) && "metadata" in cause;
+  const isVague = code === GrpcCode.Unknown || code === GrpcCode.Internal;
+  return isReceived && isVague && status === undefined && !MEMBER_ERROR.test(message);
+}
+
+/** True if a proxy has no route or no capacity for the request at the moment, as while it reloads. */
+export function isProxyRefusal({ message }: EtcdError): boolean {
+  return /^Received HTTP status code (404|408|425|429)$/.test(message);
 }
 
 /** True if a proxy did not forward the request. It may forward other methods, so its endpoint stays in use. */
@@ -85,7 +129,8 @@ export function isProxyRejection({ message }: EtcdError): boolean {
 /** True if the error is specific to the endpoint: it is down, has no leader, timed out or is a learner. */
 export function isEndpointFailure(error: EtcdError): boolean {
   if (error.is(EtcdErrors.unhealthy)) return false;
-  return isUnavailable(error) || error.code === GrpcCode.DeadlineExceeded || isRefusal(error, 0);
+  if (isNotSent(error) || error.code === GrpcCode.DeadlineExceeded) return true;
+  return isUnavailable(error) || isRefusal(error, 0);
 }
 
 /** True if the member is running, but cannot reach a quorum at the moment. */
@@ -110,7 +155,7 @@ export function isStaleToken(error: EtcdError): boolean {
 /** Returns the cause as it follows an endpoint's address in a message. */
 export function describeFailure(error: EtcdError): string {
   if (error.code === GrpcCode.DeadlineExceeded) return NO_RESPONSE.text;
-  if (isNotSent(error)) return "not connected";
+  if (isNotSent(error) || isStreamRefused(error)) return "not connected";
   if (isReset(error) || error.message === "Connection dropped") return "connection lost";
   return error.message.replace(FAILOVER_REFUSAL, "").replace(/^etcdserver: /, "");
 }

@@ -6,6 +6,8 @@ import type { Connection } from "../transport/connection.ts";
 import type { TransportOptions } from "../transport/options.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
 import { lacksQuorum } from "./classify-failure.ts";
+import type { EndpointBackends } from "./endpoint-backends.ts";
+import type { Confirmation, Progress } from "./hedge-timer.ts";
 import { MemberProbe, type MemberReport, readHeaderAnonymously } from "./member-probe.ts";
 import type { TokenCache } from "./token-cache.ts";
 
@@ -33,8 +35,7 @@ export interface HealthOptions {
   /** The guard checks endpoints, so its approval does not cover a further connection to one. */
   readonly isSpare?: boolean;
   readonly expectedId: () => bigint | undefined;
-  /** `isAnotherMember` means that a different member has responded on this connection before. */
-  readonly onReport: (report: MemberReport, isAnotherMember: boolean) => void;
+  readonly backends: EndpointBackends;
   readonly onChange: () => void;
   readonly closed: AbortSignal;
 }
@@ -43,11 +44,21 @@ export interface HealthOptions {
 const PROBE_TIMEOUT_MS = 30_000;
 const PROBE_BACKOFF_INITIAL_MS = 20;
 const PROBE_BACKOFF_MS_MAX = 400;
-/** Receiving this much counts as progress. Pings and lease renewals are far smaller. */
+/** Receiving this much more than small responses explain counts as a transfer. Pings and lease renewals are far smaller. */
 const TRANSFER_BYTES_MIN = 4096;
 
 export class EndpointHealth {
   readonly connection: Connection;
+  /** What the endpoint has led to, on any connection. */
+  readonly backends: EndpointBackends;
+  readonly calls: Progress = { sentAt: -Infinity, receivedAt: -Infinity };
+  readonly writes: Progress = { sentAt: -Infinity, receivedAt: -Infinity };
+  /** The last time that a tick has found new data. */
+  readAt: number = -Infinity;
+  /** What a new connection has found since the fault began. */
+  confirmation: Confirmation | undefined;
+  /** The earliest time for another such connection. */
+  confirmAt = 0;
   /** The ID that was reported on the current connection: undefined if none yet, and 0 if the endpoint reports none. */
   clusterId: bigint | undefined;
   /** The member that responded last on the current connection. */
@@ -78,9 +89,13 @@ export class EndpointHealth {
   #nextProbeAt = 0;
   #latencyMs = Infinity;
   #bytesRead = 0;
+  /** The bytes that are attributed to completed calls, or to an earlier transfer. */
+  #bytesExplained = 0;
+  #wasIdentified = false;
 
   constructor(connection: Connection, options: HealthOptions) {
     this.connection = connection;
+    this.backends = options.backends;
     this.#options = options;
     const ownId = options.isSpare === true ? options.expectedId : undefined;
     this.#probe = new MemberProbe(connection, options.tokens, options.guard, ownId);
@@ -182,7 +197,17 @@ export class EndpointHealth {
     this.clusterId = clusterId;
     this.memberId = memberId || (isSameCluster ? this.memberId : undefined);
     this.raftTerm = raftTerm || (isSameCluster ? this.raftTerm : 0);
-    if (clusterId !== 0n) this.#options.onReport(report, isAnotherMember);
+    if (clusterId !== 0n) this.backends.record(this.connection, report, isAnotherMember);
+  }
+
+  onResponse(sentAt: number, isWrite: boolean): void {
+    const { calls, writes } = this;
+    calls.sentAt = Math.max(calls.sentAt, sentAt);
+    calls.receivedAt = performance.now();
+    this.#bytesExplained += TRANSFER_BYTES_MIN;
+    if (!isWrite) return;
+    writes.sentAt = Math.max(writes.sentAt, sentAt);
+    writes.receivedAt = calls.receivedAt;
   }
 
   /** Records a failed call or stream. */
@@ -202,7 +227,9 @@ export class EndpointHealth {
     const dueAt = Math.max(this.#probedAt + intervalMs, this.#nextProbeAt);
     if (this.#probeStartedAt !== undefined || now < dueAt) return;
     const scope = this.#probeScope();
-    if (this.clusterId === undefined && !this.isIdentifying) void this.#identify(scope);
+    // Only a member list shows whether a refusal came straight from a member, and a failed check has none.
+    const isUnknown = this.clusterId === undefined || (this.#fault && !this.#wasIdentified);
+    if (isUnknown && !this.isIdentifying) void this.#identify(scope);
     void this.#check(scope, activeNow());
   }
 
@@ -210,10 +237,11 @@ export class EndpointHealth {
   tick(): boolean {
     const now = activeNow();
     const { bytesRead } = this.connection;
-    if (Math.abs(bytesRead - this.#bytesRead) >= TRANSFER_BYTES_MIN) {
-      this.#bytesRead = bytesRead;
-      this.#transferAt = now;
-    }
+    if (bytesRead !== this.#bytesRead) this.readAt = performance.now();
+    this.#bytesRead = bytesRead;
+    if (bytesRead - this.#bytesExplained >= TRANSFER_BYTES_MIN) this.#transferAt = now;
+    if (this.#transferAt === now || this.#bytesExplained > bytesRead)
+      this.#bytesExplained = bytesRead;
     if (this.#probeStartedAt === undefined) return false;
     const isKnown = this.rank === Rank.unresponsive && this.#fault?.confirmedAt !== undefined;
     if (!isKnown && this.#isLate(this.#probeStartedAt, now)) {
@@ -241,7 +269,7 @@ export class EndpointHealth {
       this.#latencyMs = now - startedAt;
       if (this.#isLate(startedAt, now)) throw EtcdError.from(EtcdErrors.contextDeadlineExceeded);
       if (this.failures > 0 && this.failures % 2 === 0) this.shiftRotation();
-      this.#fault = undefined;
+      this.#fault = this.confirmation = undefined;
       this.#backoff.reset();
     } catch (error) {
       if (this.isRetired) return;
@@ -261,6 +289,7 @@ export class EndpointHealth {
       .identify(scope, this.#options.expectedId())
       .catch(() => undefined);
     this.record(report);
+    this.#wasIdentified = true;
     this.#hasIdentifyFailed = report === undefined && this.connection.isReady;
     this.#identifyingSince = undefined;
     this.#options.onChange();

@@ -8,6 +8,7 @@ import type { TransportOptions } from "../transport/options.ts";
 import { Balancer } from "./balancer.ts";
 import { describeFailure } from "./classify-failure.ts";
 import { ClusterIdentity } from "./cluster-identity.ts";
+import { confirmFault } from "./confirm-fault.ts";
 import { type EndpointHealth, Rank } from "./endpoint-health.ts";
 import { EndpointSlot, type SlotOptions } from "./endpoint-slot.ts";
 import type { TokenCache } from "./token-cache.ts";
@@ -17,6 +18,7 @@ const PROBE_LIMIT_MS_MIN = 750;
 const PROBE_LIMIT_FACTOR = 4;
 /** An older probe does not show that a cluster still has a quorum. */
 const QUORUM_VALID_MS = 3000;
+const CONFIRM_INTERVAL_MS = 1000;
 
 export class EndpointSet {
   /** The cluster of the last response to the application. */
@@ -165,12 +167,24 @@ export class EndpointSet {
     return this.#identity.admit(connection.endpoint.text, clusterId);
   }
 
-  isShared({ endpoint }: Connection): boolean {
-    return this.#slots.get(endpoint.text)?.backends.isShared === true;
-  }
-
-  balancesRequests({ endpoint }: Connection): boolean {
-    return this.#slots.get(endpoint.text)?.backends.balancesRequests === true;
+  /** Finds out on a new connection whether the endpoint is down, unless that has just been done. */
+  confirmFault(health: EndpointHealth): void {
+    const { connection, backends, isRetired } = health;
+    // A new connection to a balancer says nothing about the member that the client has left.
+    if (isRetired && backends.isShared) health.confirmation = "down";
+    if (health.confirmation === "down" || performance.now() < health.confirmAt) return;
+    health.confirmAt = Infinity;
+    const { handshakeMs } = connection;
+    const { tokens, closed } = this.#slotOptions;
+    // An upload fills the link's queues, which the probes of the other endpoints measure.
+    const probesMs = [...this.known].map(({ latencyMs }) => latencyMs).filter(Number.isFinite);
+    const roundTripMs = Math.max(handshakeMs, ...probesMs);
+    const needsToken = tokens.current === undefined || tokens.current.value !== undefined;
+    const check = { handshakeMs, roundTripMs, needsToken, closed };
+    void confirmFault(this.#pool.open(connection.endpoint.text), check).then((confirmation) => {
+      health.confirmation = confirmation;
+      health.confirmAt = performance.now() + CONFIRM_INTERVAL_MS;
+    });
   }
 
   isForeign({ clusterId }: EndpointHealth): boolean {

@@ -8,7 +8,7 @@ import type { ConnectionPool } from "../transport/connection-pool.ts";
 import { EndpointBackends } from "./endpoint-backends.ts";
 import { EndpointHealth, type HealthOptions, Rank } from "./endpoint-health.ts";
 
-export interface SlotOptions extends Omit<HealthOptions, "onReport"> {
+export interface SlotOptions extends Omit<HealthOptions, "backends"> {
   readonly pool: ConnectionPool;
   readonly isForeign: (health: EndpointHealth) => boolean;
 }
@@ -104,7 +104,7 @@ export class EndpointSlot {
     return new EndpointHealth(connection, {
       ...this.#options,
       isSpare,
-      onReport: (...report) => this.backends.record(connection, ...report),
+      backends: this.backends,
       onChange: () => {
         this.#options.onChange();
         this.#advance();

@@ -11,7 +11,9 @@ import {
   GrpcCode,
   isError,
   isMutation,
+  KV,
   Lock,
+  Maintenance,
   type MemberListRequest,
   type MemberListResponse,
   type MethodDefinition,
@@ -22,6 +24,7 @@ import { isTracing } from "../diagnostics/channels.ts";
 import { CallScope } from "../transport/call-scope.ts";
 import { CallTrace } from "../transport/call-trace.ts";
 import { CertificateStore } from "../transport/certificate-store.ts";
+import type { ConnectionPool } from "../transport/connection-pool.ts";
 import type {
   CallOptions,
   EndpointCheck,
@@ -33,32 +36,39 @@ import { readStream } from "../transport/read-stream.ts";
 import { ConnectionRenewer } from "./connection-renewer.ts";
 import { type Invoke, LeaderCheck } from "./leader-check.ts";
 import { ResumingStream, type StreamHandler } from "./resuming-stream.ts";
-import { RetryingCall, type Send } from "./retrying-call.ts";
+import { type CallSpec, RetryingCall, type Send } from "./retrying-call.ts";
 import { Router } from "./router.ts";
+import type { Wait } from "./hedge-timer.ts";
 import type { TokenSource } from "./token-cache.ts";
-import { WriteMonitor } from "./write-monitor.ts";
 
 /** Every response of this service lists the members. */
 const CLUSTER_SERVICE = "/etcdserverpb.Cluster/";
+/** A compaction, or the hashing of a password, takes longer than these. */
+const SHORT_WRITE = /\/(Put|DeleteRange|Txn|LeaseGrant|LeaseRevoke)$/;
+
+interface OpenedStream<Response> {
+  readonly iterator: AsyncGenerator<Response, void, void>;
+  readonly first: IteratorResult<Response, void>;
+}
 
 export class Invoker {
   readonly #options: TransportOptions;
   readonly #router: Router;
   readonly #closed = new AbortController();
   readonly #leaderCheck: LeaderCheck | undefined;
-  /** The first write that takes an ID creates it. */
-  #writes: WriteMonitor | undefined;
+  #hasWritten = false;
 
-  constructor(options: TransportOptions) {
+  /** The simulator supplies its own `pool`. @internal */
+  constructor(options: TransportOptions, pool?: ConnectionPool) {
     this.#options = options;
-    const expectsWrites = (): boolean => this.#writes !== undefined;
+    const expectsWrites = (): boolean => this.#hasWritten;
     const { tls, log } = options;
     const closed = this.#closed.signal;
     let renewer: ConnectionRenewer | undefined;
     const onChange = (): void =>
       (renewer ??= new ConnectionRenewer(this.#router, certificates!)).start();
     const certificates = tls ? new CertificateStore(tls, { closed, log, onChange }) : undefined;
-    this.#router = new Router({ ...options, expectsWrites, certificates }, closed);
+    this.#router = new Router({ ...options, expectsWrites, certificates }, closed, pool);
     if (options.failFast === true) {
       const invoke: Invoke = (method, request, callOptions) =>
         this.#unary(method, request, "nonRepeatable", callOptions);
@@ -158,13 +168,13 @@ export class Invoker {
       onMembers !== undefined &&
       path.startsWith(CLUSTER_SERVICE) &&
       (isWrite || options.hasLeader === true || (message as MemberListRequest).linearizable);
-    const call = new RetryingCall<Response>(this.#router, {
+    const takesId = isWrite && takesWriteId(path);
+    this.#hasWritten ||= takesId;
+    return this.#run<Response>({
       path,
       isWrite,
-      writes:
-        isWrite && takesWriteId(path)
-          ? (this.#writes ??= new WriteMonitor(this.#router, this.#closed.signal))
-          : undefined,
+      takesId,
+      duration: isWrite ? findWriteDuration(path, takesId, policy) : "unknown",
       onResult: listsMembers
         ? (list, endpoint) => onMembers(list as MemberListResponse, endpoint)
         : undefined,
@@ -182,21 +192,20 @@ export class Invoker {
           { scope, renewalMs, onHeaders: headers?.onResponse },
         ),
     });
-    return this.#run(call, path, options);
   }
 
-  #run<Result>(call: RetryingCall<Result>, path: string, options: CallOptions): Promise<Result> {
-    const scope = this.scope(options, this.commandTimeoutMs);
-    if (!isTracing()) return call.run(scope);
-    const trace = new CallTrace(path, "unary");
-    return trace.unary(() => call.run(scope, trace));
+  #run<Result>(spec: CallSpec<Result>): Promise<Result> {
+    const scope = this.scope(spec.options, this.commandTimeoutMs);
+    const trace = isTracing() ? new CallTrace(spec.path, "unary") : undefined;
+    const call = new RetryingCall(this.#router, spec, scope, trace);
+    return trace?.unary(() => call.run()) ?? call.run();
   }
 
   /** Runs an exchange that changes nothing, with the retries of a unary read. @internal */
   read<Result>(path: string, options: WriteOptions, send: Send<Result>): Promise<Result> {
     const isRepeatable = options.retry !== "nonRepeatable";
     const spec = { path, isWrite: false, isRepeatable, isOpenEnded: false, options, send };
-    return this.#run(new RetryingCall(this.#router, spec), path, options);
+    return this.#run({ ...spec, duration: "unknown" });
   }
 
   /**
@@ -214,8 +223,9 @@ export class Invoker {
     const { path } = method;
     const scope = this.scope(options);
     const trace = isTracing() ? new CallTrace(path, "stream") : undefined;
-    const call = new RetryingCall(this.#router, {
+    const spec: CallSpec<OpenedStream<Response>> = {
       path,
+      duration: path === Maintenance.snapshot.path ? "long" : "unknown",
       isWrite: isMutation(path, message as object),
       isRepeatable: method.options?.idempotency !== "unknown",
       isOpenEnded: true,
@@ -233,9 +243,10 @@ export class Invoker {
         const iterator = readStream(stream, attemptScope);
         return { iterator, first: await iterator.next() };
       },
-    });
+    };
+    const call = new RetryingCall(this.#router, spec, scope, trace);
     async function* read(): AsyncGenerator<Response, void, void> {
-      const { iterator, first } = await call.run(scope, trace);
+      const { iterator, first } = await call.run();
       try {
         for (let next = first; next.done !== true; next = await iterator.next()) {
           yield next.value;
@@ -255,6 +266,12 @@ export class Invoker {
   ): ResumingStream<Request, Response> {
     return new ResumingStream(this.#router, method, options, handler);
   }
+}
+
+/** A compaction and a change of the cluster wait for their response, because the member may still be at work. */
+function findWriteDuration(path: string, takesId: boolean, policy: RetryPolicy): Wait["duration"] {
+  if (SHORT_WRITE.test(path)) return "short";
+  return (takesId && path !== KV.compact.path) || policy === "repeatable" ? "unknown" : "long";
 }
 
 /** The caller may reuse its buffers, and the cluster would take an attempt with other bytes for another write. */

@@ -20,7 +20,12 @@ import type { CallScope } from "../transport/call-scope.ts";
 import type { Connection, RequestMetadata } from "../transport/connection.ts";
 import type { TransportOptions } from "../transport/options.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
-import { isEndpointFailure, isUnavailable } from "./classify-failure.ts";
+import {
+  isEndpointFailure,
+  isProxyFailure,
+  isProxyRefusal,
+  isUnavailable,
+} from "./classify-failure.ts";
 import type { Token, TokenCache } from "./token-cache.ts";
 
 /**
@@ -226,7 +231,7 @@ export class MemberProbe {
       return { clusterId: 0n, ...header, members };
     } catch (error) {
       throwIfEndpointFailure(error);
-      this.#deniedToken = token;
+      if (!isFromProxy(error)) this.#deniedToken = token;
       return undefined;
     }
   }
@@ -234,4 +239,10 @@ export class MemberProbe {
 
 function throwIfEndpointFailure(error: unknown): void {
   if (!(error instanceof EtcdError) || isEndpointFailure(error)) throw error;
+}
+
+/** Such an error says nothing about the token. */
+function isFromProxy(thrown: unknown): boolean {
+  const error = toEtcdError(thrown);
+  return isProxyFailure(error) || isProxyRefusal(error);
 }

@@ -1,14 +1,14 @@
 /** Finds out whether a connection takes write IDs, before a write is sent over it. */
-import { type EtcdError, Health, PROBE_SERVICE } from "@kvorum/proto";
+import { type EtcdError, GrpcCode, Health, PROBE_SERVICE } from "@kvorum/proto";
 import { CallScope } from "../transport/call-scope.ts";
 import type { Connection } from "../transport/connection.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
 import { isEndpointFailure, isProxyFailure } from "./classify-failure.ts";
 import type { EndpointSet } from "./endpoint-set.ts";
+import { SLOW_RESPONSE_MS } from "./hedge-timer.ts";
 
 /** A proxy may route each query to another member. */
 const QUERIES_MAX = 3;
-const SLOW_RESPONSE_MS = 500;
 const POLL_MS = 20;
 
 export interface PositionDemand {
@@ -42,7 +42,7 @@ export async function queryPosition(
     scope.throwIfDone();
     if (position.query === query) position.query = undefined;
     // A new connection may lead to another proxy.
-    if (count === QUERIES_MAX - 1 && error && isProxyFailure(error)) return error;
+    if (count === QUERIES_MAX - 1 && error && error.code !== GrpcCode.DeadlineExceeded) return error;
     if (error === undefined || others === undefined) continue;
     while (!isOver()) {
       if (probeOthers(others, connection)) return error;
@@ -59,7 +59,7 @@ async function check(connection: Connection, scope: CallScope): Promise<EtcdErro
     await connection.unary(Health.check, { service: PROBE_SERVICE }, {}, { scope });
   } catch (thrown) {
     const error = toEtcdError(thrown);
-    if (isEndpointFailure(error)) return error;
+    if (isEndpointFailure(error) || isProxyFailure(error)) return error;
     // A proxy that denies health checks may have passed the query of another call.
     position.update(position.value);
   }

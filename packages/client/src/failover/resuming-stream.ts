@@ -21,12 +21,16 @@ import { toEtcdError } from "../transport/to-etcd-error.ts";
 import {
   describeFailure,
   isEndpointFailure,
+  isProxyFailure,
+  isProxyRefusal,
   isProxyRejection,
   isRefusal,
   isStaleToken,
   isUnavailable,
 } from "./classify-failure.ts";
 import { toFault } from "./endpoint-set.ts";
+import type { Tick } from "./health-monitor.ts";
+import { checkTimer } from "./hedge-timer.ts";
 import { ELECTION_WAIT_MS, type Route, type Router } from "./router.ts";
 
 /** The number of refusals after which an endpoint with several members is taken to lead only to learners. */
@@ -51,6 +55,13 @@ export interface StreamHandler<Request, Response> {
 const REOPEN_INITIAL_MS = 50;
 const REOPEN_MS_MAX = 1000;
 const TOKEN_RETRIES_MAX = 3;
+const STREAM_WAIT = {
+  halfTimeoutMs: Infinity,
+  isWrite: false,
+  canRepeat: true,
+  duration: "unknown",
+  requestBytes: 0,
+} as const;
 
 export class ResumingStream<Request, Response extends { header?: ResponseHeader | undefined }> {
   readonly #router: Router;
@@ -138,24 +149,16 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
   async *#read(route: Route, scope: CallScope): AsyncGenerator<Response, never, void> {
     const { connection, health, metadata } = route;
     const { endpoints, monitor } = this.#router;
-    const { onOpen, onClose, errorOf, waitingSince } = this.#handler;
+    const { onOpen, onClose, errorOf } = this.#handler;
     this.#connection = connection;
     const stream = connection.bidiStream(this.#method, metadata, scope);
     const responses = readStream(stream, scope);
     let reason: EtcdError | undefined;
     const abandon = (): void => {
-      reason = health?.fault?.error ?? EtcdError.from(EtcdErrors.contextDeadlineExceeded);
+      reason ??= health?.fault?.error ?? EtcdError.from(EtcdErrors.contextDeadlineExceeded);
       stream.cancel();
     };
-    const untrack =
-      health &&
-      monitor.track(health, {
-        isStream: true,
-        waitingSince,
-        moves: this.#silentOpens++,
-        withoutLeaderSince: metadata.hasLeader === true ? undefined : performance.now(),
-        move: abandon,
-      });
+    const untrack = health && monitor.track(health, this.#startTimer(route, abandon));
     // A consumer that has stopped reading never gets to the `finally` block.
     const unsubscribe = scope.onAbort(() => {
       untrack?.();
@@ -184,6 +187,22 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
       unsubscribe();
       onClose();
     }
+  }
+
+  /** A stream is not hedged, because both copies would deliver responses. It is abandoned and opened again. */
+  #startTimer({ health, metadata }: Route, abandon: () => void): Tick {
+    const [openedAt, hedges] = [performance.now(), this.#silentOpens++];
+    return (view) => {
+      const action = checkTimer(
+        { ...STREAM_WAIT, since: this.#handler.waitingSince(), hedges },
+        view,
+      );
+      // A stream that does not require a leader stays open on a member that is cut off, which no probe can single out.
+      const hasRecovered = health?.fault === undefined && (health?.probeFailedAt ?? 0) > openedAt;
+      const mayBeCutOff = view.balancesRequests && metadata.hasLeader !== true && hasRecovered;
+      if (action === "leave" || view.isReplaced || mayBeCutOff) abandon();
+      return action;
+    };
   }
 
   #onProgress(): void {
@@ -218,9 +237,10 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
       const hasOther = !this.#tried.has(route.connection) && this.#router.hasChoice(this.#options);
       this.#tried.add(route.connection);
       this.#failedAt = performance.now();
-      return hasOther || (isRestrained && this.#wasOpen);
+      return hasOther || isProxyRefusal(error) || (isRestrained && this.#wasOpen);
     }
-    if (!isBrokenStream(error) && !isEndpointFailure(error)) return false;
+    const isMadeUp = isProxyFailure(error) && !route.path.isDirect;
+    if (!isBrokenStream(error) && !isEndpointFailure(error) && !isMadeUp) return false;
     this.#tried.add(route.connection);
     this.#failedAt = performance.now();
     this.#router.fail(route, error);

@@ -3,17 +3,18 @@
  * a probe. Every other endpoint, and one that has failed, is used only after a probe has shown that it serves the same
  * cluster.
  */
-import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, GrpcCode, isTransient } from "@kvorum/proto";
 import type { CallScope } from "../transport/call-scope.ts";
 import type { Connection, RequestMetadata } from "../transport/connection.ts";
 import { ConnectionPool } from "../transport/connection-pool.ts";
 import type { CallOptions, TransportOptions } from "../transport/options.ts";
-import { isProxyFailure, isRefusal } from "./classify-failure.ts";
+import { isProxyFailure, isRefusal, isUnavailable } from "./classify-failure.ts";
 import { type EndpointHealth, Rank } from "./endpoint-health.ts";
 import { EndpointSet } from "./endpoint-set.ts";
 import type { EndpointSlot } from "./endpoint-slot.ts";
 import { HealthMonitor } from "./health-monitor.ts";
 import { NO_TOKEN, type Token, TokenCache } from "./token-cache.ts";
+import type { Path } from "./write-attempts.ts";
 
 /** Restricts the endpoints that an attempt may use. */
 export interface Demand {
@@ -28,14 +29,17 @@ export interface Demand {
   readonly failedAt?: number | undefined;
   /** The connections on which the request has failed, which are chosen last. */
   readonly tried?: ReadonlySet<Connection>;
-  /** The connections on which it is in flight, which are not chosen. */
-  readonly busy?: ReadonlySet<Connection>;
+  /** The connection on which it is in flight, which is not chosen unless a proxy balances its requests. */
+  readonly busy?: Connection | undefined;
+  /** The connections that cannot take it. */
+  readonly excluded?: ReadonlySet<Connection>;
 }
 
 export interface Route {
   readonly connection: Connection;
   /** Undefined if the caller has named the endpoint. */
   readonly health: EndpointHealth | undefined;
+  readonly path: Path;
   readonly token: Token;
   readonly metadata: RequestMetadata;
   /** False if the client knows that another attempt would reach the same member. */
@@ -54,8 +58,18 @@ const HEAD_START_MS = 200;
 const CONNECT_WAIT_MS = 2000;
 /** A client stops looking for a second member behind its only endpoint after this many calls have failed in a row. */
 const FAILURES_MAX = 4;
-/** A call opens no further connection for a hedge once it is in flight on this many. */
-const HEDGE_CONNECTIONS_MAX = 4;
+/** A caller that names an endpoint means the member there. */
+const NAMED_PATH: Path = { isDirect: true, balancesRequests: false };
+
+/** Waiting does not help with a learner, as it does with a proxy that has no backend. */
+function rejectsForGood({ rank, fault }: EndpointHealth): boolean {
+  return rank === Rank.rejecting && fault !== undefined && !isUnavailable(fault.error);
+}
+
+function lacksBackend(health: EndpointHealth): boolean {
+  const { rank, fault } = health;
+  return rank === Rank.rejecting && fault?.confirmedAt !== undefined && !rejectsForGood(health);
+}
 
 function isOnlySlow({ rank, fault }: EndpointHealth): boolean {
   return rank === Rank.noQuorum && fault?.error.is(EtcdErrors.noLeader) === false;
@@ -77,12 +91,12 @@ export class Router {
   readonly #pool: ConnectionPool;
   readonly #intervalMs: number;
 
-  constructor(options: TransportOptions, closed: AbortSignal) {
+  constructor(options: TransportOptions, closed: AbortSignal, pool?: ConnectionPool) {
     this.options = options;
     this.closed = closed;
     this.#intervalMs = options.probeIntervalMs ?? PROBE_INTERVAL_MS;
     if (!(this.#intervalMs > 0)) throw new RangeError("probeIntervalMs must be positive");
-    this.#pool = new ConnectionPool(options);
+    this.#pool = pool ?? new ConnectionPool(options);
     this.endpoints = new EndpointSet(options, this.#pool, this.tokens, closed);
     this.monitor = new HealthMonitor(this.endpoints, this.#intervalMs, closed);
   }
@@ -102,8 +116,8 @@ export class Router {
     await this.#pool.load();
     let { connection, health } = await this.#acquire(scope, options, demand);
     let token = options.withoutToken === true ? NO_TOKEN : this.tokens.current;
-    if (token === undefined) {
-      token = await this.tokens.logIn(scope);
+    while (token === undefined) {
+      token = await this.#logIn(scope);
       // The login may have found a fault in that endpoint.
       ({ connection, health } = await this.#acquire(scope, options, demand));
     }
@@ -120,7 +134,8 @@ export class Router {
       canFailOver: isHealthy && demand.failedAt === undefined,
       clusterId: checksCluster ? this.endpoints.clusterId : undefined,
     };
-    return { connection, health, token, metadata, mayHaveAlternative };
+    const path = health?.backends ?? NAMED_PATH;
+    return { connection, health, path, token, metadata, mayHaveAlternative };
   }
 
   /** Takes the route's endpoint out of use until it passes a probe. */
@@ -153,6 +168,19 @@ export class Router {
     this.#pool.close();
   }
 
+  /** Resolves to undefined if another login should follow. The failed one may have been that of a call with less time. */
+  async #logIn(scope: CallScope): Promise<Token | undefined> {
+    try {
+      return await this.tokens.logIn(scope);
+    } catch (error) {
+      const canWait = scope.remainingMs < Infinity && this.options.failFast !== true;
+      if (!canWait || scope.isDone || !isTransient(error)) throw error;
+      await scope.sleep(HEAD_START_MS);
+      if (scope.isExpired) throw error;
+      return undefined;
+    }
+  }
+
   #mayBeBalanced({ fault, failures }: EndpointHealth): boolean {
     if (fault?.confirmedAt !== undefined || failures >= FAILURES_MAX) return false;
     return !this.endpoints.isDirect;
@@ -171,9 +199,10 @@ export class Router {
     const startedAt = performance.now();
     const { dialTimeoutMs = Infinity } = this.options;
     const connectWaitMs = Math.min(CONNECT_WAIT_MS, scope.remainingMs / 2, dialTimeoutMs / 2);
+    const backendWaitMs = Math.min(ELECTION_WAIT_MS, scope.remainingMs / 2);
     const pick = (): EndpointHealth | undefined => {
       const now = performance.now();
-      const health = this.#pick(demand, now - startedAt, connectWaitMs);
+      const health = this.#pick(demand, now - startedAt, connectWaitMs, backendWaitMs);
       if (health !== undefined) endpoints.markUsed(health, now, demand.isWrite);
       return health;
     };
@@ -187,12 +216,15 @@ export class Router {
     return { connection: health.connection, health };
   }
 
-  #pick(demand: Demand, waitedMs: number, connectWaitMs: number): EndpointHealth | undefined {
+  #pick(demand: Demand, waitedMs: number, connectWaitMs: number, backendWaitMs: number): EndpointHealth | undefined {
     const { endpoints } = this;
     this.monitor.start();
     if (!endpoints.hasChoice) {
       const slot = endpoints.slot(endpoints.names[0] ?? "");
-      return this.#pickOnly(slot, demand, waitedMs < connectWaitMs);
+      const health = this.#pickOnly(slot, demand, waitedMs < connectWaitMs);
+      // A proxy without a backend would leave the outcome unknown. It gets the write in the end, since it may block probes.
+      const isFutile = health && demand.isWrite === true && !demand.canFallBack && lacksBackend(health);
+      return isFutile && waitedMs < backendWaitMs ? undefined : health;
     }
     const all: EndpointHealth[] = [];
     for (const health of endpoints.inOrder()) {
@@ -225,8 +257,9 @@ export class Router {
       isRetry && fault && (isRefusal(fault.error, 0) || isProxyFailure(fault.error));
     const isSuspect = isConfirmed || wasRejected === true;
     if (!connection.isReady || isSuspect || isUnverified) health.probe(0);
-    slot.redial();
-    if (!connection.isReady || isUnverified || demand.busy?.has(connection)) return undefined;
+    // A lagging etcd member passes a probe that has no token, so no fault would start the search for a hedge.
+    slot.redial(demand.busy === connection);
+    if (!connection.isReady || isUnverified || demand.busy === connection) return undefined;
     if (!isSuspect || !mayWait || slot.backends.isDirect) return health;
     if (!isConfirmed) return undefined;
     const canMoveLater = demand.canFallBack && demand.isWrite !== true && !isRetry;
@@ -234,10 +267,9 @@ export class Router {
   }
 
   /** Asks for a new connection to each endpoint whose current one cannot take the request. */
-  #redial({ busy }: Demand): void {
+  #redial(demand: Demand): void {
     for (const slot of this.endpoints.slots) {
-      const isBusy = busy?.has(slot.current.connection) === true;
-      slot.redial(isBusy && slot.backends.isShared && busy.size < HEDGE_CONNECTIONS_MAX);
+      slot.redial(this.#isBusy(slot.current, demand) && slot.backends.isShared);
     }
   }
 
@@ -281,26 +313,25 @@ export class Router {
     const { error } = best.fault;
     // Until a probe confirms a fault, its error is that of another call.
     if (best.fault.confirmedAt === undefined) return undefined;
-    const isFinal =
-      waitedMs >= demand.waitMs ||
-      all.every(({ fault }) => fault?.error.is(EtcdErrors.notSupportedForLearner));
+    const isFinal = waitedMs >= demand.waitMs || all.every(rejectsForGood);
     if (!isSettled || !isFinal || error.code === GrpcCode.DeadlineExceeded) return undefined;
     throw best.rank === Rank.noQuorum ? EtcdError.from(EtcdErrors.noLeader) : error;
   }
 
   /** A timeout behind a proxy that balances requests concerns one member, for as long as others respond. */
-  #isPartlyServing({ connection, rank }: EndpointHealth): boolean {
-    if (rank !== Rank.unresponsive || !this.endpoints.balancesRequests(connection)) return false;
-    const { reportedAt } = this.endpoints.slot(connection.endpoint.text).backends;
-    return performance.now() - reportedAt < 2 * PROBE_INTERVAL_MS;
+  #isPartlyServing({ backends, rank }: EndpointHealth): boolean {
+    if (rank !== Rank.unresponsive || !backends.balancesRequests) return false;
+    return performance.now() - backends.reportedAt < 2 * PROBE_INTERVAL_MS;
   }
 
-  #isEligible(health: EndpointHealth, { busy, canFallBack }: Demand): boolean {
+  #isBusy({ connection, backends }: EndpointHealth, { busy }: Demand): boolean {
+    return busy === connection && !backends.balancesRequests;
+  }
+
+  #isEligible(health: EndpointHealth, demand: Demand): boolean {
     const { connection } = health;
-    const isBusy =
-      busy?.has(connection) === true &&
-      !(canFallBack && this.endpoints.balancesRequests(connection));
-    return connection.isReady && !isBusy && this.endpoints.belongs(health);
+    if (this.#isBusy(health, demand) || demand.excluded?.has(connection) === true) return false;
+    return connection.isReady && this.endpoints.belongs(health);
   }
 
   #isUsable(health: EndpointHealth, demand: Demand): boolean {

@@ -1,128 +1,113 @@
-/** Tracks the attempts of one write that may take effect, and chooses their IDs. See `docs/reference/write-ids.md`. */
-import { randomFillSync } from "node:crypto";
-import { type EtcdError, EtcdErrors, WRITE_ID_EXPIRED } from "@kvorum/proto";
-import type { LogPosition } from "../transport/log-position.ts";
+/**
+ * Chooses the IDs of the attempts of one write, and knows which may have taken effect. It does no I/O. See
+ * `docs/reference/write-ids.md`.
+ */
 
-export interface WriteAttempt {
-  /** Undefined if the attempt's connection has given no proof. */
-  readonly id: string | undefined;
-  readonly epoch: string | undefined;
-  readonly isResend: boolean;
+/** What the client has found behind an endpoint. Later probes add to it. */
+export interface Path {
+  /** True for a member's own URL. Any other endpoint may be a proxy that has repeated a request. */
+  readonly isDirect: boolean;
+  readonly balancesRequests: boolean;
 }
 
-type Position = Pick<LogPosition, "value" | "epoch">;
+/** The log position that a connection has returned. */
+export interface Position {
+  readonly value: string | undefined;
+  readonly epoch: string | undefined;
+}
 
-const NONCE_BYTES = 12;
-/** A write whose IDs have expired this often is sent without one. */
-const EXPIRIES_MAX = 3;
+/** The attempts that have one ID, of which the cluster applies at most one. An attempt without an ID is alone in its group. */
+export interface AttemptGroup {
+  readonly id: string | undefined;
+  readonly epoch: string | undefined;
+  /** The attempts that are in flight, have succeeded, or have failed without a definite result. */
+  open: number;
+  readonly refusedOn: Path[];
+  /** True if the cluster takes no further attempt with this ID. */
+  isClosed: boolean;
+}
 
-const nonce = Buffer.alloc(NONCE_BYTES);
-let counter = 0;
+/** A write whose IDs were unusable this often is sent without one. */
+const ID_FAILURES_MAX = 3;
 
-/** The last byte counts, because a member parses an ID faster if only its end differs from the previous one. */
-function createNonce(): string {
-  if (counter === 0) randomFillSync(nonce);
-  nonce[NONCE_BYTES - 1] = counter;
-  counter = (counter + 1) % 256;
-  return nonce.toString("base64url");
+function isInDoubt({ open, refusedOn }: AttemptGroup): boolean {
+  return open > 0 || refusedOn.some(({ isDirect }) => !isDirect);
 }
 
 export class WriteAttempts {
-  /** The attempts that are in flight, have succeeded, or have failed without a definite result. */
-  #open: WriteAttempt[] = [];
-  #settled: WriteAttempt | undefined;
-  /** A proxy may have repeated a refused attempt, so its ID stays in use. */
-  #refused: WriteAttempt | undefined;
-  #expiredId: string | undefined;
-  #expiries = 0;
-  #onOutcomeUnknown: (() => void) | undefined;
+  readonly #groups: AttemptGroup[] = [];
+  readonly #createNonce: () => string;
+  #idFailures = 0;
 
-  constructor(onOutcomeUnknown?: () => void) {
-    this.#onOutcomeUnknown = onOutcomeUnknown;
+  constructor(createNonce: () => string) {
+    this.#createNonce = createNonce;
   }
 
-  /** True if no attempt can have an effect, so that the next may have any ID or none. */
-  get isUnsent(): boolean {
-    return this.#open.length === 0;
+  /** True if the next attempt may have a new ID or none, because no earlier one has had an effect. */
+  get canStartOver(): boolean {
+    // Without an ID, the client has to believe a refusal, or no write could leave a member without a leader.
+    return this.#groups.every((group) => (group.id ? !isInDoubt(group) : group.open === 0));
   }
 
-  /** True if all attempts that can have an effect have the same ID. */
-  get isDeduplicated(): boolean {
-    return this.#open.every(({ id }) => id !== undefined && id === this.#open[0]?.id);
+  /** The epoch that the connection of the next attempt must have. Undefined if any will do, or none. */
+  get requiredEpoch(): string | undefined {
+    const last = this.#groups.at(-1);
+    return this.canStartOver || last?.isClosed === true ? undefined : last?.epoch;
   }
 
-  /** The epoch that the connection of a resend must have. Undefined if no resend is possible. */
-  get epoch(): string | undefined {
-    const [first] = this.#open;
-    return this.isDeduplicated && first?.id !== this.#expiredId ? first?.epoch : undefined;
+  /** True if an attempt is in flight, has succeeded, or has lost its response. */
+  get hasOpenAttempt(): boolean {
+    return this.#groups.some(({ open }) => open > 0);
   }
 
-  get isOutcomeUnknown(): boolean {
-    return this.#open.some((attempt) => !sharesResult(attempt, this.#settled));
+  /** Also true after a refusal, if a proxy may have given an earlier copy of that attempt to another member. */
+  get mayBeApplied(): boolean {
+    return this.#groups.some(isInDoubt);
   }
 
-  /** Reports whether an attempt over a connection with this position cannot apply the write a second time. */
-  isSafe(position: Position | undefined): boolean {
-    return this.isUnsent || (this.epoch !== undefined && this.epoch === position?.epoch);
+  /** Reports whether an attempt over a connection with this position gets the ID of the last. */
+  canResend(position: Position | undefined): boolean {
+    const last = this.#groups.at(-1);
+    return last?.id !== undefined && !last.isClosed && last.epoch === position?.epoch;
   }
 
-  /** Only a repeatable write may start an attempt that is not safe. */
-  start(position: Position | undefined): WriteAttempt {
-    const isSafe = this.isSafe(position);
-    if (!isSafe) this.reportUnknown();
-    const first =
-      this.#open[0] ?? (this.#refused?.epoch === position?.epoch ? this.#refused : undefined);
-    const attempt = first && isSafe ? { ...first, isResend: true } : this.#create(position);
-    this.#open.push(attempt);
-    return attempt;
+  start(position: Position | undefined): AttemptGroup {
+    if (!this.canResend(position)) {
+      const { value, epoch } = (this.#idFailures < ID_FAILURES_MAX ? position : undefined) ?? {};
+      const id = value && `${value}.${this.#createNonce()}`;
+      this.#groups.push({ id, epoch, open: 0, refusedOn: [], isClosed: false });
+    }
+    const group = this.#groups.at(-1)!;
+    group.open++;
+    return group;
   }
 
-  /** Records that this attempt had no effect. */
-  reject(attempt: WriteAttempt): void {
-    this.#open = this.#open.filter((other) => other !== attempt);
-    if (attempt.id !== undefined) this.#refused = attempt;
+  /** Records that an attempt had no effect. */
+  reject(group: AttemptGroup): void {
+    group.open--;
   }
 
-  /** Records that the cluster takes no further attempt with this ID. */
-  expire(attempt: WriteAttempt): void {
-    this.reject(attempt);
-    this.#refused = undefined;
-    if (this.#expiredId !== attempt.id) this.#expiries++;
-    this.#expiredId = attempt.id;
+  /** Records that the last copy of an attempt had no effect. */
+  refuse(group: AttemptGroup, path: Path): void {
+    this.reject(group);
+    if (!group.refusedOn.includes(path)) group.refusedOn.push(path);
   }
 
-  /** Records that no attempt with this ID has an effect. The caller must ignore their responses. */
-  discard(attempt: WriteAttempt): void {
-    this.#open = this.#open.filter((other) => !sharesResult(other, attempt));
-    this.#refused = undefined;
+  /** Records that the ID of an attempt has expired, or has not reached a member that supports it. */
+  failId(group: AttemptGroup, isExpired: boolean): void {
+    this.reject(group);
+    if (!group.isClosed) this.#idFailures++;
+    group.isClosed ||= isExpired || (this.#idFailures >= ID_FAILURES_MAX && !isInDoubt(group));
   }
 
-  /** Records the final result. The attempts stay open, so that a hedge that is about to start keeps the ID. */
-  settle(attempt: WriteAttempt): void {
-    this.#settled = attempt;
+  /** Records the cluster's decision that no attempt of the group has an effect. */
+  discard(group: AttemptGroup): void {
+    group.open = group.refusedOn.length = 0;
+    group.isClosed = true;
   }
 
-  /** Tells the application, once, that the write may be applied late or twice. */
-  reportUnknown(): void {
-    const report = this.#onOutcomeUnknown;
-    this.#onOutcomeUnknown = undefined;
-    report?.();
+  /** Ends the use of an ID whose result is final, although the write has had an effect. */
+  close(group: AttemptGroup): void {
+    group.isClosed = true;
   }
-
-  #create(position: Position | undefined): WriteAttempt {
-    const { value, epoch } = (this.#expiries < EXPIRIES_MAX ? position : undefined) ?? {};
-    return { id: value && `${value}.${createNonce()}`, epoch, isResend: false };
-  }
-}
-
-/** Reports whether the attempt's position is unusable. A member that does not receive or support IDs reports a mismatch. */
-export function isIdRefused({ isResend }: WriteAttempt, error: EtcdError): boolean {
-  return (
-    error.message === WRITE_ID_EXPIRED.message ||
-    (!isResend && error.is(EtcdErrors.clusterIdMismatch))
-  );
-}
-
-function sharesResult(attempt: WriteAttempt, other: WriteAttempt | undefined): boolean {
-  return attempt === other || (attempt.id !== undefined && attempt.id === other?.id);
 }

@@ -1,8 +1,19 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { Backoff, classifyError, type ErrorClass, EtcdErrors, isTransient } from "@kvorum/proto";
+import {
+  Backoff,
+  classifyError,
+  type ErrorClass,
+  EtcdError,
+  EtcdErrors,
+  GrpcCode,
+  isError,
+  isTransient,
+} from "@kvorum/proto";
+import { CallError } from "../diagnostics/errors.ts";
 import { CallScope } from "../transport/call-scope.ts";
 import type { WriteOptions } from "../transport/options.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
+import { toOutcomeUnknown } from "./outcome-unknown.ts";
 
 export const RETRY_DELAY_MS = 100;
 const OVERLOAD_DELAY_MS_MAX = 2000;
@@ -30,6 +41,33 @@ export async function retryTransient<Result>(
   call: (options: WriteOptions) => Promise<Result>,
   ...also: readonly ErrorClass[]
 ): Promise<Result> {
+  let uncertain: CallError | undefined;
+  try {
+    return await retry(limits, also, call, (error) => {
+      if (error instanceof CallError && error.isOutcomeUnknown) uncertain ??= error;
+    });
+  } catch (error) {
+    // The error of the last try says nothing about the earlier ones.
+    throw uncertain === undefined ? error : toOutcomeUnknown(asEtcdError(error), uncertain);
+  }
+}
+
+/** Converts the reason of an abort, or the error of the application's own code, which cannot carry an outcome. */
+function asEtcdError(error: unknown): EtcdError {
+  if (error instanceof EtcdError) return error;
+  const isAbort = isError(error) && error.name === "AbortError";
+  if (isAbort) return EtcdError.from(EtcdErrors.contextCanceled, { cause: error });
+  return new EtcdError(GrpcCode.Unknown, isError(error) ? error.message : String(error), {
+    cause: error,
+  });
+}
+
+async function retry<Result>(
+  limits: RetryLimits | CallScope,
+  also: readonly ErrorClass[],
+  call: (options: WriteOptions) => Promise<Result>,
+  onFailure: (error: unknown) => void,
+): Promise<Result> {
   const signal = limits instanceof CallScope ? undefined : limits.signal;
   const scope = limits instanceof CallScope ? limits : new CallScope(limits.timeoutMs, signal);
   const backoff = new Backoff(RETRY_DELAY_MS, OVERLOAD_DELAY_MS_MAX);
@@ -41,6 +79,7 @@ export async function retryTransient<Result>(
       // An application may replace `signal`, which the parent would override.
       return await call(scope === limits ? { ...options, parent } : options);
     } catch (thrown) {
+      onFailure(thrown);
       const error = toEtcdError(thrown);
       const isOver = scope.isExpired || (scope === limits && scope.isAborted);
       if (isOver || !isTransient(error, ...also)) throw thrown;
