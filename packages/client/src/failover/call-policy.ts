@@ -297,7 +297,7 @@ export class CallPolicy {
     const { error, canMove, hasChoice, wasTried } = failure;
     const { isWrite, isRepeatable, canRepeatRead, needsLeader } = this.#traits;
     const hasId = group?.id !== undefined;
-    if (!hasId && !this.canStartOver) return this.#grantExtraAttempt(error);
+    if (!hasId && !this.canStartOver) return this.#grantExtraAttempt(kind, error);
     if (kind === "unsent" || isProxyRefusal(error)) return true;
     if (isStaleToken(error)) return this.#canRenewToken(failure);
     if (hasId && error.message === WRITE_ID_EXPIRED.message) return this.canStartOver;
@@ -320,8 +320,9 @@ export class CallPolicy {
   }
 
   /** As grpc-go does, the client repeats a write without an ID once if its stream was refused. */
-  #grantExtraAttempt(error: EtcdError): boolean {
-    if (!isStreamRefused(error) || this.#extraAttempt !== "unused") return false;
+  #grantExtraAttempt(kind: FailureKind, error: EtcdError): boolean {
+    const isFirstRefusal = isStreamRefused(error) && this.#extraAttempt === "unused";
+    if (kind !== "unsent" && !isFirstRefusal) return false;
     this.#extraAttempt = "granted";
     return true;
   }

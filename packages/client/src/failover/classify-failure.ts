@@ -24,9 +24,8 @@ export type FailureKind =
   /** The cluster or a proxy has rejected the request itself. */
   | "rejected";
 
-// grpc-js uses these messages for a call that had no connection.
-const NOT_SENT =
-  /^(No connection established|Name resolution failed|Channel closed before call|Failed to start HTTP\/2 stream)/;
+/** The message of a call that had no connection. */
+const NOT_SENT = "No connection established";
 
 // grpc-js uses these messages for RST_STREAM, with a status code that depends on the frame's.
 const RESET =
@@ -60,7 +59,7 @@ export function classifyFailure(
 
 /** True when the request certainly did not reach a server. */
 export function isNotSent({ code, message }: EtcdError): boolean {
-  return (code === GrpcCode.Unavailable || code === GrpcCode.Internal) && NOT_SENT.test(message);
+  return code === GrpcCode.Unavailable && message.startsWith(NOT_SENT);
 }
 
 /** True after REFUSED_STREAM, or if a GOAWAY has rejected the call. */

@@ -21,6 +21,14 @@ export interface FaultCheck {
   readonly closed: AbortSignal;
 }
 
+/** Resolves once the connection is ready or has failed, in which case a call fails at once. */
+function connect(connection: Connection): Promise<void> {
+  return new Promise((resolve) => {
+    connection.onChange(() => (connection.isReady || connection.hasFailed) && resolve());
+    connection.connect();
+  });
+}
+
 /** Closes `fresh`, which may lead to another cluster, and so gets no token. */
 export async function confirmFault(
   fresh: Connection,
@@ -30,6 +38,7 @@ export async function confirmFault(
   const lateAt = performance.now() + 3 * handshakeMs + QUEUE_DELAY_MS_MIN;
   const metadata = { hasLeader: true };
   try {
+    await scope.race(connect(fresh));
     // grpc-proxy answers health checks itself.
     if (needsToken)
       await fresh.unary(Health.check, { service: PROBE_SERVICE }, metadata, { scope });

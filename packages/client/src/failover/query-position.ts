@@ -42,7 +42,8 @@ export async function queryPosition(
     scope.throwIfDone();
     if (position.query === query) position.query = undefined;
     // A new connection may lead to another proxy.
-    if (count === QUERIES_MAX - 1 && error && error.code !== GrpcCode.DeadlineExceeded) return error;
+    if (count === QUERIES_MAX - 1 && error && error.code !== GrpcCode.DeadlineExceeded)
+      return error;
     if (error === undefined || others === undefined) continue;
     while (!isOver()) {
       if (probeOthers(others, connection)) return error;

@@ -216,14 +216,20 @@ export class Router {
     return { connection: health.connection, health };
   }
 
-  #pick(demand: Demand, waitedMs: number, connectWaitMs: number, backendWaitMs: number): EndpointHealth | undefined {
+  #pick(
+    demand: Demand,
+    waitedMs: number,
+    connectWaitMs: number,
+    backendWaitMs: number,
+  ): EndpointHealth | undefined {
     const { endpoints } = this;
     this.monitor.start();
     if (!endpoints.hasChoice) {
       const slot = endpoints.slot(endpoints.names[0] ?? "");
       const health = this.#pickOnly(slot, demand, waitedMs < connectWaitMs);
       // A proxy without a backend would leave the outcome unknown. It gets the write in the end, since it may block probes.
-      const isFutile = health && demand.isWrite === true && !demand.canFallBack && lacksBackend(health);
+      const isFutile =
+        health && demand.isWrite === true && !demand.canFallBack && lacksBackend(health);
       return isFutile && waitedMs < backendWaitMs ? undefined : health;
     }
     const all: EndpointHealth[] = [];

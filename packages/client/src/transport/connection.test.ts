@@ -4,7 +4,7 @@ import { constants, createServer, sensitiveHeaders, type ServerHttp2Stream } fro
 import { type AddressInfo, createServer as createTcpServer, type Socket } from "node:net";
 import { test, type TestContext } from "node:test";
 import { GrpcCode, KV, PROBE_SERVICE, WRITE_ID_METADATA } from "@kvorum/proto";
-import { isNotSent } from "../failover/classify-failure.ts";
+import { isStreamRefused } from "../failover/classify-failure.ts";
 import { Invoker } from "../failover/invoker.ts";
 import { CallScope } from "./call-scope.ts";
 import { ConnectionPool } from "./connection-pool.ts";
@@ -63,7 +63,7 @@ async function serve(t: TestContext, ...script: ((stream: ServerHttp2Stream) => 
 
 test("a call that a GOAWAY rejects does not move to the next connection", async (t) => {
   const { put, sessions } = await serve(t, goAway);
-  await assert.rejects(put(), isNotSent);
+  await assert.rejects(put(), isStreamRefused);
   await put();
   assert.equal(new Set(sessions).size, 2);
 });
@@ -79,11 +79,17 @@ test("a replaced connection lets a started call finish", async (t) => {
 
 for (const isNamed of [false, true]) {
   test(`a refused write is retried on ${isNamed ? "a named" : "the only"} endpoint`, async (t) => {
-    const { invoker, endpoint, sessions } = await serve(t, refuse, refuse, goAway, goAway);
+    const { invoker, endpoint, sessions } = await serve(t, goAway, refuse, goAway, goAway);
     await invoker.unary(KV.put, {}, "nonRepeatable", isNamed ? { endpoint } : {});
     assert.equal(sessions.length, 5);
   });
 }
+
+test("a write without an ID is repeated only once after a refused stream", async (t) => {
+  const { invoker, sessions } = await serve(t, refuse, refuse);
+  await assert.rejects(invoker.unary(KV.put, {}, "nonRepeatable"), { isOutcomeUnknown: true });
+  assert.equal(sessions.length, 2);
+});
 
 test("a write queries the position before the server has sent its settings", async (t) => {
   const server = createTcpServer();

@@ -56,6 +56,10 @@ export class ModelPool extends ConnectionPool {
     return Promise.resolve();
   }
 
+  override close(): void {
+    for (const connection of this.opened) connection.close();
+  }
+
   override open(text: string): Connection {
     const connection = new ModelConnection(this, this.#paths.find(({ name }) => name === text)!);
     this.opened.push(connection);
@@ -176,10 +180,7 @@ class ModelConnection {
     const { attempts, cluster } = this.#pool;
     const path = this.#path;
     const respond = (reply: Reply): void => cluster.time.after(1, () => resolve(reply));
-    // The connection that confirms a fault is used before it is ready.
-    const member = this.isReady ? this.#member : path.nextMember();
-    if (!this.isReady && (this.#listeners.size > 0 || member === undefined))
-      return respond({ status: NOT_CONNECTED });
+    if (!this.isReady) return respond({ status: NOT_CONNECTED });
     if (this.#streams >= path.streamsMax) {
       this.#disconnect();
       return respond({ status: NOT_CONNECTED });
@@ -192,7 +193,7 @@ class ModelConnection {
       if (position === this.position) this.#streams--;
       respond(reply === "broken" ? { status: DROPPED } : reply);
     };
-    if (path.proxy === undefined) return member!.receive(request, end);
+    if (path.proxy === undefined) return this.#member!.receive(request, end);
     // A request that crosses a GOAWAY is refused.
     cluster.time.after(1, () =>
       position === this.position ? path.receive(request, end) : end({ status: REFUSED_STREAM }),

@@ -67,11 +67,15 @@ class Schedule {
     const isOverdue = (): boolean => time.elapsedMs > 2 * LONG_TIMEOUT_MS;
     await time.runUntil(() => this.#calls.every(({ result }) => result) || isOverdue());
     const violations = this.#calls.flatMap((call) => this.#checkPatience(call));
+    // An endpoint has its connection, a spare, and one that confirms a fault on each.
+    if (this.#countOpen() > 4 * this.#paths.length) {
+      violations.push(`closing is final: ${this.#countOpen()} connections have accumulated`);
+    }
     this.#invoker.close();
     time.after(1, () => undefined);
     const closedAt = time.elapsedMs;
     await time.runUntil(() => time.elapsedMs > closedAt);
-    const open = this.#pool.opened.filter(({ isClosed }) => !isClosed).length;
+    const open = this.#countOpen();
     if (open + time.clientTimers > 0) {
       violations.push(
         `closing is final: ${open} connections and ${time.clientTimers} timers are left`,
@@ -81,6 +85,10 @@ class Schedule {
     for (const member of this.#cluster.members) member.setState("up");
     await time.runUntil(isOverdue);
     return [...violations, ...this.#calls.flatMap((call) => this.#checkEffect(call))];
+  }
+
+  #countOpen(): number {
+    return this.#pool.opened.filter(({ isClosed }) => !isClosed).length;
   }
 
   #note(line: string): void {
