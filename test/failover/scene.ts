@@ -79,9 +79,12 @@ export class Scene {
     return scene;
   }
 
-  /** A client that bypasses the relays. */
+  /** A client that bypasses the relays. It only sets the scene, so it outwaits a busy host. */
   get admin(): Client {
-    this.#admin ??= this.#createClient({ endpoints: this.cluster.endpoints.split(",") });
+    this.#admin ??= this.#createClient({
+      endpoints: this.cluster.endpoints.split(","),
+      commandTimeoutMs: 20_000,
+    });
     return this.#admin;
   }
 

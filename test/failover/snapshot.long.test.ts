@@ -21,7 +21,7 @@ for (const topology of ["one name", "a TCP balancer", "one HAProxy"] as const) {
       let revision = 0;
       for (let i = 0; i < MEGABYTES; i++) {
         const request = { key: `large/${i}`, value: randomBytes(1_000_000) };
-        revision = (await admin.kv.put(request, { timeoutMs: 30_000 })).header!.revision;
+        revision = (await admin.kv.put(request)).header!.revision;
       }
       await scene.useTopology(topology, cluster.member(0));
       const [ctl, file] = [scene.ctl(cluster.member(0)), join(cluster.dir, "backup.db")];
