@@ -2,6 +2,7 @@ import { Auth, EtcdError, EtcdErrors, type MethodDefinition } from "@kvorum/prot
 import { Namespace } from "./namespace.ts";
 import { parseEndpoint } from "./net/endpoint.ts";
 import { AuthClient } from "./rpc/auth-client.ts";
+import { withChecks } from "./rpc/check-request.ts";
 import { ClusterClient } from "./rpc/cluster-client.ts";
 import { BackupClient } from "./rpc/backup-client.ts";
 import { MaintenanceClient } from "./rpc/maintenance-client.ts";
@@ -99,7 +100,12 @@ export class Client extends Namespace {
     request: Partial<Request>,
     options?: CallOptions & { readonly retry?: RetryPolicy },
   ): Promise<Response> {
-    return this.#invoker.unary(method, request, options?.retry ?? "nonRepeatable", options);
+    return withChecks(this.#invoker).unary(
+      method,
+      request,
+      options?.retry ?? "nonRepeatable",
+      options,
+    );
   }
 
   /** Invokes any server-streaming RPC, such as `ElectionService.observe`. */
@@ -108,7 +114,7 @@ export class Client extends Namespace {
     request: Partial<Request>,
     options?: CallOptions,
   ): AsyncGenerator<Response, void, void> {
-    return this.#invoker.serverStream(method, request, options);
+    return withChecks(this.#invoker).serverStream(method, request, options);
   }
 
   /**

@@ -9,7 +9,6 @@ export {
   compare,
   type CompareFields,
   type CompareOperator,
-  deleteOp,
   type DeleteRangeInput,
   type ErrorClass,
   EtcdError,
@@ -18,7 +17,6 @@ export {
   type FieldInfo,
   type FieldKind,
   fromKey,
-  getOp,
   GrpcCode,
   grpcCodeName,
   isTransient,
@@ -31,9 +29,7 @@ export {
   type MethodDefinition,
   type MethodOptions,
   prefixEnd,
-  prefixRange,
   type PutInput,
-  putOp,
   type RangeInput,
   toBytes,
   toText,
@@ -115,6 +111,7 @@ export type {
   SnapshotOptions,
   StatusOptions,
 } from "./rpc/maintenance-client.ts";
+export { deleteOp, getOp, prefixRange, putOp } from "./rpc/request-builders.ts";
 export type { TxnBuilder } from "./rpc/txn-builder.ts";
 export { WatchCompactedError, Watcher, type WatchOptions } from "./rpc/watcher.ts";
 export { Session } from "./session.ts";

@@ -1,5 +1,6 @@
 import { type Bytes, toBytes } from "@kvorum/proto";
 import { type CacheOptions, PrefixCache } from "./concurrency/cache/prefix-cache.ts";
+import { checkWaitOptions } from "./concurrency/check-recipe.ts";
 import {
   type LeadershipOptions,
   type LeaderWork,
@@ -8,7 +9,7 @@ import {
 import { Mutex } from "./concurrency/mutex.ts";
 import type { SessionOptions } from "./concurrency/obtain-lease.ts";
 import { RwLock } from "./concurrency/recipes/rw-lock.ts";
-import { Semaphore } from "./concurrency/recipes/semaphore.ts";
+import { checkLimit, Semaphore } from "./concurrency/recipes/semaphore.ts";
 import { Session } from "./concurrency/session.ts";
 import { runStm, type StmOptions, type StmResult } from "./concurrency/stm.ts";
 import type { StmTransaction } from "./concurrency/stm-transaction.ts";
@@ -16,6 +17,7 @@ import { type LockOptions, type LockWork, withLock } from "./concurrency/with-se
 import { KeyspaceClient } from "./rpc/keyspace-client.ts";
 import type { LeaseClient } from "./rpc/lease-client.ts";
 import type { Invoker } from "./failover/invoker.ts";
+import { checkBytes } from "./transport/check-argument.ts";
 
 /**
  * A view of the keys under a prefix. Keys in requests and responses omit the prefix. The stored keys are the
@@ -35,6 +37,7 @@ export class Namespace extends KeyspaceClient {
 
   /** Returns a nested namespace. */
   namespace(prefix: Bytes): Namespace {
+    checkBytes("prefix", prefix);
     const bytes = Buffer.concat([this.prefix, toBytes(prefix)]);
     return new Namespace(this.#invoker, bytes, this.lease);
   }
@@ -45,7 +48,9 @@ export class Namespace extends KeyspaceClient {
   }
 
   /** Reads the keys with this prefix, and keeps the copy current until it is closed. */
-  cache(prefix: Bytes, options?: CacheOptions): Promise<PrefixCache> {
+  async cache(prefix: Bytes, options?: CacheOptions): Promise<PrefixCache> {
+    checkBytes("prefix", prefix);
+    checkWaitOptions(options, "staleAfterMs");
     return PrefixCache.open(this, prefix, options);
   }
 
@@ -54,7 +59,7 @@ export class Namespace extends KeyspaceClient {
    * throws `sessionExpired` even if `work` resolves.
    */
   withLock<Result>(name: Bytes, work: LockWork<Result>, options?: LockOptions): Promise<Result> {
-    return withLock(this, (session) => new Mutex(session, name), work, options);
+    return withLock(this, name, (session) => new Mutex(session, name), work, options);
   }
 
   /** Like `withLock`, for the shared side of an `RwLock`. */
@@ -63,7 +68,7 @@ export class Namespace extends KeyspaceClient {
     work: LockWork<Result>,
     options?: LockOptions,
   ): Promise<Result> {
-    return withLock(this, (session) => new RwLock(session, name).read, work, options);
+    return withLock(this, name, (session) => new RwLock(session, name).read, work, options);
   }
 
   /** Like `withLock`, for the exclusive side of an `RwLock`. */
@@ -72,17 +77,18 @@ export class Namespace extends KeyspaceClient {
     work: LockWork<Result>,
     options?: LockOptions,
   ): Promise<Result> {
-    return withLock(this, (session) => new RwLock(session, name).write, work, options);
+    return withLock(this, name, (session) => new RwLock(session, name).write, work, options);
   }
 
   /** Runs `work` while holding one of the `limit` permits of a `Semaphore`, in a dedicated session. */
-  withSemaphore<Result>(
+  async withSemaphore<Result>(
     name: Bytes,
     limit: number,
     work: LockWork<Result>,
     options?: LockOptions,
   ): Promise<Result> {
-    return withLock(this, (session) => new Semaphore(session, name, limit), work, options);
+    checkLimit(limit);
+    return withLock(this, name, (session) => new Semaphore(session, name, limit), work, options);
   }
 
   /**

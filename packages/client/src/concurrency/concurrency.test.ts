@@ -4,19 +4,27 @@ import { describe, test, type TestContext } from "node:test";
 import { type EtcdError, EtcdErrors, type EtcdStatus, KeyValue, toText } from "@kvorum/proto";
 import * as rpc from "@kvorum/proto";
 import { type Client, createClient } from "../client.ts";
+import { isOutcomeUnknown } from "../diagnostics/errors.ts";
 import { ScriptedServer, toStatus } from "../testing/scripted-server.ts";
 import { Group } from "./group/group.ts";
 import { Election } from "./leader/election.ts";
 import { LeaderLatch } from "./leader/leader-latch.ts";
 import { Mutex } from "./mutex.ts";
+import { Barrier } from "./recipes/barrier.ts";
+import { Queue } from "./recipes/queue.ts";
 
 const connectionLost: EtcdStatus = { code: 14, message: "connection lost" };
+const responseUnreadable: EtcdStatus = {
+  code: 2,
+  message: `${rpc.WRITE_APPLIED} at revision 7, but its response could not be read`,
+};
 const header = (revision: number): rpc.ResponseHeader => rpc.ResponseHeader.create({ revision });
 
 /** A server that grants leases and handles transactions with `txn`. */
 async function serve(
   t: TestContext,
-  txn: (request: rpc.TxnRequest) => rpc.TxnResponse,
+  txn: (request: rpc.TxnRequest) => rpc.TxnResponse | Promise<never>,
+  commandTimeoutMs = 10_000,
 ): Promise<Client> {
   const server = new ScriptedServer()
     .unary(rpc.Lease.leaseGrant, () => rpc.LeaseGrantResponse.create({ ID: 0xabn, TTL: 60 }))
@@ -24,7 +32,7 @@ async function serve(
     .unary(rpc.KV.range, () => rpc.RangeResponse.create({ header: header(9) }))
     .unary(rpc.KV.txn, txn);
   await server.start();
-  const client = createClient({ endpoints: [server.endpoint], commandTimeoutMs: 10_000 });
+  const client = createClient({ endpoints: [server.endpoint], commandTimeoutMs });
   t.after(() => {
     client.close();
     server.stop();
@@ -61,6 +69,56 @@ describe("a lock", () => {
     assert.equal(deletion?.compare[0]?.createRevision, 7);
     assert.equal(toText(deletion?.success[0]?.requestDeleteRange?.key), "lock/ab");
   });
+});
+
+describe("a write that was applied, but whose response cannot be read,", () => {
+  test("acquires a lock", async (t) => {
+    let calls = 0;
+    const client = await serve(t, () => {
+      if (++calls === 1) throw toStatus(responseUnreadable);
+      const ownKey = rangeOp({ createRevision: 7 });
+      return rpc.TxnResponse.create({ header: header(9), responses: [ownKey, ownKey] });
+    });
+    const mutex = new Mutex(await client.session(), "lock");
+    assert.equal(await mutex.tryLock(), true);
+    assert.equal(mutex.fence?.token, 7);
+  });
+
+  test("commits an STM transaction once", async (t) => {
+    const commit = t.mock.fn(() => Promise.reject(toStatus(responseUnreadable)));
+    const { response } = await (await serve(t, commit)).stm((transaction) =>
+      Promise.resolve(transaction.put("a", "1", { prevKv: true })),
+    );
+    assert.deepEqual([response.header?.revision, commit.mock.callCount()], [7, 1]);
+  });
+});
+
+test("each try call fails after the command timeout if the member is frozen", async (t) => {
+  const client = await serve(t, () => new Promise<never>(() => undefined), 100);
+  const session = await client.session({ timeoutMs: 0 });
+  const [queue, mutex] = [new Queue(session, "jobs"), new Mutex(session, "lock")];
+  const isTimeout = (error: EtcdError): boolean => error.is(EtcdErrors.contextDeadlineExceeded);
+  await assert.rejects(queue.tryTake(), isTimeout);
+  await assert.rejects(
+    queue.tryProcess(() => Promise.resolve()),
+    isTimeout,
+  );
+  await assert.rejects(mutex.tryLock(), isTimeout);
+});
+
+test("a recipe's outcome stays unknown if a retry is rejected", async (t) => {
+  let statuses: (EtcdStatus | undefined)[] = [];
+  const client = await serve(t, () => {
+    const status = statuses.shift();
+    if (status !== undefined) throw toStatus(status);
+    return rpc.TxnResponse.create({ succeeded: true, header: header(9) });
+  });
+  // The client does not resend after this error, so the recipe makes a new call.
+  const lost = { code: 4, message: "context deadline exceeded" };
+  statuses = [lost, EtcdErrors.permissionDenied];
+  await assert.rejects(new Queue(await client.session(), "jobs").add("wash"), isOutcomeUnknown);
+  statuses = [undefined, lost, EtcdErrors.permissionDenied];
+  await assert.rejects(new Barrier(client, "gate").hold(), isOutcomeUnknown);
 });
 
 describe("an election", () => {

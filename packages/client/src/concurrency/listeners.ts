@@ -1,9 +1,12 @@
+import { checkFunction } from "../transport/check-argument.ts";
+
 /** The application's callbacks for one event. */
 export class Listeners<Args extends unknown[]> {
   readonly #entries = new Set<{ readonly listener: (...args: Args) => void }>();
 
   /** Returns a function that removes the listener. */
   add(listener: (...args: Args) => void): () => void {
+    checkFunction("listener", listener);
     const entry = { listener };
     this.#entries.add(entry);
     return () => void this.#entries.delete(entry);

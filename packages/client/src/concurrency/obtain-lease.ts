@@ -2,8 +2,10 @@ import { EtcdErrors } from "@kvorum/proto";
 import { leaseExpiredError } from "../rpc/keep-alive.ts";
 import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
 import { CallScope } from "../transport/call-scope.ts";
+import { CALL_OPTIONS, checkCallOptions } from "../transport/check-argument.ts";
 import type { CallOptions } from "../transport/options.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
+import { SESSION_OPTIONS } from "./check-recipe.ts";
 
 const DEFAULT_TTL_SECONDS = 60;
 /** If this many exchanges in a row are slow, the link itself is, and another would not help. */
@@ -38,6 +40,7 @@ export async function obtainLease(
   client: KeyspaceClient,
   options: SessionOptions,
 ): Promise<GrantedLease> {
+  checkCallOptions(options, [...CALL_OPTIONS, ...SESSION_OPTIONS, "leaseId"]);
   const {
     ttlSeconds = DEFAULT_TTL_SECONDS,
     graceSeconds: grace,

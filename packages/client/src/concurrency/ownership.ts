@@ -2,6 +2,7 @@ import { UnreachableError } from "../diagnostics/errors.ts";
 import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
 import { CallScope, Canceler } from "../transport/call-scope.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
+import { checkWaitOptions } from "./check-recipe.ts";
 import type { HeldKey } from "./held-key.ts";
 import { Listeners } from "./listeners.ts";
 import type { Session } from "./session.ts";
@@ -44,8 +45,9 @@ export class Ownership {
   }
 
   /** Resolves once the resource is acquired. Throws on timeout, abort, `close` or a permanent error. */
-  async wait({ timeoutMs, signal }: WaitOptions): Promise<HeldKey> {
-    const scope = new CallScope(timeoutMs, signal, this.#closed);
+  async wait(options: WaitOptions): Promise<HeldKey> {
+    checkWaitOptions(options);
+    const scope = new CallScope(options.timeoutMs, options.signal, this.#closed);
     for (;;) {
       if (this.#failure !== undefined) throw this.#failure;
       if (scope.isExpired && !this.#sessions.at(-1)?.isAlive) await this.#throwIfUnreachable();
@@ -67,7 +69,9 @@ export class Ownership {
   }
 
   /** With a timeout or a signal, waits for the cleanup and throws if that ends the wait. Otherwise, waits a few seconds. */
-  async close({ timeoutMs, signal }: WaitOptions = {}): Promise<void> {
+  async close(options: WaitOptions = {}): Promise<void> {
+    checkWaitOptions(options);
+    const { timeoutMs, signal } = options;
     const canceled = this.cancel();
     const hasLimit = timeoutMs !== undefined || signal !== undefined;
     await Promise.all(

@@ -29,6 +29,7 @@ import { repeatableOptions, retryThroughOutage } from "../rpc/retry.ts";
 import { CallScope, Canceler } from "../transport/call-scope.ts";
 import type { CallOptions } from "../transport/options.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
+import { checkName, checkWaitOptions } from "./check-recipe.ts";
 import { HeldKey, NOT_HELD } from "./held-key.ts";
 import { KeyCleaner } from "./key-cleaner.ts";
 import { keyToString } from "./keys.ts";
@@ -60,7 +61,7 @@ export class QueueWaiter {
 
   constructor(session: Session, name: Bytes, { competitors, limit = 1 }: QueueOptions = {}) {
     this.#session = checkSession(session);
-    this.prefix = queuePrefix(name);
+    this.prefix = queuePrefix(checkName(name));
     this.#competitors = competitors ?? this.prefix;
     this.#limit = limit;
     this.key = queueKey(this.prefix, session.leaseId);
@@ -88,11 +89,12 @@ export class QueueWaiter {
    * session; the next attempt waits for that deletion, for at most `requestMs` per request if that is set.
    * Throws `sessionExpired` if the session has expired.
    */
-  attempt<Result>(
+  async attempt<Result>(
     options: WaitOptions,
     work: (scope: CallScope) => Promise<Result>,
     requestMs = 0,
   ): Promise<Result> {
+    checkWaitOptions(options);
     const attempt = {};
     this.#cleaner.reserve(attempt);
     const outcome = this.#session.run(options, async (sessionScope) => {
@@ -206,10 +208,9 @@ export class QueueWaiter {
    * Stops holding the key at once, because a deletion that fails may still be applied. After an error, the deletion
    * continues in the background, and another call waits for it again. The default timeout is the client's.
    */
-  async release({
-    timeoutMs = this.#session.client.commandTimeoutMs,
-    ...options
-  }: WaitOptions): Promise<ResponseHeader | undefined> {
+  async release(options: WaitOptions): Promise<ResponseHeader | undefined> {
+    checkWaitOptions(options);
+    const { timeoutMs = this.#session.client.commandTimeoutMs } = options;
     const held = this.#held;
     if (held === undefined) return undefined;
     held.release();

@@ -3,8 +3,10 @@ import { type KeepAliveOptions, leaseExpiredError } from "../rpc/keep-alive.ts";
 import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
 import { retryThroughOutage } from "../rpc/retry.ts";
 import { CallScope } from "../transport/call-scope.ts";
+import { checkCallOptions } from "../transport/check-argument.ts";
 import type { CallOptions } from "../transport/options.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
+import { checkClient } from "./check-recipe.ts";
 import { LateKeys } from "./late-keys.ts";
 import { Lifetime } from "./lifetime.ts";
 import { Listeners } from "./listeners.ts";
@@ -70,7 +72,7 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
     client: Client,
     options: SessionOptions = {},
   ): Promise<Session<Client>> {
-    return new Session(client, await obtainLease(client, options));
+    return new Session(client, await obtainLease(checkClient(client), options));
   }
 
   /** Aborts when the session is no longer alive. Pass it to work that must not outlive it. */
@@ -114,6 +116,7 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
    * continues in the background. The default timeout is the client's or 10 s, whichever is longer, and at most the TTL.
    */
   async close(options: CallOptions = {}): Promise<void> {
+    checkCallOptions(options);
     const usualMs = Math.max(this.client.commandTimeoutMs || Infinity, CLOSE_TIMEOUT_MS_MIN);
     const { timeoutMs = Math.min(usualMs, this.ttlSeconds * 1000) } = options;
     const scope = this.client.scope({ ...options, timeoutMs });

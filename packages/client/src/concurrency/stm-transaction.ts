@@ -2,11 +2,9 @@ import {
   type Bytes,
   compare,
   type Compare,
-  deleteOp,
   getOp,
   type KeyValue,
   type PutInput,
-  putOp,
   type RequestOp,
   ResponseHeader,
   toBuffer,
@@ -16,7 +14,9 @@ import {
 } from "@kvorum/proto";
 import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
 import { findAppliedRevision } from "../rpc/outcome-unknown.ts";
+import { deleteOp, putOp } from "../rpc/request-builders.ts";
 import type { CallScope } from "../transport/call-scope.ts";
+import { argumentError, checkBytes } from "../transport/check-argument.ts";
 import { keyToString } from "./keys.ts";
 import { isRevisionGone, repeatableOptions } from "../rpc/retry.ts";
 
@@ -97,6 +97,8 @@ export class StmTransaction {
 
   /** Like `get`, for several keys with one request. */
   async getAll(keys: readonly Bytes[]): Promise<(Buffer | undefined)[]> {
+    if (!Array.isArray(keys as unknown)) throw argumentError("keys", "an array", keys);
+    for (const key of keys) checkBytes("key", key);
     const unwritten = keys.filter((key) => !this.#writes.has(keyToString(key)));
     await this.#read(unwritten);
     return Promise.all(keys.map((key) => this.#getValue(keyToString(key))));
@@ -106,6 +108,7 @@ export class StmTransaction {
    * Returns the stored key's modification revision, ignoring this transaction's writes, or 0 if the key does not exist.
    */
   async modRevision(key: Bytes): Promise<number> {
+    checkBytes("key", key);
     await this.#read([key]);
     return (await this.#reads.get(keyToString(key)))?.modRevision ?? 0;
   }

@@ -1,8 +1,17 @@
 import { type Bytes, EtcdError, GrpcCode, type TxnResponse } from "@kvorum/proto";
 import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
 import { CallScope } from "../transport/call-scope.ts";
+import { checkFunction } from "../transport/check-argument.ts";
+import { checkWaitOptions } from "./check-recipe.ts";
 import { type Isolation, type StmSnapshot, StmTransaction } from "./stm-transaction.ts";
 import type { WaitOptions } from "./wait.ts";
+
+const ISOLATIONS: readonly Isolation[] = [
+  "serializableSnapshot",
+  "serializable",
+  "repeatableReads",
+  "readCommitted",
+];
 
 export interface StmOptions extends WaitOptions {
   /** Default: "serializableSnapshot". */
@@ -42,7 +51,12 @@ export async function runStm<Value>(
   apply: (transaction: StmTransaction) => Promise<Value>,
   options: StmOptions = {},
 ): Promise<StmResult<Value>> {
+  checkFunction("apply", apply);
+  checkWaitOptions(options, "isolation", "prefetch", "attemptsMax");
   const { isolation = "serializableSnapshot", prefetch = [], attemptsMax = Infinity } = options;
+  if (!ISOLATIONS.includes(isolation)) {
+    throw new TypeError(`isolation must be one of ${ISOLATIONS.join(", ")}`);
+  }
   const scope = new CallScope(options.timeoutMs, options.signal);
   let snapshot: StmSnapshot | undefined;
   for (let attempt = 0; attempt < attemptsMax; attempt++) {

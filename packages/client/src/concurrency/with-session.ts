@@ -1,8 +1,10 @@
 /** The lifecycle of the recipes that own their session: acquire, work, verify and clean up. */
-import { type ErrorClass, isTransient } from "@kvorum/proto";
+import { type Bytes, type ErrorClass, isTransient } from "@kvorum/proto";
 import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
 import { OUTAGE_ERRORS } from "../rpc/retry.ts";
 import { CallScope } from "../transport/call-scope.ts";
+import { checkFunction } from "../transport/check-argument.ts";
+import { checkName, checkWaitOptions, SESSION_OPTIONS } from "./check-recipe.ts";
 import type { Fence, HeldKey } from "./held-key.ts";
 import type { QueueLock } from "./queue-lock.ts";
 import { CLEANUP_WAIT_MS, Session } from "./session.ts";
@@ -94,10 +96,14 @@ export type LockWork<Result> = (signal: AbortSignal, fence: Fence) => Promise<Re
  */
 export async function withLock<Result>(
   client: KeyspaceClient,
+  name: Bytes,
   createLock: (session: Session) => QueueLock,
   work: LockWork<Result>,
   options: LockOptions = {},
 ): Promise<Result> {
+  checkName(name);
+  checkFunction("work", work);
+  checkWaitOptions(options, ...SESSION_OPTIONS);
   const [session, held] = await acquireInSession(client, options, (own, limits) =>
     createLock(own).acquire(limits),
   );

@@ -25,6 +25,8 @@ import {
 } from "@kvorum/proto";
 import type { Invoker } from "../failover/invoker.ts";
 import type { CallOptions, WriteOptions } from "../transport/options.ts";
+import { type CheckedInvoker, withChecks } from "./check-request.ts";
+import { checkTarget } from "./request-builders.ts";
 
 export type Access = "read" | "write" | "readwrite";
 
@@ -33,10 +35,10 @@ export type Access = "read" | "write" | "readwrite";
  * access that has been revoked since.
  */
 export class AuthClient {
-  readonly #invoker: Invoker;
+  readonly #invoker: CheckedInvoker;
 
   constructor(invoker: Invoker) {
-    this.#invoker = invoker;
+    this.#invoker = withChecks(invoker);
   }
 
   /** Requires a user named root that has the role root. */
@@ -135,16 +137,18 @@ export class AuthClient {
       ) ?? [];
     if (permType === undefined)
       throw new TypeError('access must be "read", "write" or "readwrite"');
+    checkTarget(target);
     const perm = { permType, ...toRangeFields(toKeyRange(target)) };
     return this.#write(Auth.roleGrantPermission, { name, perm }, options);
   }
 
   /** `target` must equal that of the grant. */
-  roleRevokePermission(
+  async roleRevokePermission(
     role: string,
     target: KeyTarget,
     options?: WriteOptions,
   ): Promise<AuthRoleRevokePermissionResponse> {
+    checkTarget(target);
     return this.#write(
       Auth.roleRevokePermission,
       { role, ...toRangeFields(toKeyRange(target)) },

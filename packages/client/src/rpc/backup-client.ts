@@ -7,13 +7,14 @@ import {
 } from "@kvorum/proto";
 import type { Invoker } from "../failover/invoker.ts";
 import type { CallOptions } from "../transport/options.ts";
+import { type CheckedInvoker, withChecks } from "./check-request.ts";
 
 /** Continuous backup and live restore. Requires the root role and Kvorum 0.3.0; etcd returns Unimplemented. */
 export class BackupClient {
-  readonly #invoker: Invoker;
+  readonly #invoker: CheckedInvoker;
 
   constructor(invoker: Invoker) {
-    this.#invoker = invoker;
+    this.#invoker = withChecks(invoker);
   }
 
   status(options?: CallOptions): Promise<BackupStatusResponse> {

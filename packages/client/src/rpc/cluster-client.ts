@@ -24,8 +24,16 @@ import {
   Watch,
 } from "@kvorum/proto";
 import type { Invoker } from "../failover/invoker.ts";
+import {
+  argumentError,
+  checkCallOptions,
+  checkFields,
+  hasFields,
+  toArray,
+} from "../transport/check-argument.ts";
 import type { CallOptions, RetryPolicy } from "../transport/options.ts";
 import { readClusterId, readHeaderAnonymously } from "../failover/member-probe.ts";
+import { type CheckedInvoker, withChecks } from "./check-request.ts";
 
 export interface Identity extends ResponseHeader {
   /** The endpoint that responded. */
@@ -34,14 +42,15 @@ export interface Identity extends ResponseHeader {
 
 /** Cluster membership and cluster-wide settings. */
 export class ClusterClient {
-  readonly #invoker: Invoker;
+  readonly #invoker: CheckedInvoker;
 
   constructor(invoker: Invoker) {
-    this.#invoker = invoker;
+    this.#invoker = withChecks(invoker);
   }
 
   /** Returns the IDs of the cluster and of the responding member. Needs no credentials and sends no token. */
-  identify(callOptions: CallOptions = {}): Promise<Identity> {
+  async identify(callOptions: CallOptions = {}): Promise<Identity> {
+    checkCallOptions(callOptions);
     const options = { ...callOptions, withoutToken: true };
     return this.#invoker.read(Watch.watch.path, options, async (connection, metadata, scope) => {
       const header = await readHeaderAnonymously(connection, metadata, scope);
@@ -53,17 +62,17 @@ export class ClusterClient {
    * Like `identify`, but Kvorum does not audit it as a denied request. `isChecked` is true if the member refuses calls that
    * are meant for another cluster. `expectsEtcd` saves a round trip to etcd, and leaves `isChecked` false.
    */
-  readClusterId({
-    expectsEtcd,
-    ...options
-  }: CallOptions & { readonly expectsEtcd?: boolean; readonly retry?: RetryPolicy } = {}): Promise<{
+  async readClusterId(
+    options: CallOptions & { readonly expectsEtcd?: boolean; readonly retry?: RetryPolicy } = {},
+  ): Promise<{
     readonly clusterId: bigint;
     readonly isChecked: boolean;
   }> {
+    checkCallOptions(options);
     return this.#invoker.read(
       Watch.watch.path,
       { ...options, withoutToken: true },
-      (connection, _, scope) => readClusterId(connection, scope, expectsEtcd),
+      (connection, _, scope) => readClusterId(connection, scope, options.expectsEtcd),
     );
   }
 
@@ -72,11 +81,11 @@ export class ClusterClient {
   }
 
   /** Adds a read replica. Requires Kvorum 0.4.0 on all members; etcd returns Unimplemented. */
-  memberAddReplica(
+  async memberAddReplica(
     peerUrls: readonly string[],
     options?: CallOptions & { readonly name?: string },
   ): Promise<MemberAddResponse> {
-    const request = { peerUrls: [...peerUrls], name: options?.name ?? "" };
+    const request = { peerUrls: toArray("peerUrls", peerUrls), name: options?.name ?? "" };
     return this.#invoker.unary(Replicas.add, request, "nonRepeatable", options);
   }
 
@@ -112,12 +121,7 @@ export class ClusterClient {
    * member's default. With `readReplica`, it admits only a read replica. etcd returns Unimplemented.
    */
   async memberInvite(
-    {
-      name = "",
-      ttlSeconds = 0,
-      peerUrls = [],
-      readReplica = false,
-    }: {
+    invitation: {
       readonly name?: string;
       readonly ttlSeconds?: number;
       readonly peerUrls?: readonly string[];
@@ -125,9 +129,11 @@ export class ClusterClient {
     } = {},
     options?: CallOptions,
   ): Promise<InvitationCreateResponse> {
+    checkFields("the invitation", invitation, ["name", "ttlSeconds", "peerUrls", "readReplica"]);
+    const { name = "", ttlSeconds = 0, peerUrls = [], readReplica = false } = invitation;
     const response = await this.#invoker.unary(
       Invitations.create,
-      { name, ttl: ttlSeconds, peerUrls: [...peerUrls], readReplica },
+      { name, ttl: ttlSeconds, peerUrls: toArray("peerUrls", peerUrls), readReplica },
       "nonRepeatable",
       options,
     );
@@ -143,11 +149,16 @@ export class ClusterClient {
   }
 
   /** Revokes invitations, so that they admit no member. Requires Kvorum 0.3.0 on all members. */
-  invitationRevoke(
+  async invitationRevoke(
     ids: readonly string[],
     options?: CallOptions,
   ): Promise<InvitationRevokeResponse> {
-    return this.#invoker.unary(Invitations.revoke, { ids: [...ids] }, "repeatable", options);
+    return this.#invoker.unary(
+      Invitations.revoke,
+      { ids: toArray("ids", ids) },
+      "repeatable",
+      options,
+    );
   }
 
   /**
@@ -155,15 +166,15 @@ export class ClusterClient {
    *
    * Example: `changeSettings({ set: { "quota-backend-bytes": "8GiB" } })`.
    */
-  changeSettings(
-    {
-      set = {},
-      unset = [],
-    }: { readonly set?: Readonly<Record<string, string>>; readonly unset?: readonly string[] },
+  async changeSettings(
+    change: { readonly set?: Readonly<Record<string, string>>; readonly unset?: readonly string[] },
     options?: CallOptions,
   ): Promise<SettingsChangeResponse> {
+    checkFields("the change", change, ["set", "unset"]);
+    const { set = {}, unset = [] } = change;
+    if (!hasFields(set)) throw argumentError("set", "an object of flags and their values", set);
     const pairs = Object.entries(set).map(([flag, value]) => Setting.create({ flag, value }));
-    const request = { set: pairs, unset: [...unset] };
+    const request = { set: pairs, unset: toArray("unset", unset) };
     return this.#invoker.unary(Settings.change, request, "nonRepeatable", options);
   }
 

@@ -15,6 +15,7 @@ import {
 } from "@kvorum/proto";
 import type { Invoker } from "../failover/invoker.ts";
 import type { CallOptions } from "../transport/options.ts";
+import { checkCall, type CheckedInvoker, withChecks } from "./check-request.ts";
 import type { KeyPrefix } from "./key-prefix.ts";
 
 export type ChangesInput = WithStringBytes<ChangesRequest>;
@@ -25,11 +26,11 @@ export type RangeAtInput = WithStringBytes<RangeAtRequest>;
  * revision in the responding member's history.
  */
 export class HistoryClient {
-  readonly #invoker: Invoker;
+  readonly #invoker: CheckedInvoker;
   readonly #prefix: KeyPrefix;
 
   constructor(invoker: Invoker, prefix: KeyPrefix) {
-    this.#invoker = invoker;
+    this.#invoker = withChecks(invoker);
     this.#prefix = prefix;
   }
 
@@ -38,6 +39,7 @@ export class HistoryClient {
     input: ChangesInput,
     options?: CallOptions,
   ): AsyncGenerator<ChangesResponse, void, void> {
+    checkCall(History.changes, input, options);
     const request = this.#prefix.add(ChangesRequest.create({ ...input, ...toRangeFields(input) }));
     for await (const chunk of this.#invoker.serverStream(History.changes, request, options)) {
       this.#prefix.stripEvents(chunk.changes.flatMap(({ event }) => event ?? []));
@@ -70,6 +72,7 @@ export class HistoryClient {
     input: RangeAtInput,
     options?: CallOptions,
   ): AsyncGenerator<RangeAtResponse, void, void> {
+    checkCall(History.rangeAt, input, options);
     const request = this.#prefix.add(RangeAtRequest.create({ ...input, ...toRangeFields(input) }));
     for await (const chunk of this.#invoker.serverStream(History.rangeAt, request, options)) {
       this.#prefix.stripKeys(chunk.kvs);
@@ -87,10 +90,11 @@ export class HistoryClient {
   }
 
   /** Permanently removes the history of a key range on all members. Current values are not affected. */
-  purge(
+  async purge(
     range: { readonly key: Bytes; readonly rangeEnd?: Bytes },
     options?: CallOptions,
   ): Promise<PurgeResponse> {
+    checkCall(History.purge, range, options);
     return this.#invoker.unary(
       History.purge,
       this.#prefix.add(toRangeFields(range)),

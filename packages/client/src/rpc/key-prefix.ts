@@ -39,8 +39,8 @@ export class KeyPrefix {
   }
 
   addToPut(request: PutRequest): PutRequest {
-    const { key } = this.add({ key: request.key, rangeEnd: EMPTY_BYTES });
-    return this.isEmpty ? request : { ...request, key };
+    if (this.isEmpty) return request;
+    return { ...request, key: this.add({ key: request.key, rangeEnd: EMPTY_BYTES }).key };
   }
 
   addToTxn(request: TxnRequest): TxnRequest {

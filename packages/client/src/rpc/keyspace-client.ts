@@ -44,7 +44,9 @@ export class KeyspaceClient {
     return new Watcher(this.#invoker, this.#prefix, options);
   }
 
-  txn(): TxnBuilder {
+  txn(): TxnBuilder;
+  txn(request?: unknown): TxnBuilder {
+    if (request !== undefined) throw new TypeError("txn() takes no request; pass it to kv.txn");
     return new TxnBuilder((request, options) => this.kv.txn(request, options));
   }
 }

@@ -17,9 +17,12 @@ import {
   type TxnResponse,
 } from "@kvorum/proto";
 import type { Invoker } from "../failover/invoker.ts";
+import { CALL_OPTIONS, checkCallOptions } from "../transport/check-argument.ts";
 import type { CallOptions, WriteOptions } from "../transport/options.ts";
+import { checkCall } from "./check-request.ts";
 import { KeyPrefix } from "./key-prefix.ts";
 
+const GET_OPTIONS = [...CALL_OPTIONS, "revision", "serializable"];
 const NO_PREFIX: KeyPrefix = new KeyPrefix(new Uint8Array());
 
 /**
@@ -42,12 +45,24 @@ export class KvClient {
     key: Bytes,
     options?: CallOptions & Pick<RangeInput, "revision" | "serializable">,
   ): Promise<KeyValue | undefined> {
+    checkCallOptions(options, GET_OPTIONS);
     const { revision = 0, serializable = false, ...callOptions } = options ?? {};
-    const { kvs } = await this.range({ key, revision, serializable }, callOptions);
+    // With these defaults, a range's options that are harmless for one key are ignored instead of rejected.
+    const request = {
+      key,
+      revision,
+      serializable,
+      limit: 0,
+      keysOnly: false,
+      sortOrder: 0,
+      sortTarget: 0,
+    } as const;
+    const { kvs } = await this.range(request, callOptions);
     return kvs[0];
   }
 
   async range(input: RangeInput, options?: CallOptions): Promise<RangeResponse> {
+    checkCall(KV.range, input, options);
     const request = this.#prefix.add(toRangeRequest(input));
     const response = await this.#invoker.unary(KV.range, request, "repeatable", options);
     return this.#prefix.stripRange(response);
@@ -58,6 +73,7 @@ export class KvClient {
     input: RangeInput,
     options?: CallOptions,
   ): AsyncGenerator<RangeResponse, void, void> {
+    checkCall(KV.rangeStream, input, options);
     const request = this.#prefix.add(toRangeRequest(input));
     for await (const chunk of this.#invoker.serverStream(KV.rangeStream, request, options)) {
       if (chunk.rangeResponse !== undefined) yield this.#prefix.stripRange(chunk.rangeResponse);
@@ -65,6 +81,7 @@ export class KvClient {
   }
 
   async put(input: PutInput, options?: WriteOptions): Promise<PutResponse> {
+    checkCall(KV.put, input, options);
     const request = this.#prefix.addToPut(toPutRequest(input));
     return this.#prefix.stripPut(
       await this.#invoker.unary(KV.put, request, ...writeCallArgs(options)),
@@ -72,12 +89,14 @@ export class KvClient {
   }
 
   async deleteRange(input: DeleteRangeInput, options?: WriteOptions): Promise<DeleteRangeResponse> {
+    checkCall(KV.deleteRange, input, options);
     const request = this.#prefix.add(toDeleteRangeRequest(input));
     const response = await this.#invoker.unary(KV.deleteRange, request, ...writeCallArgs(options));
     return this.#prefix.stripDeleteRange(response);
   }
 
   async txn(input: Partial<TxnRequest>, options?: WriteOptions): Promise<TxnResponse> {
+    checkCall(KV.txn, input ?? {}, options);
     const request = this.#prefix.addToTxn(TxnRequest.create(input));
     return this.#prefix.stripTxn(
       await this.#invoker.unary(KV.txn, request, ...writeCallArgs(options)),
@@ -85,7 +104,11 @@ export class KvClient {
   }
 
   /** Compacts the whole store, even when called in a namespace. */
-  compact(request: Partial<CompactionRequest>, options?: CallOptions): Promise<CompactionResponse> {
+  async compact(
+    request: Partial<CompactionRequest>,
+    options?: CallOptions,
+  ): Promise<CompactionResponse> {
+    checkCall(KV.compact, request, options);
     return this.#invoker.unary(KV.compact, request, "nonRepeatable", options);
   }
 }

@@ -17,6 +17,7 @@ import { CallError } from "../diagnostics/errors.ts";
 import type { Invoker } from "../failover/invoker.ts";
 import type { CallOptions, WriteOptions } from "../transport/options.ts";
 import type { DisposableGenerator } from "./cancelable.ts";
+import { checkCall } from "./check-request.ts";
 import { KeepAliveLoop, type KeepAliveOptions } from "./keep-alive.ts";
 import { KeyPrefix } from "./key-prefix.ts";
 import { toOutcomeUnknown } from "./outcome-unknown.ts";
@@ -55,6 +56,9 @@ export class LeaseClient {
     request: Partial<LeaseGrantRequest>,
     options?: WriteOptions,
   ): Promise<LeaseGrantResponse> {
+    // The number 0 asks for a new ID too.
+    const hasZeroId = (request?.ID as unknown) === 0;
+    checkCall(Lease.leaseGrant, hasZeroId ? { ...request, ID: 0n } : request, options);
     const ID = request.ID || randomLeaseId();
     const policy = options?.retry ?? (request.ID ? "nonRepeatable" : "repeatable");
     try {
@@ -70,6 +74,7 @@ export class LeaseClient {
   }
 
   async revoke(ID: bigint, options?: CallOptions): Promise<LeaseRevokeResponse> {
+    checkCall(Lease.leaseRevoke, { ID }, options);
     try {
       return await this.#invoker.unary(Lease.leaseRevoke, { ID }, "repeatable", options);
     } catch (error) {
@@ -87,18 +92,21 @@ export class LeaseClient {
     options?: CallOptions,
   ): Promise<LeaseTimeToLiveResponse> {
     const method = Lease.leaseTimeToLive;
+    checkCall(method, request, options);
     const response = await this.#invoker.unary(method, request, "repeatable", options);
     response.keys = this.#prefix.keysWithin(response.keys);
     return response;
   }
 
-  leases(options?: CallOptions): Promise<LeaseLeasesResponse> {
+  async leases(options?: CallOptions): Promise<LeaseLeasesResponse> {
+    checkCall(Lease.leaseLeases, {}, options);
     return this.#invoker.unary(Lease.leaseLeases, {}, "repeatable", options);
   }
 
   /** Throws `leaseNotFound` when there is no such lease. */
   async keepAliveOnce(ID: bigint, options: CallOptions = {}): Promise<LeaseKeepAliveResponse> {
     const method = Lease.leaseKeepAlive;
+    checkCall(method, { ID }, options);
     const response = await this.#invoker.read(method.path, options, (connection, metadata, scope) =>
       connection.exchange(method, LeaseKeepAliveRequest.create({ ID }), metadata, scope),
     );

@@ -17,7 +17,9 @@ import {
   type StatusResponse,
 } from "@kvorum/proto";
 import type { Invoker } from "../failover/invoker.ts";
+import { checkCallOptions } from "../transport/check-argument.ts";
 import type { CallOptions } from "../transport/options.ts";
+import { type CheckedInvoker, withChecks } from "./check-request.ts";
 
 export interface StatusOptions extends CallOptions {
   /** Called before the call resolves, with details that only Kvorum members report. Never called for an etcd member. */
@@ -38,25 +40,22 @@ export interface SnapshotOptions extends CallOptions {
 
 /** The Maintenance service. Most methods take the endpoint of the target member. */
 export class MaintenanceClient {
-  readonly #invoker: Invoker;
+  readonly #invoker: CheckedInvoker;
 
   constructor(invoker: Invoker) {
-    this.#invoker = invoker;
+    this.#invoker = withChecks(invoker);
   }
 
-  alarm(request: Partial<AlarmRequest>, options?: CallOptions): Promise<AlarmResponse> {
+  async alarm(request: Partial<AlarmRequest>, options?: CallOptions): Promise<AlarmResponse> {
     const isRead =
-      (request.action ?? AlarmRequest_AlarmAction.GET) === AlarmRequest_AlarmAction.GET;
+      (request?.action ?? AlarmRequest_AlarmAction.GET) === AlarmRequest_AlarmAction.GET;
     const policy = isRead ? "repeatable" : "nonRepeatable";
     return this.#invoker.unary(Maintenance.alarm, request, policy, options);
   }
 
   /** Without an endpoint, the call goes to any member. */
-  status(
-    endpoint: string | undefined,
-    { onAbout, ...options }: StatusOptions = {},
-  ): Promise<StatusResponse> {
-    const callOptions = { ...options, endpoint };
+  async status(endpoint: string | undefined, options: StatusOptions = {}): Promise<StatusResponse> {
+    const { onAbout, ...callOptions } = atEndpoint(endpoint, options);
     if (onAbout === undefined) {
       return this.#invoker.unary(Maintenance.status, {}, "repeatable", callOptions);
     }
@@ -68,28 +67,28 @@ export class MaintenanceClient {
     return this.#invoker.unary(Maintenance.status, {}, "repeatable", { ...callOptions, headers });
   }
 
-  defragment(endpoint: string, options?: CallOptions): Promise<DefragmentResponse> {
-    const callOptions = { ...options, endpoint };
+  async defragment(endpoint: string, options?: CallOptions): Promise<DefragmentResponse> {
+    const callOptions = atEndpoint(endpoint, options);
     return this.#invoker.unary(Maintenance.defragment, {}, "nonRepeatable", callOptions);
   }
 
-  hash(endpoint: string, options?: CallOptions): Promise<HashResponse> {
-    return this.#invoker.unary(Maintenance.hash, {}, "repeatable", { ...options, endpoint });
+  async hash(endpoint: string, options?: CallOptions): Promise<HashResponse> {
+    return this.#invoker.unary(Maintenance.hash, {}, "repeatable", atEndpoint(endpoint, options));
   }
 
   /** Hashes the key-value history up to `revision`, or all of it if `revision` is 0. */
-  hashKV(endpoint: string, revision: number, options?: CallOptions): Promise<HashKVResponse> {
-    const callOptions = { ...options, endpoint };
+  async hashKV(endpoint: string, revision: number, options?: CallOptions): Promise<HashKVResponse> {
+    const callOptions = atEndpoint(endpoint, options);
     return this.#invoker.unary(Maintenance.hashKV, { revision }, "repeatable", callOptions);
   }
 
   /** The endpoint must be the leader's. */
-  moveLeader(
+  async moveLeader(
     endpoint: string,
     targetID: bigint,
     options?: CallOptions,
   ): Promise<MoveLeaderResponse> {
-    const callOptions = { ...options, endpoint };
+    const callOptions = atEndpoint(endpoint, options);
     return this.#invoker.unary(Maintenance.moveLeader, { targetID }, "repeatable", callOptions);
   }
 
@@ -107,7 +106,7 @@ export class MaintenanceClient {
     options?: CallOptions,
   ): Promise<boolean> {
     const request = { backupClusterId: clusterId };
-    const callOptions = { ...options, ...(endpoint !== undefined && { endpoint }) };
+    const callOptions = atEndpoint(endpoint ?? options?.endpoint, options);
     const status = await this.#invoker.unary(
       Maintenance.status,
       request,
@@ -123,14 +122,14 @@ export class MaintenanceClient {
    */
   snapshot(
     endpoint: string | undefined,
-    {
+    options: SnapshotOptions = {},
+  ): AsyncGenerator<SnapshotResponse, void, void> {
+    const {
       onLeftOut,
       onSkipped = onLeftOut,
       defersBackupRecord = false,
-      ...options
-    }: SnapshotOptions = {},
-  ): AsyncGenerator<SnapshotResponse, void, void> {
-    const callOptions = { ...options, endpoint };
+      ...callOptions
+    } = atEndpoint(endpoint, options);
     const request = { defersBackupRecord };
     if (onSkipped === undefined) {
       return this.#invoker.serverStream(Maintenance.snapshot, request, callOptions);
@@ -143,4 +142,12 @@ export class MaintenanceClient {
       },
     });
   }
+}
+
+function atEndpoint<Options extends CallOptions>(
+  endpoint: string | undefined,
+  options: Options | undefined,
+): Partial<Options> {
+  checkCallOptions(options);
+  return { ...options, endpoint } as Options;
 }

@@ -1,8 +1,12 @@
+import { checkExtraField } from "./check-argument.ts";
 import type { TransportOptions } from "./options.ts";
 
+/** A client without one of these still works, but with no protection or no time limit. */
+const CRITICAL_OPTIONS = ["tls", "authToken", "clusterId", "commandTimeoutMs", "dialTimeoutMs"];
+
 /**
- * JavaScript callers get no type errors, and would otherwise see a call hang or fail much later. This rejects only values
- * with which no call could succeed, because programs pass numeric strings and configurations with keys of their own.
+ * JavaScript callers get no type errors, and would otherwise see a call hang or fail much later. This rejects only
+ * misspellings and values with which no call could succeed, because programs pass numeric strings and configurations with keys of their own.
  */
 export function checkOptions(
   options: (TransportOptions & { readonly authToken?: unknown }) | undefined,
@@ -10,6 +14,9 @@ export function checkOptions(
   const { endpoints, tls, authToken } = options ?? {};
   if (!Array.isArray(endpoints) || endpoints.some((each) => typeof each !== "string")) {
     throw new TypeError('endpoints must be an array, such as ["127.0.0.1:2379"]');
+  }
+  for (const name of Object.keys(options ?? {})) {
+    if (!CRITICAL_OPTIONS.includes(name)) checkExtraField({ ...options }, name, CRITICAL_OPTIONS);
   }
   if (typeof tls === "string" && /[./]/.test(tls)) {
     throw new TypeError('tls must be an object, such as { caFile: "ca.pem" }');

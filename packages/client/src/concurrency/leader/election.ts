@@ -12,13 +12,15 @@ import type { DisposableGenerator } from "../../rpc/cancelable.ts";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import { retryThroughOutage } from "../../rpc/retry.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
+import { argumentError } from "../../transport/check-argument.ts";
 import type { CallOptions } from "../../transport/options.ts";
 import { isSameVersion } from "../cache/key-set.ts";
 import { observePrefix } from "../cache/prefix-view.ts";
+import { checkWaitOptions } from "../check-recipe.ts";
 import { type Fence, HeldKey } from "../held-key.ts";
 import { KeyUpdater } from "../key-updater.ts";
 import { QueueWaiter } from "../queue-waiter.ts";
-import type { Session } from "../session.ts";
+import { checkSession, type Session } from "../session.ts";
 import type { WaitOptions } from "../wait.ts";
 
 /**
@@ -38,7 +40,7 @@ export class Election {
   #header: ResponseHeader | undefined;
 
   constructor(session: Session, name: Bytes) {
-    this.#session = session;
+    this.#session = checkSession(session);
     this.#client = session.client;
     this.#waiter = new QueueWaiter(session, name);
     this.#updater = new KeyUpdater(this.#client, this.key, session.leaseId);
@@ -46,6 +48,13 @@ export class Election {
 
   /** Resumes leadership with a session on the same lease, for example after a restart. */
   static resume(session: Session, name: Bytes, createRevision: number): Election {
+    if (!(createRevision > 0)) {
+      throw argumentError(
+        "createRevision",
+        "the number from election.createRevision",
+        createRevision,
+      );
+    }
     const election = new Election(session, name);
     election.#waiter.hold(createRevision, undefined);
     return election;
@@ -101,9 +110,11 @@ export class Election {
    * Throws `electionNotLeader` if this session is not the leader.
    */
   async proclaim(value: Bytes, options: WaitOptions = {}): Promise<void> {
+    checkWaitOptions(options);
+    const bytes = toBytes(value);
     const createRevision = this.createRevision;
     if (createRevision === undefined) throw EtcdError.from(EtcdErrors.electionNotLeader);
-    await this.#update(toBytes(value), createRevision, this.#session.scope(options));
+    await this.#update(bytes, createRevision, this.#session.scope(options));
   }
 
   /**
@@ -133,6 +144,7 @@ export class Election {
    * restores. Stops when the loop exits or the signal aborts. Throws any other read or watch error.
    */
   observe(options: Pick<CallOptions, "signal"> = {}): DisposableGenerator<KeyValue> {
+    checkWaitOptions(options);
     let last: KeyValue | undefined;
     return observePrefix(this.#client, this.#waiter.prefix, options, (_change, keys) => {
       let leader: KeyValue | undefined;

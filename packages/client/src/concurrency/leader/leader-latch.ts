@@ -1,6 +1,7 @@
 import { type Bytes, type KeyValue, queuePrefix } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { CallOptions } from "../../transport/options.ts";
+import { checkClient, checkName, checkWaitOptions, SESSION_OPTIONS } from "../check-recipe.ts";
 import type { Fence } from "../held-key.ts";
 import { Ownership } from "../ownership.ts";
 import type { WaitOptions } from "../wait.ts";
@@ -25,8 +26,9 @@ export class LeaderLatch {
   readonly #ownership: Ownership;
 
   constructor(client: KeyspaceClient, name: Bytes, options: LatchOptions = {}) {
-    this.#client = client;
-    this.#name = name;
+    this.#client = checkClient(client);
+    this.#name = checkName(name);
+    checkWaitOptions(options, ...SESSION_OPTIONS, "value");
     this.#ownership = new Ownership(client, options, (session, limits) =>
       new Election(session, name).acquire(options.value ?? "", limits),
     );

@@ -1,5 +1,7 @@
 import type { Bytes } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
+import { checkFunction } from "../../transport/check-argument.ts";
+import { checkName, checkWaitOptions, SESSION_OPTIONS } from "../check-recipe.ts";
 import type { Fence } from "../held-key.ts";
 import type { Session } from "../session.ts";
 import type { WaitOptions } from "../wait.ts";
@@ -41,8 +43,12 @@ export async function withLeadership<Result>(
   client: KeyspaceClient,
   name: Bytes,
   work: LeaderWork<Result>,
-  { value = "", again = false, requeue = again, ...options }: LeadershipOptions = {},
+  leadership: LeadershipOptions = {},
 ): Promise<Result> {
+  checkName(name);
+  checkFunction("work", work);
+  checkWaitOptions(leadership, ...SESSION_OPTIONS, "value", "requeue", "again");
+  const { value = "", again = false, requeue = again, ...options } = leadership;
   const campaign = async (session: Session, limits: WaitOptions) => {
     const election = new Election(session, name);
     return { election, held: await election.acquire(value, limits) };

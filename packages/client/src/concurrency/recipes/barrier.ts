@@ -17,6 +17,7 @@ import { RestoreDetector } from "../../rpc/restore-detector.ts";
 import { retryThroughOutage, retryTransient } from "../../rpc/retry.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
 import { toEtcdError } from "../../transport/to-etcd-error.ts";
+import { checkClient, checkName, checkWaitOptions } from "../check-recipe.ts";
 import type { Session } from "../session.ts";
 import { type WaitOptions, waitUntil } from "../wait.ts";
 import { acquireInSession } from "../with-session.ts";
@@ -44,13 +45,15 @@ export class Barrier {
   readonly #client: KeyspaceClient;
 
   constructor(client: KeyspaceClient, name: Bytes) {
-    this.key = toBytes(name);
-    this.#client = client;
+    this.key = toBytes(checkName(name));
+    this.#client = checkClient(client);
   }
 
   /** Holds the barrier, so that `wait` blocks. A barrier that is already held keeps its current lease. */
-  async hold({ lease = 0n, timeoutMs, signal }: HoldOptions = {}): Promise<void> {
-    const scope = this.#callScope(timeoutMs, signal);
+  async hold(holdOptions: HoldOptions = {}): Promise<void> {
+    checkWaitOptions(holdOptions, "lease");
+    const { lease = 0n } = holdOptions;
+    const scope = this.#callScope(holdOptions);
     // Create the key with a temporary lease first, so that a stalled member that applies the put late cannot recreate
     // the key after the barrier is released.
     const options = { ...scope.callOptions(), ttlSeconds: TEMP_LEASE_TTL_SECONDS };
@@ -70,8 +73,9 @@ export class Barrier {
   }
 
   /** Unblocks all waiting processes. Does nothing if the barrier is not held. */
-  async release({ timeoutMs, signal }: WaitOptions = {}): Promise<void> {
-    const scope = this.#callScope(timeoutMs, signal);
+  async release(limits: WaitOptions = {}): Promise<void> {
+    checkWaitOptions(limits);
+    const scope = this.#callScope(limits);
     const held = await retryTransient(scope, (options) => this.#client.kv.get(this.key, options));
     if (held === undefined) return;
     // Comparing the revision keeps a retry from releasing a barrier that was held again in the meantime.
@@ -80,7 +84,8 @@ export class Barrier {
   }
 
   /** Resolves when the barrier is released, or immediately if it is not held. */
-  wait(options: WaitOptions = {}): Promise<void> {
+  async wait(options: WaitOptions = {}): Promise<void> {
+    checkWaitOptions(options);
     const read = { key: this.key };
     let restores = new RestoreDetector();
     let awaitedRevision: number | undefined;
@@ -142,7 +147,7 @@ export class Barrier {
       : responses[0]?.responseRange?.kvs[0];
   }
 
-  #callScope(timeoutMs: number | undefined, signal: AbortSignal | undefined): CallScope {
+  #callScope({ timeoutMs, signal }: WaitOptions): CallScope {
     return this.#client.scope({ timeoutMs: timeoutMs ?? this.#client.commandTimeoutMs, signal });
   }
 }

@@ -19,11 +19,12 @@ import {
 } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
+import { checkName, checkWaitOptions } from "../check-recipe.ts";
 import { HeldKey } from "../held-key.ts";
 import { joinKey } from "../keys.ts";
 import { QueueWaiter } from "../queue-waiter.ts";
 import { retryThroughOutage } from "../../rpc/retry.ts";
-import type { Session } from "../session.ts";
+import { checkSession, type Session } from "../session.ts";
 import { type Change, type WaitOptions, waitUntil } from "../wait.ts";
 
 /** The state of the barrier at one revision. */
@@ -60,7 +61,8 @@ export class DoubleBarrier {
     if (!Number.isSafeInteger(count) || count < 1) {
       throw new RangeError(`double barrier count must be a positive integer, got ${count}`);
     }
-    this.#session = session;
+    checkName(name);
+    this.#session = checkSession(session);
     this.#client = session.client;
     this.#waiter = new QueueWaiter(session, joinKey(queuePrefix(name), "waiters"));
     this.#ready = joinKey(queuePrefix(name), "ready");
@@ -91,6 +93,7 @@ export class DoubleBarrier {
    * left even if the wait times out or is aborted, and another `leave` waits again.
    */
   async leave(options: WaitOptions = {}): Promise<void> {
+    checkWaitOptions(options);
     const filledRevision = this.#filledRevision;
     if (filledRevision === undefined) return;
     const { timeoutMs = 0 } = options;

@@ -17,7 +17,9 @@ import {
 import { CallError } from "../../diagnostics/errors.ts";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
+import { checkFunction } from "../../transport/check-argument.ts";
 import { toEtcdError } from "../../transport/to-etcd-error.ts";
+import { checkName, checkWaitOptions } from "../check-recipe.ts";
 import { joinKey } from "../keys.ts";
 import { LocalMutex } from "../local-mutex.ts";
 import { retryThroughOutage } from "../../rpc/retry.ts";
@@ -66,7 +68,7 @@ export class Queue {
 
   constructor(session: Session, name: Bytes) {
     this.#session = checkSession(session);
-    this.#keys = new QueueKeys(name);
+    this.#keys = new QueueKeys(checkName(name));
     this.#head = new QueueHead(session.client, this.#keys);
   }
 
@@ -75,7 +77,9 @@ export class Queue {
    * it is unknown whether the item was added. The default timeout is the client's; with 0, the call retries
    * until the outcome is known.
    */
-  async add(value: Bytes, { priority, ...waitOptions }: AddOptions = {}): Promise<Uint8Array> {
+  async add(value: Bytes, options: AddOptions = {}): Promise<Uint8Array> {
+    checkWaitOptions(options, "priority");
+    const { priority, ...waitOptions } = options;
     checkPriority(priority);
     const timeoutMs = waitOptions.timeoutMs ?? this.#session.client.commandTimeoutMs;
     return this.#session.run({ ...waitOptions, timeoutMs }, (scope) =>
@@ -103,12 +107,14 @@ export class Queue {
    * the claim is lost. The call then throws `sessionExpired`.
    */
   async process(work: Work, options: WaitOptions = {}): Promise<void> {
+    checkFunction("work", work);
     const held = await this.#waitAndClaim((item, scope) => this.#hold(item, scope), options);
     await held.finish(work, { signal: options.signal });
   }
 
   /** Like `process`, but resolves to false when there is no item. The client's timeout applies before and after the work. */
   async tryProcess(work: Work, options: WaitOptions = {}): Promise<boolean> {
+    checkFunction("work", work);
     const held = await this.#tryClaim((item, scope) => this.#hold(item, scope), options);
     const timeoutMs = options.timeoutMs === 0 ? 0 : this.#session.client.commandTimeoutMs;
     await held?.finish(work, { signal: options.signal, timeoutMs });
@@ -116,7 +122,8 @@ export class Queue {
   }
 
   /** Local callers are serialized, because they would all compete for the same item. */
-  #waitAndClaim<Claimed>(claim: Claim<Claimed>, options: WaitOptions): Promise<Claimed> {
+  async #waitAndClaim<Claimed>(claim: Claim<Claimed>, options: WaitOptions): Promise<Claimed> {
+    checkWaitOptions(options);
     return this.#session.run(options, (scope) =>
       this.#mutex.run(scope, () =>
         waitUntil(this.#session.client, scope, () => this.#claim(claim, scope)),
@@ -128,6 +135,7 @@ export class Queue {
     claim: Claim<Claimed>,
     options: WaitOptions,
   ): Promise<Claimed | undefined> {
+    checkWaitOptions(options);
     const timeoutMs = options.timeoutMs ?? this.#session.client.commandTimeoutMs;
     const outcome = await this.#session.run({ ...options, timeoutMs }, (scope) =>
       this.#claim(claim, scope),

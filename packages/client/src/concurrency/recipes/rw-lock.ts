@@ -1,4 +1,5 @@
 import { type Bytes, queuePrefix } from "@kvorum/proto";
+import { checkName } from "../check-recipe.ts";
 import { joinKey } from "../keys.ts";
 import { QueueLock } from "../queue-lock.ts";
 import { QueueWaiter } from "../queue-waiter.ts";
@@ -16,7 +17,7 @@ export class RwLock {
   readonly write: QueueLock;
 
   constructor(session: Session, name: Bytes) {
-    const all = queuePrefix(name);
+    const all = queuePrefix(checkName(name));
     const readers = joinKey(all, "read");
     const writers = joinKey(all, "write");
     const reader = new QueueWaiter(session, readers, { competitors: queuePrefix(writers) });

@@ -16,9 +16,13 @@ import type { Session } from "../session.ts";
 export class Semaphore extends QueueLock {
   /** Throws a RangeError unless `limit` is a positive integer. */
   constructor(session: Session, name: Bytes, limit: number) {
-    if (!Number.isSafeInteger(limit) || limit < 1) {
-      throw new RangeError(`semaphore limit must be a positive integer, got ${limit}`);
-    }
+    checkLimit(limit);
     super(session, new QueueWaiter(session, name, { limit }));
+  }
+}
+
+export function checkLimit(limit: number): void {
+  if (!Number.isSafeInteger(limit) || limit < 1) {
+    throw new RangeError(`semaphore limit must be a positive integer, got ${limit}`);
   }
 }
