@@ -40,7 +40,11 @@ export function hasFields(value: unknown): value is Fields {
 export function checkBytes(name: string, value: unknown): void {
   if (typeof value === "string" || isBytes(value)) return;
   if (Array.isArray(value) && value.every((byte: number) => byte === (byte & 0xff))) return;
-  throw argumentError(name, "a string or a Uint8Array", value);
+  throw argumentError(
+    name,
+    "a string or a Uint8Array, for example from String or JSON.stringify",
+    value,
+  );
 }
 
 export function checkFunction(name: string, value: unknown): void {
