@@ -1,31 +1,23 @@
 /** Misuses every public method as a JavaScript caller might. No call may get as far as sending a request. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import * as rpc from "@kvorum/proto";
-import * as lib from "./index.ts";
-import { ScriptedServer } from "./testing/scripted-server.ts";
+import { KeyValue } from "@kvorum/proto";
+import * as lib from "@kvorum/client";
+import { connect, startCluster } from "./connect.ts";
 
 type Untyped = Record<string, (...args: unknown[]) => unknown>;
 const untyped = (value: unknown) => value as never;
 
-const server = await new ScriptedServer()
-  .unary(rpc.Lease.leaseGrant, ({ ID }) => rpc.LeaseGrantResponse.create({ ID, TTL: 600 }))
-  .bidi(rpc.Lease.leaseKeepAlive, () => undefined)
-  .start();
+const members = await startCluster({ after }, { size: 1 });
 const SENT = new Error("the request was accepted");
 let isGuarded = false;
-const client = lib.createClient({
-  endpoints: [server.endpoint],
+const client = connect({ after }, members, {
   guard: () => {
     if (isGuarded) throw SENT;
   },
 });
 const session = await client.session();
 isGuarded = true;
-after(() => {
-  client.close();
-  server.stop();
-});
 
 async function invoke(target: object, method: string, args: readonly unknown[]): Promise<void> {
   const result = await (target as Untyped)[method]!(...args);
@@ -33,7 +25,7 @@ async function invoke(target: object, method: string, args: readonly unknown[]):
 }
 
 const work = (): Promise<void> => Promise.resolve();
-const [key, endpoint] = [{ key: "k" }, server.endpoint];
+const [key, endpoint] = [{ key: "k" }, client.endpoints[0]];
 
 /** The valid arguments that precede the options. A method with `null` takes no options, or has tests of its own. */
 const API: readonly (readonly [object, Record<string, readonly unknown[] | null>])[] = [
@@ -255,7 +247,7 @@ test("the error names the argument and the remedy", async () => {
 
 test("untyped arguments that do what they appear to do are accepted", async () => {
   const { kv, lease } = client;
-  const stored = rpc.KeyValue.create({ key: Buffer.of(1), modRevision: 3, version: 2, lease: 1n });
+  const stored = KeyValue.create({ key: Buffer.of(1), modRevision: 3, version: 2, lease: 1n });
   const both = { key: "k", timeoutMs: "5000" };
   const cases: readonly (readonly [object, string, ...unknown[]])[] = [
     [kv, "put", stored],
