@@ -24,6 +24,9 @@ const WRITERS = BALANCINGS.length * WRITERS_PER_CLIENT;
 /** Each of this client's writers completes this many writes once the others have a leader. */
 const WRITES_AFTER_FAULT = 3;
 
+/** A busy host must not decide the comparison. The matrix itself holds this client to five seconds. */
+const TIMEOUT_MS = 15_000;
+
 interface Tally {
   readonly writes: number;
   readonly errors: number;
@@ -62,7 +65,8 @@ function startWriters(
   [name, library]: readonly [string, Library],
 ): CountingWriter[] {
   const writers = BALANCINGS.flatMap((balancing) => {
-    const writes = withOutcomes(libraryWrites(scene.connect(first, balancing, library)), library);
+    const client = scene.connect(first, { balancing, commandTimeoutMs: TIMEOUT_MS }, library);
+    const writes = withOutcomes(libraryWrites(client), library);
     return Array.from(
       { length: WRITERS_PER_CLIENT },
       (_, i) => new CountingWriter(`${name}/${balancing}/${i}/`, writes, 10),
@@ -114,7 +118,9 @@ export function compareClients(
     await Promise.all((state === "learner" ? own : all).map((writer) => writer.waitForWrites(3)));
     await STATES[state](scene, victim, id);
     await scene.leaderOf(voters.filter((member) => member !== victim));
-    await Promise.all(own.map((writer) => writer.waitForWrites(WRITES_AFTER_FAULT)));
+    const recovery = Promise.all(own.map((writer) => writer.waitForWrites(WRITES_AFTER_FAULT)));
+    // The counts explain a failure to recover, so they are reported first.
+    await Promise.allSettled([recovery]);
     await Promise.all(all.map((writer) => writer.stop()));
 
     const tallies = new Map<string, Tally>();
@@ -126,6 +132,7 @@ export function compareClients(
       const [failure] = writers.flatMap((writer) => writer.failures);
       if (failure) t.diagnostic(failure.text.replaceAll(/\n +at .*/g, "").replaceAll(/\s+/g, " "));
     }
+    await recovery;
     for (const writer of own) await writer.verify(scene.admin);
     const failures = own.flatMap((writer) => writer.failures.map(({ text }) => text));
     // Without an ID, chance decides which writers lose the write that is in flight.

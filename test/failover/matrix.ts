@@ -107,7 +107,11 @@ async function completePuts(
 function startWriters(t: TestContext, scene: Scene, first: Member): CountingWriter[] {
   const writers = [
     new CountingWriter("ordered/", libraryWrites(scene.connect(first)), 20),
-    new CountingWriter("round-robin/", libraryWrites(scene.connect(first, "roundRobin")), 20),
+    new CountingWriter(
+      "round-robin/",
+      libraryWrites(scene.connect(first, { balancing: "roundRobin" })),
+      20,
+    ),
     new CountingWriter("script/", commandWrites(scene.ctl(first)), 0),
   ];
   t.after(() => Promise.all(writers.map((writer) => writer.stop())));

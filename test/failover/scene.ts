@@ -141,13 +141,10 @@ export class Scene {
     this.#frontend = await TOPOLOGIES[topology](this.#t, this.#ports(first), this.#certificates);
   }
 
-  /** Returns a client of all members that begins with `first`, and has kvorumctl's default timeout. */
-  connect(
-    first: Member,
-    balancing: ClientOptions["balancing"] = "ordered",
-    library?: Library,
-  ): Client {
-    return this.#createClient({ endpoints: this.#endpoints(first), balancing }, library);
+  /** Returns a client of all members that begins with `first`. Its default timeout is kvorumctl's. */
+  connect(first: Member, options: Partial<ClientOptions> = {}, library?: Library): Client {
+    const endpoints = this.#endpoints(first);
+    return this.#createClient({ endpoints, balancing: "ordered", ...options }, library);
   }
 
   /** Returns kvorumctl with its default timeouts. */
