@@ -62,9 +62,10 @@ describe("proxyFor", () => {
   for (const HTTPS_PROXY of [
     "http://me:50%off@proxy.example",
     "me%:a@proxy.example",
+    "me:123#4@proxy.example",
     "socks5://",
   ]) {
-    test(`${HTTPS_PROXY} is ignored, as in Go`, () => {
+    test(`${HTTPS_PROXY} is ignored`, () => {
       for (const host of ["127.0.0.1", "db.example"]) {
         assert.equal(proxyFor(host, 2379, { HTTPS_PROXY }), undefined);
       }

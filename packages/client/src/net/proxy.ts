@@ -26,6 +26,8 @@ function getEnv(env: Environment, name: string): string {
 function parseProxy(text: string): Proxy | undefined {
   const url = withScheme(text, "http");
   if (text === "" || !URL.canParse(url)) return undefined;
+  // A "/", "?" or "#" in a password ends the authority, so messages would show its first part as the port.
+  if (/\/\/[^/?#]*[/?#].*@/.test(url)) return undefined;
   const { hostname, port, protocol, username, password, href } = new URL(url);
   const userInfo = username === "" ? "" : `${username}:${password}`;
   if (hostname === "" || /%(?![\da-f]{2})/i.test(userInfo)) return undefined;

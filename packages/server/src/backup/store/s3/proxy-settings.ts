@@ -58,9 +58,9 @@ export async function loadProxySettings(environment: Environment): Promise<Choos
 
 function isProxyUrl(text: string): boolean {
   try {
-    const { protocol, username, password } = new URL(text);
+    const { protocol, username, password, pathname, search, hash } = new URL(text);
     decodeURIComponent(username + password);
-    return /^https?:$/.test(protocol);
+    return /^https?:$/.test(protocol) && !`${pathname}${search}${hash}`.includes("@");
   } catch {
     return false;
   }
