@@ -2,8 +2,7 @@
 import type { Metadata, ServiceError } from "@grpc/grpc-js";
 import { GrpcCode, grpcCodeName, isError, type MethodDefinition } from "@kvorum/proto";
 import type { CallScope } from "./call-scope.ts";
-import type { Dialed } from "./dialer.ts";
-import type { RawCall } from "./grpc-js-adapter.ts";
+import type { GrpcSession, RawCall } from "./grpc-js-adapter.ts";
 
 export const API_VERSION = "3.7";
 
@@ -67,7 +66,7 @@ export class Call<Request = never, Response = unknown> {
     if (this.scope.isExpired) this.cancel();
   }
 
-  start(session: Dialed["session"]): void {
+  start(session: Pick<GrpcSession, "startCall">): void {
     if (this.#status !== undefined) return;
     const { metadata } = this.#settings;
     const { remainingMs, isBackground } = this.scope;
