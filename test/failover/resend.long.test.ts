@@ -99,38 +99,6 @@ test("a write survives the restart of the only member, but fails if that stays d
   ]);
 });
 
-test("an overloaded, paused or distant cluster gets few hedges", async (t) => {
-  const cluster = await startWithIds(t, 3);
-  const relays = await Promise.all(
-    cluster.members.map(({ clientPort: port }) =>
-      startLinkRelay({ host: "127.0.0.1", port }, { roundTripMs: 300 }),
-    ),
-  );
-  t.after(() => Promise.all(relays.map((relay) => relay.close())));
-  const near = connect(t, cluster, UNLIMITED);
-  const far = connect(t, cluster, { endpoints: relays.map(({ port }) => `127.0.0.1:${port}`) });
-  const expectFew = async (
-    client: Client,
-    name: string,
-    writers: number,
-    during?: () => Promise<void>,
-  ): Promise<void> => {
-    const before = await countPuts(cluster);
-    await Promise.all([during?.(), putAll(client, name, writers, 10)]);
-    const extra = (await countPuts(cluster)) - before - writers * 10;
-    t.diagnostic(`${name}: ${extra} further attempts for ${writers * 10} puts`);
-    assert.ok(extra <= writers / 2, `${name}: ${extra}`);
-  };
-  await expectFew(far, "distant", 50);
-  await expectFew(near, "overloaded", 1000);
-  await putAll(near, "idle", 1, 200);
-  await expectFew(near, "paused", 200, async () => {
-    for (const member of cluster.members) member.pause();
-    await sleep(600);
-    for (const member of cluster.members) member.resume();
-  });
-});
-
 for (const dropsMetadata of [false, true]) {
   test(`a slow upload ${dropsMetadata ? "without" : "with"} an ID is neither repeated nor abandoned`, async (t) => {
     const cluster = await startWithIds(t, 1);

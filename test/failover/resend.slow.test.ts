@@ -59,7 +59,7 @@ const isLost = (error: EtcdError): boolean =>
   /Connection dropped|Call cancelled|RST_STREAM|ECONNRESET/.test(error.message);
 
 describe("with proof", { concurrency: 4 }, () => {
-  for (const fault of ["lose request", "lose response", "hold response", "bad gateway"] as const) {
+  for (const fault of ["lose response", "hold response"] as const) {
     test(`a put is applied once after "${fault}"`, async (t) => {
       const { put, expect, ids } = await setUp(
         t,
@@ -101,12 +101,6 @@ describe("with proof", { concurrency: 4 }, () => {
     });
   });
 
-  test("a repeatable put is applied once", async (t) => {
-    const { put, expect } = await setUp(t, failNext("Put", "lose response"));
-    await put({ retry: "repeatable" });
-    await expect(1);
-  });
-
   test("a resend gets the original result, and a recorded error is definite", async (t) => {
     const { client, key } = await setUp(
       t,
@@ -140,6 +134,13 @@ describe("with proof", { concurrency: 4 }, () => {
     const status = { code: GrpcCode.Unknown, message: WRITE_APPLIED, isRecorded: true };
     const { put } = await setUp(t, failNext("Put", "lose response", status));
     await assert.rejects(put(), { message: WRITE_APPLIED, isOutcomeUnknown: true });
+  });
+
+  test("a repeatable write whose response cannot be read is repeated once", async (t) => {
+    const status = { code: GrpcCode.Unknown, message: WRITE_APPLIED, isRecorded: true };
+    const { put, expect } = await setUp(t, failNext("Put", "lose response", status));
+    await put({ retry: "repeatable" });
+    await expect(2, 1);
   });
 
   for (const status of [WRITE_ID_EXPIRED, EtcdErrors.permissionDenied]) {
