@@ -40,7 +40,8 @@ function setUp(t: TestContext, isProxy = false) {
   return { server, step, until, settle, watch, next, open };
 }
 
-const revisionsOf = ({ events }: WatchResponse): number[] => events.map(({ kv }) => kv.modRevision);
+const revisionsOf = ({ events }: WatchResponse): number[] =>
+  events.map(({ kv }) => kv!.modRevision);
 
 /** Reads one response per `read`, so that the schedule decides how slow it is. */
 class Consumer {
@@ -59,8 +60,8 @@ class Consumer {
   expected({ history }: ModelWatchServer, toRevision = Infinity): number[] {
     return history
       .flat()
-      .filter(({ kv }) => toText(kv.key) === this.key)
-      .map(({ kv }) => kv.modRevision)
+      .filter(({ kv }) => toText(kv?.key) === this.key)
+      .map(({ kv }) => kv!.modRevision)
       .filter((revision) => revision >= this.startRevision && revision <= toRevision);
   }
 

@@ -164,10 +164,10 @@ export class ModelWatchServer {
     let events: rpc.Event[] = [];
     while (events.length === 0 && watcher.nextRevision <= this.revision) {
       const all = this.history[watcher.nextRevision++]!;
-      events = all.filter(({ kv }) => Buffer.compare(kv.key, watcher.request.key) === 0);
+      events = all.filter(({ kv }) => Buffer.compare(kv!.key, watcher.request.key) === 0);
     }
     for (const [i, event] of events.entries()) {
-      if (event.kv.value.length > this.responseBytesMax) {
+      if (event.kv!.value.length > this.responseBytesMax) {
         const message = "grpc: received message larger than max";
         return stream.responses.fail(new rpc.EtcdError(rpc.GrpcCode.ResourceExhausted, message));
       }
