@@ -114,7 +114,7 @@ test("a recipe's outcome stays unknown if a retry is rejected", async (t) => {
     return rpc.TxnResponse.create({ succeeded: true, header: header(9) });
   });
   // The client does not resend after this error, so the recipe makes a new call.
-  const lost = { code: 4, message: "context deadline exceeded" };
+  const lost: EtcdStatus = { code: 4, message: "context deadline exceeded" };
   statuses = [lost, EtcdErrors.permissionDenied];
   await assert.rejects(new Queue(await client.session(), "jobs").add("wash"), isOutcomeUnknown);
   statuses = [undefined, lost, EtcdErrors.permissionDenied];
