@@ -63,7 +63,8 @@ const NAMED_PATH: Path = { isDirect: true, balancesRequests: false };
 
 /** Waiting does not help with a learner, as it does with a proxy that has no backend. */
 function rejectsForGood({ rank, fault }: EndpointHealth): boolean {
-  return rank === Rank.rejecting && fault !== undefined && !isUnavailable(fault.error);
+  if (rank !== Rank.rejecting || fault === undefined) return false;
+  return isRefusal(fault.error, 0) && !isUnavailable(fault.error);
 }
 
 function lacksBackend(health: EndpointHealth): boolean {

@@ -22,6 +22,10 @@ test("no schedule violates a rule", async () => {
   assert.equal(await findViolation(SEEDS), undefined);
 });
 
+test("a status that a proxy has made up for one call does not end those that wait", async () => {
+  assert.deepEqual((await runSchedule(244)).violations, []);
+});
+
 test("a seed always gives the same schedule", async () => {
   assert.deepEqual(await runSchedule(7), await runSchedule(7));
 });
