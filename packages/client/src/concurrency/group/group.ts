@@ -1,8 +1,10 @@
 import { type Bytes, queuePrefix } from "@kvorum/proto";
 import type { DisposableGenerator } from "../../rpc/cancelable.ts";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
+import { argumentError } from "../../transport/check-argument.ts";
 import type { CallOptions } from "../../transport/options.ts";
 import { observePrefix } from "../cache/prefix-view.ts";
+import { checkClient, checkName, checkWaitOptions, SESSION_OPTIONS } from "../check-recipe.ts";
 import type { WaitOptions } from "../wait.ts";
 import { assertMemberName, type GroupMember, groupRange, toMember } from "./group-keys.ts";
 import { type GroupChange, GroupState } from "./group-state.ts";
@@ -19,8 +21,8 @@ export class Group {
   readonly #prefix: Uint8Array;
 
   constructor(client: KeyspaceClient, name: Bytes) {
-    this.#client = client;
-    this.#prefix = queuePrefix(name);
+    this.#client = checkClient(client);
+    this.#prefix = queuePrefix(checkName(name));
   }
 
   /** All members, in the order in which they joined. */
@@ -38,6 +40,7 @@ export class Group {
    * that joined and left during that time.
    */
   watch(options: Pick<CallOptions, "signal"> = {}): DisposableGenerator<GroupChange> {
+    checkWaitOptions(options);
     const state = new GroupState(this.#prefix);
     return observePrefix(this.#client, this.#prefix, { ...options, readsHistory: true }, (change) =>
       state.apply(change),
@@ -49,10 +52,10 @@ export class Group {
    * before a crash, waits for it to expire. Throws `contextDeadlineExceeded` on timeout and `contextCanceled`
    * on abort, after cleaning up.
    */
-  async join(
-    name: string,
-    { timeoutMs, signal, ...options }: JoinOptions = {},
-  ): Promise<Membership> {
+  async join(name: string, joinOptions: JoinOptions = {}): Promise<Membership> {
+    if (typeof name !== "string") throw argumentError("name", "a string", name);
+    checkWaitOptions(joinOptions, ...SESSION_OPTIONS, "value", "sequential");
+    const { timeoutMs, signal, ...options } = joinOptions;
     assertMemberName(name);
     const membership = new Membership(this.#client, this.#prefix, name, options);
     try {
