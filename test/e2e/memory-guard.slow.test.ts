@@ -77,7 +77,7 @@ test("a full voter stops puts and fails /health, and the way out stays open", as
   assert.equal(await probe(large, "/health"), 200);
 });
 
-test("a client that leaks watchers moves to another member, and others stay", async (t) => {
+test("a client that leaks watchers is refused, and others stay", async (t) => {
   const cluster = await startCluster(t, 2);
   const [small, large] = [cluster.member(0), cluster.member(1)];
   const [leaking, other] = [connectTo(t, small, large), connectTo(t, small)];
@@ -89,8 +89,6 @@ test("a client that leaks watchers moves to another member, and others stay", as
       .next()
       .then(() => undefined, String);
   assert.match(await waitFor(leak, "a refusal", WAIT), /this connection holds too many watchers/);
-  const moved = (await leaking.watch({ key: "a" }).next()).value!.header!.memberId;
-  assert.equal(moved, (await other.maintenance.status(large.endpoint)).header!.memberId);
   assert.match(await status(large), /rejects new watchers from 127\.0\.0\.1:\d+/);
 
   const later = other.watch({ key: "a" });

@@ -12,6 +12,9 @@ export const MEMORY_REFUSAL = "kvorum: not enough memory: ";
 /** The message for a watcher that a member has no memory for. */
 export const WATCHER_REFUSAL: string = `${MEMORY_REFUSAL}this connection holds too many watchers; close unused watchers, or use another member`;
 
+/** Set to `true` by a client that reports the refusal of one watcher of a stream. The member holds those of other clients. */
+export const WATCHER_REFUSAL_METADATA = "kvorum-watcher-refusal";
+
 /** The ID of the client's cluster, in hex. A member of another cluster refuses the call with `clusterIdMismatch`. */
 export const CLUSTER_ID_METADATA = "kvorum-cluster-id";
 

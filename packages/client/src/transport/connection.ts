@@ -15,6 +15,8 @@ import {
   POSITION_QUERY,
   RESEND_CLUSTER_ID,
   type ResponseHeader,
+  Watch,
+  WATCHER_REFUSAL_METADATA,
   WRITE_ID_METADATA,
 } from "@kvorum/proto";
 import { channels, type ConnectionMessage } from "../diagnostics/channels.ts";
@@ -230,7 +232,9 @@ export class Connection {
     metadata: RequestMetadata,
     scope: CallScope,
   ): CallStream<Request, Response> {
-    const stream = new CallStream(method, this.#settings(metadata, scope));
+    const isWatch = method.path === Watch.watch.path;
+    const extra = { ...metadata.extra, ...(isWatch && { [WATCHER_REFUSAL_METADATA]: "true" }) };
+    const stream = new CallStream(method, this.#settings({ ...metadata, extra }, scope));
     this.#channel.start(stream.call);
     return stream;
   }

@@ -4,6 +4,7 @@
  *
  * A watcher is never rejected for a temporary reason, because etcd's grpc-proxy would not tell its client. It is held until it
  * can be served, or its stream, if that has no other watcher, ends with Unavailable, which every client retries or reports.
+ * Only a client that sets `WATCHER_REFUSAL_METADATA` has a single watcher refused for lack of memory.
  */
 import {
   EtcdError,
@@ -13,6 +14,7 @@ import {
   setExact,
   Watch,
   WATCHER_REFUSAL,
+  WATCHER_REFUSAL_METADATA,
   type WatchCancelRequest,
   type WatchCreateRequest,
   type WatchRequest,
@@ -162,7 +164,9 @@ class WatchSession implements RequestReceiver<WatchRequest> {
         this.#charge !== undefined &&
         this.#call.client.account!.refusesWatcher(this.#charge, isFirst);
       if (isRefused && isFirst) return this.#endLater(TOO_MANY_WATCHERS);
-      this.#create(request.createRequest, admitted ?? (isRefused ? Promise.resolve() : undefined));
+      const wait = admitted ?? (isRefused ? Promise.resolve() : undefined);
+      if (isRefused && this.#call.get(WATCHER_REFUSAL_METADATA) === "true") this.#refuse();
+      else this.#create(request.createRequest, wait);
     } else if (request.cancelRequest !== undefined) this.#cancel(request.cancelRequest);
     else if (request.progressRequest !== undefined) this.#watchers.requestProgress();
     this.#updateCharge();
@@ -215,6 +219,14 @@ class WatchSession implements RequestReceiver<WatchRequest> {
       const cancelReason = toCancelReason(error);
       respond({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
     }
+  }
+
+  #refuse(): void {
+    const cancelReason = new EtcdError(GrpcCode.Unavailable, WATCHER_REFUSAL).toRpcString();
+    this.#hold(
+      { watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason },
+      { admitted: sleep(this.#clock, REFUSAL_DELAY_MS), watchId: undefined },
+    );
   }
 
   /** The header is that of the present, because clients take it for the start of the watcher. */
