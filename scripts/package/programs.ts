@@ -28,7 +28,6 @@ import { requireMatches } from "./require-matches.ts";
  */
 const LAZY_LIBRARIES: Readonly<Record<string, readonly string[]>> = {
   "rare-libraries.cjs": [
-    "@grpc/grpc-js",
     "@grpc/grpc-js/build/src/metadata.js",
     "@grpc/grpc-js/build/src/resolver-uds.js",
     "@grpc/grpc-js/build/src/tls-helpers.js",
