@@ -10,4 +10,9 @@ if [ ! -x "$kvorum_lib/bin/node" ]; then
   echo "$0: cannot run $kvorum_lib/bin/node; unpack the whole archive, and link to its programs instead of copying them" >&2
   exit 1
 fi
-exec "$kvorum_lib/bin/node" "$kvorum_lib/bin/@SCRIPT@" "$@"
+# Node.js loses the name of this script, and resets the signals that its parent ignored.
+export KVORUM_STARTED_AS="${KVORUM_STARTED_AS:-$0}"
+[ -r /proc/self/status ] && while read -r kvorum_field kvorum_value; do
+  [ "$kvorum_field" = SigIgn: ] && export KVORUM_IGNORED_SIGNALS="$kvorum_value" && break
+done </proc/self/status
+exec "$kvorum_lib/bin/node" @FLAGS@ "$kvorum_lib/bin/@SCRIPT@" "$@"

@@ -111,7 +111,7 @@ export class Screen {
     const processes = execFileSync("ps", ["-t", `pts/${tty}`, "-o", "pid=,comm="], {
       encoding: "utf8",
     });
-    const pid = /(\d+) (?:node|MainThread)/.exec(processes)?.[1];
+    const pid = /(\d+) (?:node|MainThread|kvorumctl|main\.ts)/.exec(processes)?.[1];
     process.kill(Number(pid), name);
   }
 

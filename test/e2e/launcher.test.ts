@@ -23,7 +23,7 @@ test("a member has a recognizable name, and a thread pool that long reads cannot
   after(() => cluster.dispose());
   const threads = readdirSync(`/proc/${cluster.member(0).pid}/task`);
   assert.ok(threads.length > POOL_THREADS, `${threads.length} threads in total`);
-  assert.match(readFileSync(`/proc/${cluster.member(0).pid}/comm`, "utf8"), /^(node|kvorum)\n/);
+  assert.match(readFileSync(`/proc/${cluster.member(0).pid}/comm`, "utf8"), /^kvorum\n/);
 });
 
 test("both binaries start through a symlink from any directory", async () => {

@@ -15,6 +15,7 @@ const INTERNAL = new Set([
   "@kvorum/proto/go",
   "@kvorum/proto/text",
   "@kvorum/proto/time",
+  "@kvorum/proto/unix",
   "@kvorum/proto/version",
 ]);
 

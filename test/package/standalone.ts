@@ -1,7 +1,7 @@
 /** Checks the archives and system packages as a user gets them. `pnpm release` runs these checks too. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdirSync, readdirSync, readFileSync, symlinkSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, readlinkSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { listFiles } from "../../scripts/archive/files.ts";
 import { runTool } from "../../scripts/archive/run-tool.ts";
@@ -49,8 +49,8 @@ async function checkEngine(bin: string, engine: string): Promise<void> {
   };
   try {
     await waitFor(() => ctl("put", "greeting", "hello"), `a member on ${engine}`);
-    const [program] = readFileSync(`/proc/${member.pid}/cmdline`, "utf8").split("\0");
-    assert.match(program!, /\/lib\/bin\/node$/, "the launcher must not stay as a parent");
+    const program = readlinkSync(`/proc/${member.pid}/exe`);
+    assert.match(program, /\/lib\/bin\/node$/, "the launcher must not stay as a parent");
     await ctl("user", "add", "alice:secret");
     await ctl("snapshot", "save", "saved.db");
     await ctl("snapshot", "status", "saved.db");

@@ -1,4 +1,11 @@
 import { basename } from "node:path";
+import {
+  handleSignals,
+  ignoreUnnamedSignals,
+  protectStandardStreams,
+  readArguments,
+  setCommandLine,
+} from "@kvorum/proto/unix";
 import { processIo } from "./io/io.ts";
 import { run } from "./run.ts";
 
@@ -6,7 +13,14 @@ import { run } from "./run.ts";
 // `--no-deprecation` makes the property read-only.
 if (!process.throwDeprecation && !process.noDeprecation) process.noDeprecation = true;
 
+/** A command that ends sooner does not pay for loading a native module. */
+const LONG_RUNNING_MS = 500;
+
 async function main(): Promise<void> {
+  protectStandardStreams();
+  handleSignals();
+  setTimeout(ignoreUnnamedSignals, LONG_RUNNING_MS).unref();
+  setCommandLine(readArguments());
   const io = processIo();
   // gRPC prints some failures itself, once for each attempt. Commands report them anyway.
   process.env["GRPC_VERBOSITY"] ??= "NONE";

@@ -1,6 +1,13 @@
 /**
  * The process entry point. Apart from `env/` and `dev/`, only this code deals with arguments, signals and exit codes.
  */
+import {
+  dieFromSignal,
+  getSharedOutput,
+  handleSignals,
+  ignoreUnnamedSignals,
+  protectStandardStreams,
+} from "@kvorum/proto/unix";
 import type { Config } from "./config/config.ts";
 import { ExitCode } from "./config/exit-codes.ts";
 import { UsageRequested } from "./config/flags/subcommand.ts";
@@ -12,13 +19,14 @@ import { loadConfigInput } from "./embed/config-input.ts";
 import type { Env, LogFormat, LogLevel } from "./env/env.ts";
 import { notifyLauncher } from "./env/launcher.ts";
 import { createNodeEnv } from "./env/node-env.ts";
-import { hideSecretArguments, nameProcess } from "./env/process-title.ts";
+import { SERVICE_NAME } from "./env/own-service.ts";
+import { nameProcess } from "./env/process-title.ts";
 import { findServiceManager } from "./env/service-manager.ts";
 import { stayAlive } from "./env/stay-alive.ts";
 import { toError } from "./lib/error-code.ts";
 import { redact } from "./lib/redact.ts";
 import { CannotApplyError } from "./state/cannot-apply-error.ts";
-import { DiscoveryError, StartError } from "./member/bootstrap/bootstrap.ts";
+import { DiscoveryError, ExcludedError, StartError } from "./member/bootstrap/bootstrap.ts";
 import { ListenError } from "./rpc/listener.ts";
 import { CertificateError } from "./tls/certificate-error.ts";
 
@@ -30,6 +38,14 @@ function logNotices(env: Env, notices: readonly ConfigNotice[]): void {
 function failureMessage(error: unknown): string {
   if (error instanceof ListenError || error instanceof CertificateError) return "listener failed";
   return error instanceof DiscoveryError ? "discovery failed" : "failed to start etcd";
+}
+
+/** Read at startup, because `findServiceManager` removes the variable. */
+const IS_SERVICE = SERVICE_NAME !== undefined || Boolean(process.env["NOTIFY_SOCKET"]);
+
+/** A service manager must know when a restart is useless. Scripts get etcd's code. */
+function failureCode(error: unknown): ExitCode {
+  return IS_SERVICE && error instanceof ExcludedError ? ExitCode.excluded : ExitCode.failure;
 }
 
 /** A member cannot listen on its old address once its host has another. */
@@ -46,8 +62,8 @@ function moveRemedy(error: unknown, { name, dataDir }: Config): { remedy?: strin
  */
 function exitWithSignal(signal: NodeJS.Signals): void {
   if (process.pid === 1) process.exit(0);
-  process.removeAllListeners(signal);
-  process.kill(process.pid, signal);
+  for (const fd of [1, 2]) getSharedOutput(fd)?.flushSync();
+  dieFromSignal(signal);
 }
 
 function stopOnSignal(program: { stop(): Promise<void> }, env: Env): void {
@@ -68,6 +84,7 @@ function stopOnSignal(program: { stop(): Promise<void> }, env: Env): void {
   };
   process.on("SIGINT", onSignal);
   process.on("SIGTERM", onSignal);
+  ignoreUnnamedSignals();
 }
 
 /** Returns undefined, after reporting the error on stderr, if a log file cannot be opened. */
@@ -164,7 +181,7 @@ async function serve(config: Config, input: ConfigInput, env: Env): Promise<void
     notifier?.ready();
   } catch (error) {
     env.log.fatal(failureMessage(error), { error, ...moveRemedy(error, runner.config) });
-    process.exit(ExitCode.failure);
+    process.exit(failureCode(error));
   }
 }
 
@@ -178,7 +195,7 @@ function exitOnStop(env: Env, failure: Error | undefined): void {
   } else if (failure !== undefined) {
     env.log.fatal("member failed and must stop", { error: failure, stacktrace: failure.stack });
   }
-  process.exit(failure === undefined ? ExitCode.success : ExitCode.failure);
+  process.exit(failure === undefined ? ExitCode.success : failureCode(failure));
 }
 
 /** A subcommand, which runs until a signal stops it. */
@@ -249,8 +266,9 @@ async function dispatch(args: readonly string[]): Promise<void> {
   );
 }
 
+protectStandardStreams();
+handleSignals();
 nameProcess();
-hideSecretArguments();
 const argv = process.argv.slice(2);
 // No top-level await: this module is bundled as CommonJS so that its compiled code can be cached.
 void stayAlive(dispatch(argv));

@@ -1,9 +1,11 @@
 /**
  * The process environment of a command: arguments, environment variables and standard streams. Tests substitute a fake.
  */
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import type { Readable } from "node:stream";
+import { isatty } from "node:tty";
 import { fromBytes } from "@kvorum/proto/go";
+import { readArguments } from "@kvorum/proto/unix";
 import { ExitCode } from "../exit-codes.ts";
 import { formatOsError } from "./os-error.ts";
 import { isStdoutFile, STDOUT } from "./stdout.ts";
@@ -86,29 +88,6 @@ export function deriveIo(
   return Object.assign(new DerivedIo(io, getStdin), overrides);
 }
 
-const REPLACEMENT_CHAR = "\ufffd";
-
-/**
- * The arguments of this process. Node decodes them as UTF-8 and loses invalid bytes, so they are read from
- * /proc/self/cmdline where that file exists.
- */
-function readProcessArgs(): string[] {
-  const args = process.argv.slice(2);
-  if (!args.some((argument) => argument.includes(REPLACEMENT_CHAR))) return args;
-  try {
-    const cmdline = readFileSync("/proc/self/cmdline");
-    const rawArgs: string[] = [];
-    for (let start = 0; start < cmdline.length; ) {
-      const end = cmdline.indexOf(0, start);
-      rawArgs.push(fromBytes(cmdline.subarray(start, end < 0 ? cmdline.length : end)));
-      start = end < 0 ? cmdline.length : end + 1;
-    }
-    return args.length === 0 ? [] : rawArgs.slice(-args.length);
-  } catch {
-    return args; // Without /proc, only Node's decoded arguments are available.
-  }
-}
-
 /** The exit status that shells report for a process killed by SIGPIPE. */
 const SIGPIPE_STATUS = 141;
 
@@ -152,13 +131,13 @@ export function processIo(): Io {
   process.stdout.on("error", exitOnWriteError);
   process.stderr.on("error", exitOnClosedPipe);
   return {
-    args: readProcessArgs(),
+    args: readArguments().map((argument) => fromBytes(argument)),
     env: { ...process.env },
     get stdin() {
       return process.stdin;
     },
     get stdinIsTerminal() {
-      return process.stdin.isTTY === true;
+      return isatty(0);
     },
     stdoutIsTerminal: process.stdout.isTTY === true,
     get columns() {

@@ -1,4 +1,6 @@
 /** Converts SIGINT and SIGTERM to an AbortSignal, for commands that must clean up before exiting. */
+import { wasIgnored } from "@kvorum/proto/unix";
+
 const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 
 export interface SignalTrap {
@@ -38,7 +40,10 @@ export function trapSignals(signals: readonly NodeJS.Signals[] = SIGNALS): Signa
     controller.abort(name);
   };
   activeTraps.add(controller);
-  for (const name of signals) process.on(name, abort);
+  for (const name of signals) {
+    // A command outlives its terminal under nohup. An ignored SIGINT is trapped nevertheless, as in etcdctl.
+    if (name !== "SIGHUP" || !wasIgnored(name)) process.on(name, abort);
+  }
   return {
     signal,
     interrupted,

@@ -1,7 +1,8 @@
 /** `kvorum dev --restore`: runs a rehearsal as this process, and deletes its data however that ends. */
-import { constants, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { setTimeout } from "node:timers/promises";
 import { FreeSpaceGuard } from "@kvorum/proto/disk";
+import { dieFromSignal, wasIgnored } from "@kvorum/proto/unix";
 import { getStorageEngine } from "../config/data-dir.ts";
 import { ExitCode } from "../config/exit-codes.ts";
 import type { FlagSet } from "../config/flags/flag-set.ts";
@@ -104,13 +105,12 @@ function handleExits(
     if (process.platform === "win32") await Promise.allSettled([member.stop(), directory.unlock()]);
     directory.remove();
     if (typeof cause === "number") process.exit(cause);
-    process.removeAllListeners(cause);
-    process.kill(process.pid, cause);
-    // PID 1 survives its own signal.
-    process.exit(128 + constants.signals[cause]);
+    dieFromSignal(cause);
   };
   onProcessExit(() => directory.remove());
-  for (const signal of SIGNALS) process.on(signal, () => void exit(signal));
+  for (const signal of SIGNALS) {
+    if (signal !== "SIGHUP" || !wasIgnored(signal)) process.on(signal, () => void exit(signal));
+  }
   // `print` reports these errors.
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
   return exit;

@@ -1,5 +1,5 @@
 /** poll(2), which Node.js lacks. Without it, a process learns that its reader is gone only when it writes. */
-import { loadKoffi } from "./file-lock.ts";
+import { loadKoffi } from "@kvorum/proto/unix";
 
 const POLLERR = 8;
 const POLLHUP = 16;

@@ -1,22 +1,10 @@
 /** flock(2), which Node.js lacks. etcd holds such a lock on its database. */
 import { closeSync, openSync } from "node:fs";
-import { createRequire } from "node:module";
 import { constants } from "node:os";
-import type * as Koffi from "koffi";
+import { loadKoffi } from "@kvorum/proto/unix";
 
 const LOCK_EX = 2;
 const LOCK_NB = 4;
-
-export function loadKoffi(): typeof Koffi | undefined {
-  try {
-    return process.platform === "win32"
-      ? undefined
-      : (createRequire(import.meta.url)("koffi") as typeof Koffi);
-  } catch {
-    // The dependency is optional.
-    return undefined;
-  }
-}
 
 /** Returns the function that unlocks the file, `busy` if another process holds the lock, or `unsupported`. */
 export function lockFile(path: string): (() => void) | "busy" | "unsupported" {

@@ -1,6 +1,7 @@
 /** The real environment: system clock and timers, the kernel's random bytes, the disk, standard error. */
 import { randomBytes, randomFillSync, randomInt } from "node:crypto";
 import { writeSync } from "node:fs";
+import { getSharedOutput } from "@kvorum/proto/unix";
 import { errorCode } from "../lib/error-code.ts";
 import type { Clock, Env, LogFormat, LogLevel, Random, Timer } from "./env.ts";
 import { JsonLog, type WriteLog } from "./json-log.ts";
@@ -8,6 +9,7 @@ import { createPooledDeflate } from "./pooled-deflate.ts";
 import { createFileSystem } from "./root-file-system.ts";
 
 const WRITE_ATTEMPTS_MAX = 1000;
+const QUEUED_LOG_BYTES_MAX = 4 * 1024 * 1024;
 
 /** About 25 days. `setTimeout` replaces a longer delay with 1 ms. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;
@@ -82,10 +84,15 @@ export function writeAll(fd: number, line: string): void {
   }
 }
 
-/** Like `writeAll`, but drops output that cannot be written: logging must not stop the daemon. */
+/**
+ * Like `writeAll`, but drops output that cannot be written: logging must not stop the daemon. For the same reason, the
+ * daemon queues lines for a slow reader of stdout or stderr.
+ */
 export function writeLine(fd: number, line: string): void {
   try {
-    writeAll(fd, line);
+    const output = getSharedOutput(fd);
+    if (output === undefined) return writeAll(fd, line);
+    if (output.writableLength < QUEUED_LOG_BYTES_MAX) output.writeOrDrop(line);
   } catch {
     // The failure cannot be reported anywhere.
   }

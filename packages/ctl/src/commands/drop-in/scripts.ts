@@ -19,6 +19,12 @@ import { checkFormat, resultListing } from "../shared/result-listing.ts";
 const LAUNCHERS = { etcd: "kvorum", etcdctl: "drop-in/etcdctl.js", etcdutl: "drop-in/etcdutl.js" };
 const NAMES = Object.keys(LAUNCHERS);
 const HEADER = "#!/bin/sh\n# Created by kvorumctl drop-in install.\n";
+/** Node.js loses the name of the script, and resets the signals that its parent ignored. */
+const PASS_NAME = 'export KVORUM_STARTED_AS="$0"\n';
+const PASS_IGNORED_SIGNALS = `[ -r /proc/self/status ] && while read -r kvorum_field kvorum_value; do
+  [ "$kvorum_field" = SigIgn: ] && export KVORUM_IGNORED_SIGNALS="$kvorum_value" && break
+done </proc/self/status
+`;
 const SCRIPT_BYTES_MAX = 16 * 1024;
 
 function attempt<T>(operation: string, path: string, work: () => T): T {
@@ -62,7 +68,8 @@ function findLaunchers(): string {
 function formatCommand(bin: string, name: string, launcher: string): string {
   const standalone = join(bin, "../../libexec", name);
   const hasRuntime = fs.existsSync(join(bin, "node")) && fs.existsSync(standalone);
-  return hasRuntime ? shellQuote(standalone) : `node ${shellQuote(join(bin, launcher))}`;
+  if (hasRuntime) return `exec ${shellQuote(standalone)}`;
+  return `${PASS_IGNORED_SIGNALS}exec node ${shellQuote(join(bin, launcher))}`;
 }
 
 /** Writes all scripts before it renames any, so that a full disk leaves the directory unchanged. */
@@ -71,7 +78,7 @@ function writeScripts(directory: string, bin: string): void {
     path: join(directory, name),
     mode: 0o755,
     isShared: true,
-    text: `${HEADER}exec ${formatCommand(bin, name, launcher)} "$@"\n`,
+    text: `${HEADER}${PASS_NAME}${formatCommand(bin, name, launcher)} "$@"\n`,
   }));
   attempt("write", scripts[0]!.path, () => AtomicFile.writeSync(...scripts));
 }

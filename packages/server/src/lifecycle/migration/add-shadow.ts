@@ -5,7 +5,11 @@ import type { Config } from "../../config/config.ts";
 import type { Env } from "../../env/env.ts";
 import { sleep } from "../../env/sleep.ts";
 import { toError } from "../../lib/error-code.ts";
-import { type BootstrapState, StartError } from "../../member/bootstrap/bootstrap.ts";
+import {
+  type BootstrapState,
+  ExcludedError,
+  StartError,
+} from "../../member/bootstrap/bootstrap.ts";
 import { formatId } from "../../membership/member.ts";
 import { readContents, toCertificates } from "../../tls/certificate-files.ts";
 
@@ -122,7 +126,7 @@ async function addLearner(
     .map(({ ID: id, isReadReplica: _isReadReplica, ...member }) => ({ id, ...member }));
   let local = members.find(isLocal);
   if (hasLog && local === undefined) {
-    throw new StartError(
+    throw new ExcludedError(
       `this shadow member was removed from the cluster before it received any data: delete ${config.dataDir}`,
     );
   }

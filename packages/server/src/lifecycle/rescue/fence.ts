@@ -9,7 +9,7 @@ import { type EtcdStatus, GrpcCode, type RescueSummary } from "@kvorum/proto";
 import { readFile, replaceFile, tryStat } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { formatTimestamp } from "../../env/timestamp.ts";
-import { StartError } from "../../member/bootstrap/bootstrap.ts";
+import { ExcludedError } from "../../member/bootstrap/bootstrap.ts";
 
 const MARKER_FILE = "LEFT-BEHIND";
 
@@ -55,7 +55,7 @@ export async function unfenceMember(fs: FileSystem, dataDir: string): Promise<vo
 export async function checkNotFenced(fs: FileSystem, dataDir: string): Promise<void> {
   const description = await readFence(fs, dataDir);
   if (description === undefined) return;
-  throw new StartError(
+  throw new ExcludedError(
     `the cluster was rescued without this member (${dataDir}): ${description}; ${fenceRemedy(dataDir)}`,
   );
 }

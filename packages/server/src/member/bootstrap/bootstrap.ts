@@ -22,6 +22,9 @@ export class StartError extends Error {
   override readonly name = "StartError";
 }
 
+/** The member was removed or fenced, so every start with this data fails. */
+export class ExcludedError extends StartError {}
+
 /** A failure to find the initial members through DNS or a discovery service. */
 export class DiscoveryError extends StartError {}
 
@@ -315,7 +318,7 @@ function findLocalMember(
   if (memberId !== undefined) {
     const known = remote.members.find(({ id }) => id === memberId);
     if (known !== undefined) return known;
-    throw new StartError(
+    throw new ExcludedError(
       `member ${formatId(memberId)} was removed from the cluster before it ever started: ` +
         `delete the data directory (${options.dataDirectory}) and join with a new invitation`,
     );

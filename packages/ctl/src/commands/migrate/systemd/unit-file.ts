@@ -83,6 +83,8 @@ export function formatDropIn(settings: readonly Setting[], command: string): str
     "ExecStart=",
     `ExecStart=${command}`,
     "TimeoutStartSec=infinity",
+    // A member that was removed or is fenced can never start again.
+    "RestartPreventExitStatus=0 78",
     ...adaptSandbox(settings),
   ];
   return `${lines.join("\n")}\n`;
