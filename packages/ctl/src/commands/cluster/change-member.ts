@@ -1,6 +1,7 @@
 /**
  * Resolves a member argument, which is an ID (as in etcdctl) or a name. Any argument that parses as a hexadecimal
- * number is treated as an ID, so that a script written for etcdctl never selects a member by name.
+ * number is treated as an ID, so that a script written for etcdctl never selects a member by name. A longer number
+ * that is not a name is a decimal ID.
  */
 import type { CallOptions } from "@kvorum/client";
 import { EtcdError, EtcdErrors, type Member, type MemberListResponse } from "@kvorum/proto";
@@ -18,6 +19,7 @@ import type { Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { findOutcome } from "../shared/find-outcome.ts";
 import { AddedNames, type NamedMember, nameOf } from "../../diagnosis/added-names.ts";
+import { parseDecimalMemberId } from "../../input/ids.ts";
 import { pause, POLL_MS } from "../../io/pause.ts";
 
 /** A cluster rejects changes until its members have been connected for five seconds, as just after `member wait`. */
@@ -116,7 +118,8 @@ async function resolveMemberName(
   }
   const members = await new AddedNames(session).annotate(list.value);
   const member = findByName(members, name);
-  if (member !== undefined) return member.ID;
+  const id = member?.ID ?? parseDecimalMemberId(name);
+  if (id !== undefined) return id;
   const names = members.map((item) => sanitize(nameOf(item)) || hexId(item.ID)).toSorted();
   throw new NameLookupError(
     etcdctlMessage,
@@ -133,7 +136,7 @@ export function findByName(members: readonly NamedMember[], name: string): Membe
   throw new CtlError(ExitCode.badArgs, text);
 }
 
-/** Adds a hint to the error if the argument was parsed as an ID but matches a member's name. */
+/** Adds a hint to the error if the argument was parsed as an ID but matches a member's name or decimal ID. */
 async function addNameHint(session: Session, argument: string, error: unknown): Promise<unknown> {
   const isNotFound =
     error instanceof EtcdError &&
@@ -141,9 +144,10 @@ async function addNameHint(session: Session, argument: string, error: unknown): 
   if (!isNotFound) return error;
   const list = await listMembers(session);
   const members = "value" in list ? await new AddedNames(session).annotate(list.value) : [];
-  const named = members.find((member) => nameOf(member) === argument);
+  const named = members.find((member) => [nameOf(member), String(member.ID)].includes(argument));
   if (named === undefined) return error;
-  const reason = `${argument}: no member has this ID (a hexadecimal argument is always treated as an ID); the member with this name has ID ${hexId(named.ID)}`;
+  const kind = nameOf(named) === argument ? "name" : "decimal ID";
+  const reason = `${argument}: no member has this ID (a hexadecimal argument is always treated as an ID); the member with this ${kind} has ID ${hexId(named.ID)}`;
   return new CtlError(ExitCode.error, formatError(error), { cause: new Explanation(reason) });
 }
 

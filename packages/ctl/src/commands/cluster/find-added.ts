@@ -1,11 +1,13 @@
 /** Decides for `member add --if-not-exists` whether the cluster already has the member. */
 import { areSameUrls, sharesUrl } from "@kvorum/proto";
+import { quote } from "@kvorum/proto/go";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { type NamedMember, nameOf } from "../../diagnosis/added-names.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { hexId } from "../../printers/table-data.ts";
+import { addressOf, foldName } from "./near-match.ts";
 
 export type Addition = Pick<NamedMember, "name" | "peerURLs" | "isLearner" | "isReadReplica">;
 
@@ -17,7 +19,24 @@ export function roleOf({
   return isLearner ? "learner" : "voter";
 }
 
-/** Throws if a member has the name or a URL of `wanted`, but differs otherwise. */
+function rejectNearMatch(members: readonly NamedMember[], { name, peerURLs }: Addition): void {
+  const [folded, addresses] = [foldName(name), peerURLs.map(addressOf)];
+  const similar = members.find(
+    (member) =>
+      (folded !== "" &&
+        [foldName(nameOf(member)), hexId(member.ID), String(member.ID)].includes(folded)) ||
+      member.peerURLs.some((url) => addresses.includes(addressOf(url))),
+  );
+  if (similar === undefined) return;
+  const found = `${nameOf(similar) || hexId(similar.ID)} at ${similar.peerURLs.join(",")}`;
+  throw new CtlError(
+    ExitCode.error,
+    `no member was added, because ${quote(name)} resembles member ${sanitize(found)}: ` +
+      "use its exact name and address, or omit --if-not-exists to add another member",
+  );
+}
+
+/** Throws if a member has the name or a URL of `wanted`, but differs otherwise, or if it nearly has one of them. */
 export function findAdded(
   members: readonly NamedMember[],
   wanted: Addition,
@@ -25,7 +44,10 @@ export function findAdded(
   const member =
     members.find(({ peerURLs }) => sharesUrl(peerURLs, wanted.peerURLs)) ??
     members.find((item) => nameOf(item) === wanted.name);
-  if (member === undefined) return undefined;
+  if (member === undefined) {
+    rejectNearMatch(members, wanted);
+    return undefined;
+  }
   const name = nameOf(member);
   // A script that is rerun may have promoted its learner already.
   const isPromoted = roleOf(wanted) === "learner" && !member.isLearner && member.name !== "";

@@ -6,13 +6,15 @@ import {
   type MemberRemoveResponse,
   Members,
 } from "@kvorum/proto";
-import { parseUint64 } from "@kvorum/proto/go";
+import { parseUint64, quote } from "@kvorum/proto/go";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { AddedNames, type NamedMember, nameOf } from "../../diagnosis/added-names.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { Prober } from "../../diagnosis/prober.ts";
 import { ExitCode } from "../../exit-codes.ts";
+import { parseDecimalMemberId } from "../../input/ids.ts";
 import type { Io } from "../../io/io.ts";
 import { hexId } from "../../printers/table-data.ts";
 import type { Report } from "../../report.ts";
@@ -37,6 +39,7 @@ import {
   printsWarnings,
 } from "./fault-tolerance.ts";
 import { roleOf } from "./find-added.ts";
+import { findNearMatch } from "./near-match.ts";
 import { formatRejoinWarning } from "./rejoin-warning.ts";
 import {
   adviseRotation,
@@ -50,11 +53,14 @@ import { ClusterView } from "./replacement/cluster-view.ts";
 import { explainingRefusal } from "./explain-refusal.ts";
 import { readDetails } from "./read-details.ts";
 
+/** An unset variable may arrive with the quotes or the line ending around it. */
+const isBlank = (argument: string): boolean => /^[\s"',]*$/.test(argument);
+
 export const memberRemove: Command = explainingRefusal("remove", async (context) => {
   const { args, flags, io } = context;
   const argument = parseMemberArgument(args);
   const ifExists = flags.bool("if-exists");
-  if (ifExists && argument === "") throw badArguments("the member's name or ID is empty");
+  if (ifExists && isBlank(argument)) throw badArguments("the member's name or ID is empty");
   const session = await context.session();
   const { client, call } = session;
   // The list is linearizable, whereas a lagging member may reject the removal of a new member as not found.
@@ -140,15 +146,25 @@ async function preview(session: Session, io: Io, id: bigint, isForced: boolean):
 
 /**
  * A member whose name looks like an ID is not absent: the removal then fails, and says how to select it. Throws if the
- * argument may be the name of a member whose name is unknown.
+ * argument resembles a member, or may be the name of a member whose name is unknown.
  */
 export function isAbsent(members: readonly NamedMember[], argument: string): boolean {
-  const id = isName(argument) ? undefined : parseUint64(argument, 16).value;
+  const id = isName(argument) ? parseDecimalMemberId(argument) : parseUint64(argument, 16).value;
   if (members.some(({ ID }) => ID === id) || findByName(members, argument) !== undefined)
     return false;
+  const similar = findNearMatch(members, argument);
+  if (similar !== undefined) {
+    const [similarId, name] = [hexId(similar.ID), nameOf(similar) || similar.peerURLs.join(",")];
+    throw badArguments(
+      `${quote(argument)} is not a member's exact name or ID, but resembles member ${sanitize(name)} (${similarId}); ` +
+        `nothing was changed; if you mean that member, run ${kvorumctl("member remove", [similarId])}`,
+    );
+  }
   const unnamed = members.find((member) => nameOf(member) === "");
   // A short name such as db2 is a hexadecimal number too.
-  if (unnamed === undefined || MEMBER_ID.test(argument.toLowerCase())) return true;
+  const isId =
+    MEMBER_ID.test(argument.toLowerCase()) || parseDecimalMemberId(argument) !== undefined;
+  if (unnamed === undefined || isId) return true;
   const label = `${hexId(unnamed.ID)} at ${sanitize(unnamed.peerURLs.join(","))}`;
   throw new CtlError(
     ExitCode.error,

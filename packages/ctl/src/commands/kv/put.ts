@@ -1,8 +1,9 @@
 import { PutRequest } from "@kvorum/proto";
-import { fromBytes, parseInt64, toBytes } from "@kvorum/proto/go";
+import { fromBytes, toBytes } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { DECODED_INPUT_MESSAGE, isDecodedOutput } from "../../kubernetes/decoded-text.ts";
+import { parseAnyLeaseId } from "../../input/ids.ts";
 import { badArguments, unwrapParsed } from "../shared/arguments.ts";
 
 const USAGE_ERROR = "put command needs 1 argument and input from stdin or 2 arguments";
@@ -28,7 +29,7 @@ export async function buildPutRequest(
     if (value === "") throw badArguments(USAGE_ERROR);
   }
   if (isDecodedOutput(value ?? "")) throw badArguments(DECODED_INPUT_MESSAGE);
-  const lease = parseInt64(flags.string("lease"), 16);
+  const lease = parseAnyLeaseId(flags.string("lease"));
   return PutRequest.create({
     key: toBytes(key),
     value: toBytes(value ?? ""),

@@ -1,6 +1,7 @@
-import { type Parsed, parseInt64, quote } from "@kvorum/proto/go";
+import { type Parsed, quote } from "@kvorum/proto/go";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
+import { parseAnyLeaseId } from "../../input/ids.ts";
 
 export function badArguments(message: string): CtlError {
   return new CtlError(ExitCode.badArgs, message);
@@ -13,7 +14,7 @@ export function unwrapParsed<T>(parsed: Parsed<T>, message: string): T {
 }
 
 export function parseLeaseId(text: string): bigint {
-  return unwrapParsed(parseInt64(text, 16), "bad lease ID arg (%s), expecting ID in Hex");
+  return unwrapParsed(parseAnyLeaseId(text), "bad lease ID arg (%s), expecting ID in Hex");
 }
 
 /**

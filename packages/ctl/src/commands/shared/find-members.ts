@@ -1,15 +1,19 @@
 import { parseUint64 } from "@kvorum/proto/go";
 import { type Named, nameOf } from "../../diagnosis/added-names.ts";
+import { parseDecimalMemberId } from "../../input/ids.ts";
 
 /** Member IDs are random, so they are rarely shorter, and names rarely look like this. */
 export const MEMBER_ID: RegExp = /^[0-9a-f]{13,16}$/;
 
-/** Looks up members by hexadecimal ID, falling back to the name, which several members may share. */
+/** Looks up members by hexadecimal ID, then by name, which several members may share, and then by decimal ID. */
 export function findMembers<T extends Named & { readonly id: bigint }>(
   members: readonly T[],
   argument: string,
 ): readonly T[] {
   const id = parseUint64(argument, 16).value;
   const byId = members.filter((member) => member.id === id);
-  return byId.length > 0 ? byId : members.filter((member) => nameOf(member) === argument);
+  if (byId.length > 0) return byId;
+  const byName = members.filter((member) => nameOf(member) === argument);
+  const decimalId = parseDecimalMemberId(argument);
+  return byName.length > 0 ? byName : members.filter((member) => member.id === decimalId);
 }
