@@ -32,6 +32,13 @@ export const DIFFERENCES: readonly Difference[] = [
       "| SUCCESS\n|\n| OK\n! Warning: a put in the txn has extra arguments, which are ignored; quote text that has spaces\n",
   },
   {
+    scenario: "txn",
+    title: String.raw`$ txn <<< "  mod(\"foo\")  >   \"0\"   trailing\n\nget yes\n\nget no\n\n"`,
+    program: "kvorumctl",
+    output:
+      '| SUCCESS\n|\n| yes\n| y\n! Warning: the text after the comparison of "foo" is ignored; write each comparison on a line of its own\n',
+  },
+  {
     scenario: "lease",
     title: "$ lease revoke {fifth} -w protobuf",
     program: "kvorumctl",

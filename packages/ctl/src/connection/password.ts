@@ -1,7 +1,7 @@
 /** Prompts for passwords without echoing them on a terminal. */
 import { SilentExit } from "../ctl-error.ts";
+import { sharedLines } from "../input/shared-lines.ts";
 import type { Io } from "../io/io.ts";
-import { StdinLines } from "../io/stdin-lines.ts";
 
 const CTRL_C = "\u0003";
 const CTRL_D = "\u0004";
@@ -39,14 +39,20 @@ export async function promptPasswords(
   prompts: readonly string[],
 ): Promise<readonly string[]> {
   const isTerminal = io.stdinIsTerminal;
-  const lines = isTerminal ? new RawLineReader(io) : new StdinLines(io.stdin);
+  const lines = isTerminal ? new RawLineReader(io) : sharedLines(io);
+  // etcdctl prompts on stdout. If that is redirected, the user would not see what the command waits for.
+  const isHidden = isTerminal && !io.stdoutIsTerminal && io.stderrIsTTY;
+  const show = (text: string): void => {
+    io.out(text);
+    if (isHidden) io.err(text);
+  };
   if (isTerminal) process.stdin.setRawMode(true);
   try {
     const passwords: string[] = [];
     for (const prompt of prompts) {
-      io.out(prompt);
+      show(prompt);
       const input = await lines.readLineOrRemainder();
-      io.out("\n");
+      show("\n");
       passwords.push(input.trim());
       if (passwords.at(-1) === "") break;
     }

@@ -5,8 +5,13 @@ import { ExitCode } from "../exit-codes.ts";
 
 const WORD = /"(?:[^"\\]|\\.)*"|'[^']*'|[^'"\t\n\f\r ][^\t\n\f\r ]*[^'"\t\n\f\r ]?/g;
 
-/** Throws "invalid syntax" for an unknown escape in double quotes. */
-export function argify(line: string): string[] {
+/** Throws "invalid syntax" for an unknown escape in double quotes. A quote that is not closed is dropped, with a warning. */
+export function argify(line: string, warn?: (text: string) => void): string[] {
+  if (/['"]/.test(line.replaceAll(WORD, ""))) {
+    warn?.(
+      "a quote is not closed, so it is ignored and spaces separate the words after it; close it on the same line",
+    );
+  }
   return (line.match(WORD) ?? []).map((word) => {
     if (word.startsWith("'")) return word.slice(1, -1);
     if (!word.startsWith('"')) return word;

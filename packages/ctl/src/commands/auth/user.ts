@@ -1,8 +1,8 @@
-import type { Command } from "../../command.ts";
-import type { FlagValues } from "../../grammar/flag-values.ts";
-import type { Io } from "../../io/io.ts";
+import { kvorumctl } from "../../advice/suggested-command.ts";
+import type { Command, CommandContext } from "../../command.ts";
+import { checkingUnread, sharedLines } from "../../input/shared-lines.ts";
+import { warnOfIgnored } from "../../input/warn-of-ignored.ts";
 import { logWarning } from "../../io/log.ts";
-import { StdinLines } from "../../io/stdin-lines.ts";
 import { promptPasswords } from "../../connection/password.ts";
 import { badArguments } from "../shared/arguments.ts";
 
@@ -13,10 +13,17 @@ function parseUserName(args: readonly string[], command: string): string {
 }
 
 /** Prompts twice for a user's new password. With `--interactive=false`, reads the first word of stdin instead. */
-async function readNewPassword(io: Io, flags: FlagValues, name: string): Promise<string> {
+async function readNewPassword(context: CommandContext, name: string): Promise<string> {
+  const { io, flags } = context;
   if (!flags.bool("interactive")) {
-    const line = await new StdinLines(io.stdin).readLineOrRemainder();
-    return line.trim().split(/\s/)[0] ?? "";
+    const line = await sharedLines(io).readLineOrRemainder();
+    const [word = "", ...others] = line.trim().split(/\s/);
+    if (others.length > 0) {
+      warnOfIgnored(context)(
+        `the password is only the first word of the line; to set a password with spaces, run ${kvorumctl("user passwd", [name])} and enter it twice`,
+      );
+    }
+    return word;
   }
   const prompts = [`Password of ${name}: `, `Type password of ${name} again for confirmation: `];
   const [password = "", confirmation] = await promptPasswords(io, prompts);
@@ -25,25 +32,40 @@ async function readNewPassword(io: Io, flags: FlagValues, name: string): Promise
   return password;
 }
 
+/** Call this after the login, whose password may be the next line. */
+function sendPassword<T>(context: CommandContext, send: () => Promise<T>): Promise<T> {
+  const warn = (): void =>
+    warnOfIgnored(context)("a password is one line, so the later lines of stdin are ignored");
+  return checkingUnread(context.io, warn, send);
+}
+
 interface NewUser {
+  readonly isFromStdin?: boolean;
   readonly name: string;
   readonly password: string | null;
 }
 
-async function readNewUser(io: Io, flags: FlagValues, argument: string): Promise<NewUser> {
+async function readNewUser(context: CommandContext, argument: string): Promise<NewUser> {
+  const { flags } = context;
   if (flags.bool("no-password")) return { name: argument, password: null };
   const given = flags.string("new-user-password");
   if (given !== "") return { name: argument, password: given };
   const colon = argument.indexOf(":");
-  if (colon < 0) return { name: argument, password: await readNewPassword(io, flags, argument) };
+  if (colon < 0)
+    return {
+      name: argument,
+      password: await readNewPassword(context, argument),
+      isFromStdin: true,
+    };
   if (colon === 0) throw badArguments("empty user name is not allowed");
   return { name: argument.slice(0, colon), password: argument.slice(colon + 1) };
 }
 
-export const userAdd: Command = async ({ args, flags, io, session }) => {
-  const user = await readNewUser(io, flags, parseUserName(args, "add"));
-  const { client, call } = await session();
-  const response = await call((options) => client.auth.userAdd(user.name, user.password, options));
+export const userAdd: Command = async (context) => {
+  const user = await readNewUser(context, parseUserName(context.args, "add"));
+  const { client, call } = await context.session();
+  const send = () => call((options) => client.auth.userAdd(user.name, user.password, options));
+  const response = await (user.isFromStdin === true ? sendPassword(context, send) : send());
   return { kind: "authChange", text: `User ${user.name} created`, response };
 };
 
@@ -77,11 +99,14 @@ export const userList: Command = async ({ args, session }) => {
   return { kind: "userList", response };
 };
 
-export const userPasswd: Command = async ({ args, flags, io, session }) => {
+export const userPasswd: Command = async (context) => {
+  const { args, io, session } = context;
   const name = parseUserName(args, "passwd");
-  const password = await readNewPassword(io, flags, name);
+  const password = await readNewPassword(context, name);
   const { client, call } = await session();
-  const response = await call((options) => client.auth.userChangePassword(name, password, options));
+  const response = await sendPassword(context, () =>
+    call((options) => client.auth.userChangePassword(name, password, options)),
+  );
   if (password === "") {
     logWarning(io, "the password was empty, so the user cannot log in with any password");
   }

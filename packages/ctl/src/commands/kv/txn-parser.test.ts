@@ -6,13 +6,15 @@ import { parseCompare } from "./txn-parser.ts";
 
 const key = Buffer.from("k");
 const { EQUAL, GREATER, LESS, NOT_EQUAL } = Compare_CompareResult;
-const { CREATE, MOD, VALUE, VERSION } = Compare_CompareTarget;
+const { CREATE, LEASE, MOD, VALUE, VERSION } = Compare_CompareTarget;
 
 const validCases: readonly (readonly [string, Partial<Compare>])[] = [
   ['mod("k") > "0"', { target: MOD, result: GREATER, modRevision: 0 }],
   ['m("k") < "12"', { target: MOD, result: LESS, modRevision: 12 }],
   ['version("k") = "1"', { target: VERSION, result: EQUAL, version: 1 }],
   ['ver("k") != "-1"', { target: VERSION, result: NOT_EQUAL, version: -1 }],
+  ['lease("k") = "0"', { target: LEASE, result: EQUAL, lease: 0n }],
+  ['lease("k") != "10"', { target: LEASE, result: NOT_EQUAL, lease: 16n }],
   ['c("k") = "3"', { target: CREATE, result: EQUAL, createRevision: 3 }],
   ["create(`k`) = `3` more", { target: CREATE, result: EQUAL, createRevision: 3 }],
   [
@@ -36,7 +38,7 @@ const invalidCases: readonly (readonly [string, number, string])[] = [
   ['size("k") > "0"', 3, 'malformed comparison: size("k") > "0" (unknown target size)'],
   ['mod("k") > "x"', 3, 'invalid txn compare request: mod("k") > "x"'],
   ['mod("k") >= "0"', 2, "Unknown result op"],
-  ['lease("k") = "0"', 2, "bad value"],
+  ['lease("k") = "x"', 3, 'invalid txn compare request: lease("k") = "x"'],
 ];
 
 for (const [line, code, message] of invalidCases) {

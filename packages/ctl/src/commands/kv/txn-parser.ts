@@ -6,6 +6,7 @@ import { Compare, Compare_CompareResult, Compare_CompareTarget } from "@kvorum/p
 import { parseInt64, quote, toBytes, toSafeNumber, unquotePrefix } from "@kvorum/proto/go";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
+import { parseAnyLeaseId } from "../../input/ids.ts";
 
 const OPERATORS: Readonly<Record<string, number>> = {
   "=": Compare_CompareResult.EQUAL,
@@ -20,13 +21,15 @@ interface ScannedComparison {
   operand: string;
   /** How many of key, operator and operand were parsed. */
   count: number;
+  /** The text after the operand. */
+  rest: string;
 }
 
 const trimLeadingSpace = (text: string): string => text.replace(/^[ \t\r\v\f]+/, "");
 
 /** Reads `"key") operator "operand"` as Go's Sscanf does with the format `%q) %s %q`. */
 function scanComparison(text: string): ScannedComparison {
-  const scanned: ScannedComparison = { key: "", operator: "", operand: "", count: 0 };
+  const scanned: ScannedComparison = { key: "", operator: "", operand: "", count: 0, rest: "" };
   const start = trimLeadingSpace(text);
   const key = unquotePrefix(start);
   if (key === undefined) return scanned;
@@ -37,10 +40,12 @@ function scanComparison(text: string): ScannedComparison {
   if (operator === null) return scanned;
   scanned.operator = operator[1] ?? "";
   scanned.count = 2;
-  const operand = unquotePrefix(trimLeadingSpace(rest.slice(operator[0].length)));
+  const last = trimLeadingSpace(rest.slice(operator[0].length));
+  const operand = unquotePrefix(last);
   if (operand === undefined) return scanned;
   scanned.operand = operand.value;
   scanned.count = 3;
+  scanned.rest = last.slice(operand.end).trim();
   return scanned;
 }
 
@@ -69,16 +74,18 @@ function parseTarget(target: string, operand: string, line: string): Partial<Com
     case "val":
     case "value":
       return { target: Compare_CompareTarget.VALUE, value: toBytes(operand) };
-    case "lease":
-      // etcdctl panics here, because it passes the lease ID to the client as a string.
-      throw new CtlError(ExitCode.badConnection, "bad value");
+    case "lease": {
+      const lease = parseAnyLeaseId(operand).value;
+      if (lease === undefined) throw invalidInput(`invalid txn compare request: ${line}`);
+      return { target: Compare_CompareTarget.LEASE, lease };
+    }
     default:
       return undefined;
   }
 }
 
 /** Parses one comparison. Throws an invalid-input error with etcdctl's message. */
-export function parseCompare(line: string): Compare {
+export function parseCompare(line: string, warn?: (text: string) => void): Compare {
   const paren = line.indexOf("(");
   if (paren < 0) throw invalidInput(`malformed comparison: ${line}`);
   const target = line.slice(0, paren);
@@ -94,5 +101,10 @@ export function parseCompare(line: string): Compare {
   }
   const result = OPERATORS[scanned.operator];
   if (result === undefined) throw new CtlError(ExitCode.badConnection, "Unknown result op");
+  if (scanned.rest !== "") {
+    warn?.(
+      `the text after the comparison of ${quote(scanned.key)} is ignored; write each comparison on a line of its own`,
+    );
+  }
   return Compare.create({ ...targetFields, result, key: toBytes(scanned.key) });
 }

@@ -7,9 +7,11 @@ import { toFlagValues, scanArguments } from "../../grammar/scan-arguments.ts";
 import { formatUsage } from "../../grammar/help-text.ts";
 import { markLineBreaks } from "../../io/escape.ts";
 import type { Io } from "../../io/io.ts";
-import { StdinLines } from "../../io/stdin-lines.ts";
+import type { StdinLines } from "../../io/stdin-lines.ts";
 import { argify } from "../../input/argify.ts";
 import { checkUnquotedRange } from "../../input/range-mistake.ts";
+import { checkingUnread, sharedLines } from "../../input/shared-lines.ts";
+import { type Warn, warnOfIgnored } from "../../input/warn-of-ignored.ts";
 import { parseCompare, invalidInput } from "./txn-parser.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { buildDeleteRequest } from "./del.ts";
@@ -49,8 +51,13 @@ async function readBlock<T>(
   }
 }
 
-async function parseOperation(line: string, operations: CommandSpec, io: Io): Promise<RequestOp> {
-  const words = argify(line);
+async function parseOperation(
+  line: string,
+  operations: CommandSpec,
+  io: Io,
+  warn: Warn,
+): Promise<RequestOp> {
+  const words = argify(line, warn);
   if (words.length < 2) throw invalidInput(`invalid txn compare request: ${line}`);
   const found = findCommand(operations, words);
   const scanned = scanArguments(localFlags(found.path), found.args);
@@ -66,13 +73,9 @@ async function parseOperation(line: string, operations: CommandSpec, io: Io): Pr
   const { args } = scanned;
   const command = leafCommand(found.path);
   // `del` rejects extra arguments.
-  if (
-    operations.isDropIn !== true &&
-    command.name !== "del" &&
-    countExtraArguments(command, scanned) > 0
-  ) {
-    io.err(
-      `Warning: a ${command.name} in the txn has extra arguments, which are ignored; quote text that has spaces\n`,
+  if (command.name !== "del" && countExtraArguments(command, scanned) > 0) {
+    warn(
+      `a ${command.name} in the txn has extra arguments, which are ignored; quote text that has spaces`,
     );
   }
   switch (found.path[1]?.name) {
@@ -91,18 +94,26 @@ async function parseOperation(line: string, operations: CommandSpec, io: Io): Pr
 export const txn: Command = async ({ args, flags, io, path, session }) => {
   if (args.length !== 0) throw badArguments("txn command does not accept argument");
   const { client, call } = await session();
-  const lines = new StdinLines(io.stdin);
+  const lines = sharedLines(io);
+  const warn = warnOfIgnored({ io, path });
   const prompt = (text: string): void => {
     if (flags.bool("interactive")) io.out(`${text}\n`);
   };
   const operations = txnCommandSpec(path[0]);
-  const parseLine = (line: string): Promise<RequestOp> => parseOperation(line, operations, io);
+  const parseLine = (line: string): Promise<RequestOp> =>
+    parseOperation(line, operations, io, warn);
   prompt("compares:");
-  const compare: Compare[] = await readBlock(lines, parseCompare);
+  const compare: Compare[] = await readBlock(lines, (line) => parseCompare(line, warn));
   prompt("success requests (get, put, del):");
   const success = await readBlock(lines, parseLine);
   prompt("failure requests (get, put, del):");
   const failure = await readBlock(lines, parseLine);
   const request = TxnRequest.create({ compare, success, failure });
-  return { kind: "txn", response: await call((options) => client.kv.txn(request, options)) };
+  const response = await checkingUnread(
+    io,
+    () =>
+      warn("the text after the txn's third empty line is ignored; each empty line ends a block"),
+    () => call((options) => client.kv.txn(request, options)),
+  );
+  return { kind: "txn", response };
 };
