@@ -29,6 +29,11 @@ export async function readPreviousRevision({ client, call }: Store, plan: Plan):
   return (await call((options) => client.kv.range(request, options))).header!.revision;
 }
 
+export function commonPrefix(first: Uint8Array, last: Uint8Array): string {
+  const length = first.findIndex((byte, position) => byte !== last[position]);
+  return fromBytes(length < 0 ? first : first.subarray(0, length));
+}
+
 /** Returns undefined if it is certain that nothing was changed. */
 export function findWayBack(
   plan: Plan,
@@ -39,9 +44,7 @@ export function findWayBack(
   if (count === 0 && !isUncertain) return undefined;
   const previousRevision = isUncertain ? readRevision : Math.max(readRevision, firstRevision - 1);
   const { first, last } = plan.bounds!;
-  const length = first.findIndex((byte, position) => byte !== last[position]);
-  const common = fromBytes(length < 0 ? first : first.subarray(0, length));
-  const command = kvorumctl("undo", [prefix ?? common], {
+  const command = kvorumctl("undo", [prefix ?? commonPrefix(first, last)], {
     prefix: prefix !== undefined || !first.equals(last),
     to: previousRevision,
     // A write without a response may have been applied at any later revision.
@@ -53,7 +56,11 @@ export function findWayBack(
 
 export function formatWayBack(
   { previousRevision, undoCommand }: WayBack,
-  { isUncertain, revision, transactions }: WriteOutcome,
+  {
+    isUncertain,
+    revision,
+    transactions,
+  }: Pick<WriteOutcome, "isUncertain" | "revision" | "transactions">,
 ): string[] {
   const isInterleaved = revision - previousRevision > transactions;
   const effect = isUncertain

@@ -51,6 +51,7 @@ export const ROOT: CommandSpec = {
     "status",
     "member list",
     "member add",
+    "member remove",
     "snapshot save",
     "snapshot restore",
     "context use",

@@ -3,6 +3,7 @@ import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { Io } from "./io.ts";
 import { StdinLines } from "./stdin-lines.ts";
+import type { Style } from "./style.ts";
 
 export const CONFIRM_THRESHOLD = 100;
 
@@ -17,9 +18,17 @@ export function requireInteractive(io: Io): void {
   throw new CtlError(ExitCode.badArgs, text);
 }
 
-/** Prompts the user and returns true on confirmation. Always true in a non-interactive run. */
-export async function promptYesNo(io: Io, prompt: string): Promise<boolean> {
+/**
+ * Prompts the user and returns true on confirmation. Always true in a non-interactive run. `unseen` is the plan to
+ * confirm, if the output format does not show it as text.
+ */
+export async function promptYesNo(
+  io: Io,
+  prompt: string,
+  unseen?: { lines(style: Style): Iterable<string> },
+): Promise<boolean> {
   if (!isInteractive(io) || io.assumesYes === true) return true;
+  for (const line of unseen?.lines(await io.loadStyle("stderr")) ?? []) io.err(`${line}\n`);
   io.err(`${prompt} [y/N] `);
   const lines = new StdinLines(io.stdin);
   const response = await lines.readLineOrRemainder();

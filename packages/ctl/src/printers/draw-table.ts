@@ -7,6 +7,7 @@ import type { TableData } from "./table-data.ts";
 
 /** If a column would have to be narrower than this, the table is printed vertically instead. */
 const TRUNCATED_WIDTH_MIN = 12;
+const ID = /^[0-9a-f]{13,16}$/;
 /** Two spaces and a border per column. */
 const COLUMN_OVERHEAD = 3;
 
@@ -43,11 +44,12 @@ function withoutColumn(grid: Grid, column: number): Grid {
   };
 }
 
-/** Truncates the widest cells. Returns undefined if they would become too narrow. */
+/** Truncates the widest cells. Returns undefined if they would become too narrow, or if an ID would be cut. */
 function truncateCells(grid: Grid, maxWidth: number): Grid | undefined {
   const widths = columnWidths(grid);
   for (let excess = tableWidth(widths) - maxWidth; excess > 0; excess--) {
     const widest = widths.indexOf(Math.max(...widths));
+    if (grid.cells.some((row) => ID.test(row[widest] ?? ""))) return undefined;
     widths[widest] = (widths[widest] ?? 0) - 1;
     if ((widths[widest] ?? 0) < TRUNCATED_WIDTH_MIN) return undefined;
   }
@@ -83,7 +85,8 @@ export function fitTable(rows: TableData, maxWidth: number): FittedTable {
     grid = withoutColumn(grid, column);
     omitted.push(...visible.splice(column, 1));
   }
-  const fitted = fits() ? grid : truncateCells(grid, maxWidth);
+  const truncated = rows.isNeverTruncated === true ? undefined : truncateCells(grid, maxWidth);
+  const fitted = fits() ? grid : truncated;
   return fitted === undefined
     ? { text: renderVertically(rows), omitted: [] }
     : { text: renderGrid(fitted), omitted };

@@ -8,6 +8,8 @@ export interface TableData {
   readonly rows: readonly (readonly string[])[];
   /** Columns that may be omitted on a narrow terminal, least important first. */
   readonly optional?: readonly string[];
+  /** For cells that users copy into commands: a table that does not fit is printed vertically. */
+  readonly isNeverTruncated?: boolean;
   /** Left-aligns text. etcd's tables right-align everything. */
   readonly isLeftAligned?: boolean;
 }
@@ -30,7 +32,7 @@ function memberRow(member: Member): string[] {
 
 export function memberListRows(members: readonly Member[]): TableData {
   const header = ["ID", "Status", "Name", "Peer Addrs", "Client Addrs", "Is Learner"];
-  return { header, rows: members.map(memberRow), optional: ["Peer Addrs"] };
+  return { header, rows: members.map(memberRow), isNeverTruncated: true };
 }
 
 function endpointHealthRows({ items }: ReportOf<"endpointHealth">): TableData {

@@ -5,10 +5,12 @@ import { CtlError } from "../../ctl-error.ts";
 import { usesAutoJoin } from "../../diagnosis/auto-join.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../exit-codes.ts";
+import { parseDecimalMemberId } from "../../input/ids.ts";
 import { promptYesNo } from "../../io/confirm.ts";
 import { LINE_BREAK } from "../../io/escape.ts";
 import { pause, SLOW_POLL_MS } from "../../io/pause.ts";
 import type { Fields } from "../../plain-json.ts";
+import { hexId } from "../../printers/table-data.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { findMembers } from "../shared/find-members.ts";
 import { checkPeerUrls } from "./peer-urls.ts";
@@ -30,10 +32,12 @@ const SETTLE_MS = 8000;
 
 /** Parses the arguments. Omitted values are filled in later from the cluster's membership. */
 function parseReplacement({ args, flags }: CommandContext): Replacement {
-  const [old = ""] = args;
-  if (old === "" || args.length !== 1) {
+  const [argument = ""] = args;
+  if (argument === "" || args.length !== 1) {
     throw badArguments("member replace takes the name of the member to replace");
   }
+  const decimalId = parseDecimalMemberId(argument);
+  const old = decimalId === undefined ? argument : hexId(decimalId);
   const urls = flags.string("peer-urls");
   const peerUrls = urls === "" ? [] : urls.split(",").map((url) => url.trim());
   checkPeerUrls(peerUrls);
@@ -207,7 +211,8 @@ export const memberReplace: Command = explainingRefusal("replace", async (contex
   const printsResult = session.printer.format === "json" && !(waits && needsStart(plan));
   await session.checkWritable();
   if (!printsResult) await printPlan({ changed: true });
-  if (!(await promptYesNo(io, "Continue?"))) {
+  const unseen = isText ? undefined : planReport(plan, replacement, {});
+  if (!(await promptYesNo(io, "Continue?", unseen))) {
     throw new CtlError(ExitCode.interrupted, "nothing was changed");
   }
   report("", "If interrupted, resume with:", `  ${resume}`, "");

@@ -1,9 +1,10 @@
 /** `undo`: reverts a key, or all keys under a prefix, to an earlier state. */
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import { planUndo, type UndoRequest } from "../../bulk/plan-undo.ts";
 import { checkPreviewFlags, runBulkChange } from "../../bulk/run-bulk-change.ts";
 import type { SkippedKeys } from "../../bulk/skipped-keys.ts";
 import { EMPTY_PREFIX_WARNING } from "../../bulk/way-back.ts";
-import type { Command } from "../../command.ts";
+import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { KeyRange } from "../../input/key-range.ts";
@@ -69,6 +70,35 @@ async function terminatingNotes({ history, range, revision }: UndoRequest): Prom
   return [];
 }
 
+/** `history` lists a change under the revision that it created, so `--to` with that revision keeps the change. */
+async function keptChangeNotes(
+  { args, flags }: CommandContext,
+  { history, range, revision, until = revision }: UndoRequest,
+): Promise<string[]> {
+  // `history` prints no such range, whereas the commands that kvorumctl suggests are often rerun.
+  if (until > revision) return [];
+  const isPrefix = flags.bool("prefix");
+  const command = kvorumctl("undo", args, {
+    prefix: isPrefix,
+    to: revision - 1,
+    until: isPrefix && revision,
+    "only-deleted": flags.bool("only-deleted"),
+    "include-leased": flags.bool("include-leased"),
+    "without-lease": flags.bool("without-lease"),
+    "dry-run": flags.bool("dry-run"),
+  });
+  try {
+    for await (const _ of history.changes(range, { from: revision, to: revision, limit: 1 })) {
+      return [
+        `--to keeps the change of revision ${revision}; to undo that change, run: ${command}`,
+      ];
+    }
+  } catch {
+    // The command has succeeded, and the change may have been compacted.
+  }
+  return [];
+}
+
 function skipNotes(skipped: SkippedKeys, isOneKey: boolean): string[] {
   const { leaseNotes: notes, noHistory, incomplete } = skipped;
   if (noHistory.count > 0) {
@@ -127,6 +157,7 @@ export const undo: Command = async (context) => {
         throw new CtlError(ExitCode.error, notes.join("; "));
       }
       if (isOneKey) await rejectIfPrefix(store, args[0]!, history);
+      if (to !== undefined) notes.push(...(await keptChangeNotes(context, request)));
     },
     resumeHint: () => `run undo again with --to ${target.revision}`,
     undo: isOneKey

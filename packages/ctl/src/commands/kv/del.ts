@@ -64,10 +64,18 @@ export async function buildDeleteRequest(
   });
 }
 
+/** Scripts and etcdctl's users get only the count. */
+function showsUndo({ io, path }: CommandContext): boolean {
+  return io.stdoutIsTerminal && io.stderrIsTTY && io.isQuiet !== true && path[0].isDropIn !== true;
+}
+
 async function runAsBulkChange(context: CommandContext, range: KeyRange): Promise<undefined> {
   const { runBulkChange } = await import("../../bulk/run-bulk-change.ts");
   const { planDeletion } = await import("./delete-range.ts");
-  await runBulkChange(context, { plan: (plan, store) => planDeletion(plan, store, range) });
+  await runBulkChange(context, {
+    plan: (plan, store) => planDeletion(plan, store, range),
+    undo: showsUndo(context) ? {} : undefined,
+  });
   return undefined;
 }
 
@@ -94,10 +102,14 @@ export const del: Command = async (context) => {
   );
   if (isDryRun || isBatched) return runAsBulkChange(context, request);
   const store = await session();
-  if (request.rangeEnd.length > 0 && io.stdinIsTerminal && !isConfirmed) {
-    const { deleteIfConfirmed } = await import("./delete-range.ts");
-    return { kind: "del", response: await deleteIfConfirmed(io, store, request) };
-  }
-  const response = await store.call((options) => store.client.kv.deleteRange(request, options));
-  return { kind: "del", response };
+  const mayPrompt = request.rangeEnd.length > 0 && io.stdinIsTerminal && !isConfirmed;
+  const response = mayPrompt
+    ? await (await import("./delete-range.ts")).deleteIfConfirmed(io, store, request)
+    : await store.call((options) => store.client.kv.deleteRange(request, options));
+  if (response.deleted <= 1 || !showsUndo(context)) return { kind: "del", response };
+  await context.print({ kind: "del", response });
+  const { formatUndo } = await import("./delete-range.ts");
+  const prefix = flags.bool("prefix") ? args[0] : undefined;
+  for (const line of formatUndo(request, prefix, response.header!.revision)) io.err(`${line}\n`);
+  return undefined;
 };

@@ -1,5 +1,7 @@
 import { compare } from "@kvorum/client";
 import { type DeleteRangeRequest, type DeleteRangeResponse, RequestOp } from "@kvorum/proto";
+import { kvorumctl } from "../../advice/suggested-command.ts";
+import { commonPrefix, formatWayBack } from "../../bulk/way-back.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Io } from "../../io/io.ts";
@@ -24,6 +26,26 @@ export async function planDeletion(
       await plan.add({ action: "delete", key, modRevision, previous: value });
     }
   }
+}
+
+/** The deletion is the only change of its revision, so a prefix that covers more than the range restores nothing else. */
+export function formatUndo(
+  { key, rangeEnd }: KeyRange,
+  prefix: string | undefined,
+  revision: number,
+): string[] {
+  const isOpenEnded = rangeEnd.length === 1 && rangeEnd[0] === 0;
+  const covering = prefix ?? (isOpenEnded ? "" : commonPrefix(key, rangeEnd));
+  const previousRevision = revision - 1;
+  const command = kvorumctl("undo", [covering], {
+    prefix: true,
+    to: previousRevision,
+    until: revision,
+  });
+  return formatWayBack(
+    { previousRevision, undoCommand: String(command) },
+    { isUncertain: false, revision, transactions: 1 },
+  );
 }
 
 /** Prompts before deleting many keys. The deletion fails if keys are created in the range after they were counted. */

@@ -8,6 +8,7 @@ import { CtlError } from "../../ctl-error.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { promptYesNo, requireInteractive } from "../../io/confirm.ts";
+import type { Listing } from "../../report.ts";
 import { withOffline } from "../../offline.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { choosePrinter } from "../../session/choose-printer.ts";
@@ -121,6 +122,7 @@ async function confirmRecovery(
   { flags, io }: CommandContext,
   recoverable: RecoverableData,
   archive: ArchiveComparison,
+  unseen: Listing | undefined,
 ): Promise<void> {
   if (flags.bool("yes") && losesWrites(archive)) {
     throw new CtlError(
@@ -141,7 +143,7 @@ async function confirmRecovery(
         ? ", without the archived writes"
         : "";
   const question = `Continue with ${name} as the only member${writes}${drop}? All others must rejoin.`;
-  if (await promptYesNo(io, question)) return;
+  if (await promptYesNo(io, question, unseen)) return;
   throw new CtlError(ExitCode.interrupted, "nothing was changed");
 }
 
@@ -225,27 +227,25 @@ export async function rescueDirectories(
   const recoveredWrites = archive.state === "recoverable" ? (archive.missingWrites ?? 0) : 0;
   const { restore, restoreSteps } = adviseRestore(context, recoverable, archive);
   const isDryRun = flags.bool("dry-run");
-  const printReport = (rescued: boolean): Promise<void> =>
-    print(
-      rescueReport(
-        {
-          survivors: recoverable.survivors.map(toSurvivingMember),
-          lost: recoverable.lost.map(displayName).sort(),
-          remarks: [...remarks(recoverable, archive), ...restoreSteps],
-          details: {
-            mayLackWrites: recoverable.mayLackWrites,
-            damaged: recoverable.damaged,
-            diverged: recoverable.diverged.map(({ self }) => displayName(self)),
-            archive: { ...archive, restoreCommand: restore },
-            dropped,
-            recoveredWrites: rescued ? recoveredWrites : 0,
-            rescued,
-          },
+  const toReport = (rescued: boolean): Listing =>
+    rescueReport(
+      {
+        survivors: recoverable.survivors.map(toSurvivingMember),
+        lost: recoverable.lost.map(displayName).sort(),
+        remarks: [...remarks(recoverable, archive), ...restoreSteps],
+        details: {
+          mayLackWrites: recoverable.mayLackWrites,
+          damaged: recoverable.damaged,
+          diverged: recoverable.diverged.map(({ self }) => displayName(self)),
+          archive: { ...archive, restoreCommand: restore },
+          dropped,
+          recoveredWrites: rescued ? recoveredWrites : 0,
+          rescued,
         },
-        Date.now(),
-      ),
+      },
+      Date.now(),
     );
-  if (isText || isDryRun) await printReport(false);
+  if (isText || isDryRun) await print(toReport(false));
   if (isDryRun) return undefined;
   if (!isText && (losesWrites(archive) || archive.state === "unreachable")) {
     const name = sanitize(displayName(recoverable.survivors[0].self));
@@ -255,12 +255,12 @@ export async function rescueDirectories(
   // Other formats print the report only after the change.
   if (!isText) for (const line of describeDropped(dropped)) context.io.err(`${line}\n`);
   if (!isAlreadyRecovered(recoverable, archive)) {
-    await confirmRecovery(context, recoverable, archive);
+    await confirmRecovery(context, recoverable, archive, isText ? undefined : toReport(false));
     await withOffline(() => execute());
   }
   const recovered =
     recoveredWrites === 0 ? [] : [`Recovered ${formatWrites(recoveredWrites)} from the archive.`];
-  if (!isText) await printReport(true);
+  if (!isText) await print(toReport(true));
   else
     await print({
       kind: "listing",
