@@ -47,6 +47,10 @@ test("input that is ignored gets a warning", async () => {
   }
 });
 
+test("watch -i warns of a quote that is not closed", async () => {
+  assert.match((await ctl("watch -i", 'watch "a\n')).stderr, /quote is not closed/);
+});
+
 test("a login reads only its own line of stdin", async () => {
   assert.match(await out("txn --user=a", "one\n\nput after login\n\n\n"), /SUCCESS/);
 });

@@ -4,8 +4,9 @@ import type { CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { scanArguments, toFlagValues } from "../../grammar/scan-arguments.ts";
-import { StdinLines } from "../../io/stdin-lines.ts";
 import { argify } from "../../input/argify.ts";
+import { sharedLines } from "../../input/shared-lines.ts";
+import { warnOfIgnored } from "../../input/warn-of-ignored.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { buildWatchOptions, type WatchTarget, parseGlob, parseWatchTarget } from "./arguments.ts";
 import { filterEvents } from "./filter-events.ts";
@@ -30,13 +31,14 @@ class InteractiveWatch {
   }
 
   async line(line: string): Promise<void> {
-    const words = argify(line);
+    const words = argify(line, warnOfIgnored(this.#context));
     switch (words[0]) {
       case undefined:
         return this.#printError(`Invalid command: ${line} (watch and progress supported)`);
       case "watch":
         return this.#watch(words.slice(1), line);
       case "progress":
+        if (words.length > 1) warnOfIgnored(this.#context)("the arguments of progress are ignored");
         for (const watcher of this.#watchers) watcher.requestProgress();
         return undefined;
       default:
@@ -99,7 +101,7 @@ export async function watchInteractive(
 ): Promise<never> {
   await context.session();
   const interactive = new InteractiveWatch(context, envKeys);
-  const lines = new StdinLines(context.io.stdin);
+  const lines = sharedLines(context.io);
   try {
     for (;;) {
       const line = await Promise.race([lines.next(), interactive.failed]);
