@@ -140,6 +140,10 @@ async function run(args: readonly string[]): Promise<void> {
   const result = parseConfig(input);
   if (result.kind === "exit") {
     process.exitCode = result.code;
+    process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+      if (error.code !== "EPIPE") throw error;
+      dieFromSignal("SIGPIPE");
+    });
     if (result.isDryRun === true && result.notices.length > 0) {
       const { formatInvalidConfig } = await import("./startup/dry-run.ts");
       process.stdout.write(formatInvalidConfig(result.notices));

@@ -21,10 +21,12 @@ export function startedAs(): string {
 
 /** Returns the bytes of the program's arguments. Node.js decodes them as UTF-8, which loses invalid bytes. */
 export function readArguments(): Buffer[] {
-  const args = process.argv.slice(2);
   const words = readOriginal().split("\0").slice(0, -1);
-  if (words.length < process.argv.length) return args.map((argument) => Buffer.from(argument));
-  return words.slice(words.length - args.length).map((word) => Buffer.from(word, "latin1"));
+  return process.argv.slice(2).map((argument, index, args) => {
+    const bytes = Buffer.from(words.at(index - args.length) ?? "", "latin1");
+    // The command line is missing without /proc, and `node --title` overwrites it.
+    return bytes.toString() === argument ? bytes : Buffer.from(argument);
+  });
 }
 
 /**

@@ -65,7 +65,8 @@ export function handleSignals(): void {
   if (wasIgnored("SIGTSTP")) process.on("SIGTSTP", discard);
   for (const signal of ["SIGHUP", "SIGINT", "SIGTERM"] as const) {
     if (signal !== "SIGTERM" && wasIgnored(signal)) process.on(signal, discard);
-    else if (process.pid === 1) setDefaultAction(signal, () => dieFromSignal(signal));
+    // The kernel applies no default action to PID 1.
+    else if (process.pid === 1) setDefaultAction(signal, () => process.exit(FATAL_STATUS));
     // This removes Node's own handler, which would reset the modes of a terminal that other processes use.
     else process.on(signal, discard).off(signal, discard);
   }

@@ -71,6 +71,11 @@ test("a copy keeps the service's environment, but none of its hooks", () => {
   assert.match(formatDropIn(settings, "/k"), /^MemoryDenyWriteExecute=no$/m);
 });
 
+test("a service that always restarts leaves a removed or fenced member stopped", () => {
+  const dropIn = formatDropIn(parseSettings("f", "[Service]\nRestart=always"), "/k");
+  assert.match(dropIn, /^RestartPreventExitStatus=0 78$/m);
+});
+
 test("a denied system call fails, unless the service has chosen another error", () => {
   const dropIn = (lines: string) => formatDropIn(parseSettings("f", `[Service]\n${lines}`), "/k");
   assert.match(dropIn("SystemCallFilter=~@resources"), /^SystemCallErrorNumber=EPERM$/m);

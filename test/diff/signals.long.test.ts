@@ -1,0 +1,4 @@
+// @minutes 40
+import { CASES, describeSignals } from "./signals/suite.ts";
+
+await describeSignals(CASES);
