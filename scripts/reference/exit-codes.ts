@@ -10,7 +10,9 @@ export function exitCodesPage(): string[] {
     codeTable(ctl.EXIT_CODE_DESCRIPTIONS),
     "Some cases use other codes:",
     [
-      "- Commands that run a child process, such as `lock`, exit with the child's code, or 255 if a signal killed it.",
+      "- Commands that run a child process, such as `lock`, exit with the child's code, or 255 if a signal killed it, " +
+        "or 1 if it could not start. A program that they have terminated is no success, even if it exits with 0. The only " +
+        "exception is `lead` after SIGINT or SIGTERM. [Programs](cli-behavior.md#programs) has the details.",
       "- With `--exit-code`, 1 means that there are differences, and 2 or higher means an error.",
       "- If the reader of a pipe closes it, kvorumctl exits with 141, as a process killed by SIGPIPE does.",
       "- Ctrl-C at a password prompt exits with 255.",

@@ -268,8 +268,10 @@ test("without a quorum, commands obey SIGINT and their timeout, and other waits 
   const codes = await exitCodes(interrupted);
   // These commands treat an interruption as their normal end, whether or not they can revoke their lease.
   const succeeding = ["members", "member", "lead", "led", "standby"];
-  for (const [name, code] of Object.entries(codes))
-    assert.equal(code, succeeding.includes(name) ? 0 : 1, name);
+  for (const [name, code] of Object.entries(codes)) {
+    const failure = name === "running" ? 255 : 1;
+    assert.equal(code, succeeding.includes(name) ? 0 : failure, name);
+  }
 
   await fixture.cluster.startAll();
   await fixture.ctl.out("queue", "add", "later", "v");

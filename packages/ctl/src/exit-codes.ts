@@ -28,7 +28,7 @@ export const EXIT_CODE_DESCRIPTIONS: Readonly<Record<ExitCode, string>> = {
     "An unsupported flag value or output format, or a feature that the server or terminal does not support.",
   [ExitCode.interrupted]:
     "The operation was interrupted: the server canceled a watch, a snapshot was not saved, a signal stopped a " +
-    "bulk change, a live restore or a roll, or a confirmation prompt was declined.",
+    "bulk change, a live restore, a roll or a program under a lock, or a confirmation prompt was declined.",
   [ExitCode.io]: "A local file could not be read or written, or writing to stdout failed.",
   [ExitCode.attention]:
     "`status`, `doctor`, `backup status`, `cert status` or `cluster rescue` found something that needs attention, `member ok-to-stop` found an obstacle, or the output of `top`, `client list` or `limit list` lacks a member. etcdctl does not have this code.",

@@ -1,103 +1,155 @@
-import { execFile, spawn } from "node:child_process";
+/** Runs a program that must not outlive what this process holds. */
+import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import {
-  waitForExit,
-  type ProgramFailure,
-  startProgram,
-  type StartOptions,
-} from "./run-program.ts";
-import { FASTEST_POLL_MS } from "./pause.ts";
+import { wasIgnored } from "@kvorum/proto/unix";
+import type { StartOptions } from "./native-process.ts";
+import { FASTEST_POLL_MS, SLOW_POLL_MS } from "./pause.ts";
+import { hasProcessTable, readProcess } from "./process-table.ts";
+import { ProcessTree } from "./process-tree.ts";
+import { INTERRUPTED, type ProgramFailure, startProgram, waitForExit } from "./run-program.ts";
 
 /** Aborting `signal` terminates the child. It is killed if it is still running after `graceMs`. */
 export interface TerminationOptions {
   readonly signal: AbortSignal;
   readonly graceMs: number;
+  /**
+   * Set if the program runs under a lock or a similar resource. Its descendants then end with it, also if it exits by
+   * itself, and it cannot be suspended.
+   */
+  readonly holder?: { readonly warn: (text: string) => void };
 }
+
+/** The time for descendants that are about to exit anyway, such as a `tee` that has read the end of its input. */
+const LINGER_MS = 500;
+const TERMINAL_SIGNALS: readonly unknown[] = ["SIGINT", "SIGQUIT"];
+const STOP_SIGNALS = ["SIGTSTP", "SIGTTIN", "SIGTTOU"] as const;
 
 /**
  * Like `runProgram`, but terminates the child and its descendants when the signal aborts or this process is
- * killed. Resolves when all of them have exited.
+ * killed. Resolves when all of them have exited. A program that was told to terminate has failed, even if it exits with 0.
  */
 export async function runUntilAborted(
-  { signal, graceMs }: TerminationOptions,
+  termination: TerminationOptions,
   program: readonly string[],
   options: StartOptions,
 ): Promise<ProgramFailure | undefined> {
-  const child = startProgram(program, { ...options, detached: HAS_PROCESS_GROUPS });
-  const exited = waitForExit(program, child);
-  const { pid } = child;
-  if (pid === undefined) return exited;
-  const stopWatchdog = startWatchdog(pid, graceMs);
-  let termination: Promise<void> | undefined;
-  const terminate = (): void => {
-    termination = terminateGroup(pid, graceMs);
-  };
-  signal.addEventListener("abort", terminate, { once: true });
-  if (signal.aborted) terminate();
-  const failure = await exited;
-  signal.removeEventListener("abort", terminate);
-  await termination;
-  stopWatchdog();
-  return failure;
+  if (termination.signal.aborted) return INTERRUPTED;
+  const run = process.platform === "win32" ? runOnWindows : runInTree;
+  const failure = await run(termination, program, options);
+  return failure ?? (termination.signal.aborted ? INTERRUPTED : undefined);
 }
 
-/** Windows has neither process groups nor SIGTERM. */
-const HAS_PROCESS_GROUPS: boolean = process.platform !== "win32";
-
-/**
- * Sends SIGTERM to the group (a process and all its descendants), then SIGKILL after the grace period. Resolves when
- * the group has exited or SIGKILL has been sent.
- */
-async function terminateGroup(pgid: number, graceMs: number): Promise<void> {
-  if (!HAS_PROCESS_GROUPS) return killTree(pgid);
-  const deadline = performance.now() + graceMs;
-  signalGroup(pgid, "SIGTERM");
-  while (signalGroup(pgid, 0)) {
-    const remainingMs = deadline - performance.now();
-    if (remainingMs <= 0) {
-      signalGroup(pgid, "SIGKILL");
-      return;
+async function runInTree(
+  { signal, graceMs, holder }: TerminationOptions,
+  program: readonly string[],
+  options: StartOptions,
+): Promise<ProgramFailure | undefined> {
+  // A program can use the terminal only in the process group that the shell has created for this process.
+  const detached = !hasProcessTable() || readProcess(process.pid)?.hasTerminal !== true;
+  const tree = new ProcessTree({ graceMs, detached, adoptsOrphans: holder !== undefined });
+  const allowStops = holder && preventStops(tree, holder.warn);
+  try {
+    const child = startProgram(program, { ...options, detached });
+    const exited = waitForExit(program, child);
+    if (child.pid === undefined) return await exited;
+    tree.track(child.pid);
+    await untilAborted(exited, signal);
+    if (signal.aborted) {
+      // The terminal has sent Ctrl-C to the program too, and a second signal could cut its cleanup short.
+      const isNotified = !detached && TERMINAL_SIGNALS.includes(signal.reason);
+      await terminate(tree, graceMs, isNotified ? graceMs / 2 : 0, () => undefined);
+    } else if (holder !== undefined) {
+      await terminate(tree, graceMs, Math.min(LINGER_MS, graceMs / 2), () =>
+        holder.warn("the program has left processes running; terminating them"),
+      );
     }
-    // A canceled command must still end its children, so this wait is not a `pause`.
-    await sleep(Math.min(FASTEST_POLL_MS, remainingMs));
+    const failure = await exited;
+    if (holder !== undefined && tree.isRunning()) {
+      holder.warn("the program has left processes of another user, which cannot be terminated");
+    }
+    return failure;
+  } finally {
+    allowStops?.();
+    tree.close();
   }
 }
 
-/** Kills a Windows process and its descendants, or only the process if `taskkill` fails. */
-async function killTree(pid: number): Promise<void> {
+/** Resolves when `work` does, or when the signal aborts. */
+function untilAborted(work: Promise<unknown>, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const finish = (): void => {
+      signal.removeEventListener("abort", finish);
+      resolve();
+    };
+    signal.addEventListener("abort", finish);
+    void work.then(finish);
+  });
+}
+
+/** Sends SIGTERM after `delayMs` and SIGKILL after `graceMs`, both from now on, unless the processes have exited. */
+async function terminate(
+  tree: ProcessTree,
+  graceMs: number,
+  delayMs: number,
+  onSigterm: () => void,
+): Promise<void> {
+  const startMs = performance.now();
+  const exitsWithin = async (limitMs: number): Promise<boolean> => {
+    while (tree.isRunning()) {
+      const remainingMs = startMs + limitMs - performance.now();
+      if (remainingMs <= 0) return false;
+      // A canceled command must still end its children, so this wait is not a `pause`.
+      await sleep(Math.min(FASTEST_POLL_MS, remainingMs));
+    }
+    return true;
+  };
+  if (await exitsWithin(delayMs)) return;
+  onSigterm();
+  tree.signal("SIGTERM");
+  tree.resume();
+  if (await exitsWithin(graceMs)) return;
+  // Without /proc, a zombie that no process reaps looks like a running process.
+  while (tree.signal("SIGKILL") && hasProcessTable()) await sleep(FASTEST_POLL_MS);
+}
+
+/**
+ * A stopped process cannot renew its lease, and `fg` would continue its program beside that of the next holder. So this
+ * process stays running, and continues the program. Returns a function that restores the default.
+ */
+function preventStops(tree: ProcessTree, warn: (text: string) => void): () => void {
+  let timer: NodeJS.Timeout | undefined;
+  const onStop = (signal: NodeJS.Signals): void => {
+    if (signal === "SIGTSTP") {
+      warn("the program cannot be suspended, because the lease would expire");
+      tree.resume();
+    }
+    // A pager stops itself a little later, and a background job stops again each time that it uses the terminal.
+    clearTimeout(timer);
+    timer = setTimeout(() => tree.resume(), SLOW_POLL_MS);
+  };
+  for (const name of STOP_SIGNALS) if (!wasIgnored(name)) process.on(name, onStop);
+  return () => {
+    clearTimeout(timer);
+    for (const name of STOP_SIGNALS) process.off(name, onStop);
+  };
+}
+
+/** Windows has neither process groups nor SIGTERM. libuv puts the child in a job object that ends with this process. */
+async function runOnWindows(
+  { signal }: TerminationOptions,
+  program: readonly string[],
+  options: StartOptions,
+): Promise<ProgramFailure | undefined> {
+  const child = startProgram(program, options);
+  const exited = waitForExit(program, child);
+  await untilAborted(exited, signal);
+  if (!signal.aborted || child.pid === undefined) return exited;
   // Use an absolute path, because Windows searches the working directory first.
   const taskkill = join(process.env["SystemRoot"] ?? "C:/Windows", "System32/taskkill.exe");
   const error = await new Promise((resolve) => {
-    execFile(taskkill, ["/f", "/t", "/pid", String(pid)], resolve);
+    execFile(taskkill, ["/f", "/t", "/pid", String(child.pid)], resolve);
   });
-  if (error !== null) signalGroup(pid, "SIGKILL");
-}
-
-/** Returns false if the group has no processes left. */
-function signalGroup(pgid: number, signal: NodeJS.Signals | 0): boolean {
-  try {
-    return process.kill(HAS_PROCESS_GROUPS ? -pgid : pgid, signal);
-  } catch {
-    return false;
-  }
-}
-
-/** Waits for EOF on stdin, which occurs when the parent process dies, then terminates the process group. */
-const WATCHDOG_SCRIPT = 'read -r end; kill -s TERM -- "-$1"; sleep "$2"; kill -s KILL -- "-$1"';
-
-/**
- * Starts a watchdog that terminates the group if this process is killed and cannot clean up. Returns a
- * function that stops the watchdog.
- */
-function startWatchdog(pgid: number, graceMs: number): () => void {
-  // On Windows, libuv puts the child in a job object that is terminated with this process.
-  if (!HAS_PROCESS_GROUPS) return () => undefined;
-  const seconds = Math.ceil(graceMs / 1000);
-  const watchdog = spawn("sh", ["-c", WATCHDOG_SCRIPT, "guard", String(pgid), String(seconds)], {
-    stdio: ["pipe", "ignore", "ignore"],
-    detached: true, // otherwise Ctrl-C in a terminal would also kill it
-  });
-  watchdog.on("error", () => undefined); // Without a shell, run without a watchdog.
-  return () => void watchdog.kill("SIGKILL");
+  if (error !== null) child.kill("SIGKILL");
+  return exited;
 }

@@ -64,14 +64,12 @@ export const barrierEnter: Command = async (context) => {
       const failure =
         program.length === 0
           ? undefined
-          : await runWhileHeld(
-              flags,
-              { held: barrier.signal, interruption: signal },
-              program,
-              io.env,
-            );
+          : await runWhileHeld(context, { held: barrier.signal, interruption: signal }, program, {
+              env: io.env,
+            });
       if (failure === LOST) throw new CtlError(ExitCode.error, LOST_MESSAGE);
-      await barrier.leave({ signal });
+      // After an interruption, the revocation of the lease leaves the barrier.
+      if (failure === undefined || !signal.aborted) await barrier.leave({ signal });
       if (failure !== undefined) throw new CtlError(failure.exitCode, failure.message);
     },
   );

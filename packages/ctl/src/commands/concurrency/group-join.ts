@@ -32,7 +32,7 @@ async function runAsMember(
   program: readonly string[],
 ): Promise<void> {
   const env = { ...io.env, ETCD_MEMBER_KEY: fromBytes(member.key), ETCD_MEMBER_NAME: member.name };
-  const failure = await runProgram(program, env);
+  const failure = await runProgram(program, { env, input: "inherit" });
   if (failure !== undefined) throw new CtlError(failure.exitCode, failure.message);
 }
 

@@ -9,6 +9,7 @@ import { type SignalTrap, trapSignals } from "../../io/signals.ts";
 import type { Session } from "../../session/session.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { badArguments } from "../shared/arguments.ts";
+import type { StartOptions } from "../../io/native-process.ts";
 import type { ProgramFailure } from "../../io/run-program.ts";
 import { runUntilAborted } from "../../io/run-until-aborted.ts";
 
@@ -16,6 +17,9 @@ export interface HeldLease {
   readonly lease: LeaseSession;
   readonly interruption: SignalTrap;
 }
+
+/** The signals on which a command terminates its program and then releases. After any other fatal one, the lease expires. */
+export const TERMINATING_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const;
 
 type LeaseTiming = Pick<SessionOptions, "ttlSeconds" | "graceSeconds">;
 
@@ -29,7 +33,8 @@ export async function withLease(
   work: (held: HeldLease) => Promise<void>,
 ): Promise<void> {
   const { client, call } = await session();
-  const interruption = trapSignals();
+  // Only a program that this command terminates has a grace period.
+  const interruption = timing.graceSeconds ? trapSignals(TERMINATING_SIGNALS) : trapSignals();
   const { signal } = interruption;
   let lease: LeaseSession | undefined;
   const revoke = (): Promise<void> => {
@@ -107,9 +112,6 @@ export function leaseTimingFromFlags(
 /** The outcome of a program that was terminated because the resource it depends on was lost. */
 export const LOST: unique symbol = Symbol("lost");
 
-/** The exit status that shells report for a process terminated by SIGTERM. */
-const SIGTERM_STATUS = 143;
-
 interface HoldSignals {
   /** Aborts when the held resource is lost. */
   readonly held: AbortSignal;
@@ -117,20 +119,21 @@ interface HoldSignals {
   readonly interruption: AbortSignal;
 }
 
-/** Runs a program until it exits or must be terminated. `--grace` limits how long it may take to exit. */
+/**
+ * Runs a program until it exits or must be terminated, and ends its descendants. `--grace` limits how long they may take
+ * to exit. The program inherits stdin, unless there is `input`.
+ */
 export async function runWhileHeld(
-  flags: FlagValues,
+  { flags, io }: CommandContext,
   { held, interruption }: HoldSignals,
   program: readonly string[],
-  env: NodeJS.ProcessEnv,
+  options: StartOptions,
 ): Promise<ProgramFailure | typeof LOST | undefined> {
-  const signal = AbortSignal.any([held, interruption]);
-  const termination = { signal, graceMs: flags.number("grace") * 1000 };
-  const failure = await runUntilAborted(termination, program, { env });
-  if (interruption.aborted) return exitedOnSigterm(failure) ? undefined : failure;
-  return held.aborted ? LOST : failure;
-}
-
-function exitedOnSigterm(failure: ProgramFailure | undefined): boolean {
-  return failure?.signal === "SIGTERM" || failure?.exitCode === SIGTERM_STATUS;
+  const termination = {
+    signal: AbortSignal.any([held, interruption]),
+    graceMs: flags.number("grace") * 1000,
+    holder: { warn: (text: string) => io.err(`Warning: ${text}\n`) },
+  };
+  const failure = await runUntilAborted(termination, program, { input: "inherit", ...options });
+  return held.aborted && !interruption.aborted ? LOST : failure;
 }

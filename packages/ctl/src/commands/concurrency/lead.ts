@@ -5,9 +5,16 @@ import { fromBytes, toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
+import { INTERRUPTED, type ProgramFailure } from "../../io/run-program.ts";
 import { trapSignals } from "../../io/signals.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { isStillHeld, leaseTimingFromFlags, LOST, runWhileHeld } from "./held-lease.ts";
+import {
+  isStillHeld,
+  leaseTimingFromFlags,
+  LOST,
+  runWhileHeld,
+  TERMINATING_SIGNALS,
+} from "./held-lease.ts";
 
 const LOST_MESSAGE = "lost leadership; the program was terminated";
 
@@ -19,6 +26,17 @@ function leaderEnv({ io }: CommandContext, election: Election): NodeJS.ProcessEn
   };
 }
 
+const STOP_REQUESTS: readonly unknown[] = ["SIGINT", "SIGTERM"];
+/** The exit statuses with which shells report these signals. */
+const STOP_STATUSES = [130, 143];
+
+/** A service has no end of its own, so it has succeeded if it stops on request. */
+function isRequestedStop(interruption: AbortSignal, failure: ProgramFailure | undefined): boolean {
+  if (!STOP_REQUESTS.includes(interruption.reason)) return false;
+  if (failure === undefined || failure === INTERRUPTED) return true;
+  return STOP_REQUESTS.includes(failure.signal) || STOP_STATUSES.includes(failure.exitCode);
+}
+
 /** Returns the leader task, which runs the program until it exits or must be terminated. */
 function leaderTask(
   context: CommandContext,
@@ -28,10 +46,10 @@ function leaderTask(
   const { flags, io } = context;
   return async (held, election) => {
     const env = leaderEnv(context, election);
-    const outcome = await runWhileHeld(flags, { held, interruption }, program, env);
-    const mustConfirm = outcome === undefined && !interruption.aborted;
+    const outcome = await runWhileHeld(context, { held, interruption }, program, { env });
+    if (outcome !== LOST && isRequestedStop(interruption, outcome)) return;
     if (
-      mustConfirm &&
+      outcome === undefined &&
       !(await isStillHeld(await context.session(), election.key, { held, interruption }))
     ) {
       throw new CtlError(ExitCode.error, "lost leadership before the program finished");
@@ -54,7 +72,7 @@ export const lead: Command = async (context) => {
   // The campaign has no timeout, so first check that the cluster responds. --again skips the check and waits until the
   // cluster is reachable.
   if (!again) await call((options) => client.kv.get(toBytes(`${name}/`), options));
-  const interruption = trapSignals();
+  const interruption = trapSignals(TERMINATING_SIGNALS);
   const { signal } = interruption;
   try {
     await client.withLeadership(toBytes(name), leaderTask(context, program, signal), {
@@ -65,9 +83,10 @@ export const lead: Command = async (context) => {
     });
     return undefined;
   } catch (error) {
-    // Interrupting a candidate that is still waiting is not an error.
-    if (signal.aborted && !(error instanceof CtlError)) return undefined;
-    throw error;
+    if (!signal.aborted || error instanceof CtlError) throw error;
+    // Stopping a candidate that is still waiting is not an error.
+    if (STOP_REQUESTS.includes(signal.reason)) return undefined;
+    throw new CtlError(INTERRUPTED.exitCode, INTERRUPTED.message);
   } finally {
     interruption.release();
   }

@@ -35,7 +35,7 @@ async function holdWhileRunning(
   { lease, interruption }: HeldLease,
   program: readonly string[],
 ): Promise<void> {
-  const { flags, io } = context;
+  const { io } = context;
   const env = {
     ...io.env,
     ETCD_LOCK_KEY: fromBytes(mutex.key),
@@ -49,8 +49,8 @@ async function holdWhileRunning(
     );
   if (!terminates) held.addEventListener("abort", warn);
   const failure = await (terminates
-    ? runWhileHeld(flags, { held, interruption: interruption.signal }, program, env)
-    : runProgram(program, env));
+    ? runWhileHeld(context, { held, interruption: interruption.signal }, program, { env })
+    : runProgram(program, { env }));
   held.removeEventListener("abort", warn);
   if (failure === LOST) throw lockError("lost the lock; the program was terminated", lease);
   if (failure !== undefined) throw new CtlError(failure.exitCode, failure.message);

@@ -4,8 +4,7 @@ import { toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { runUntilAborted } from "../../io/run-until-aborted.ts";
-import { withLease, leaseTimingFromFlags } from "./held-lease.ts";
+import { withLease, leaseTimingFromFlags, LOST, runWhileHeld } from "./held-lease.ts";
 import { badArguments } from "../shared/arguments.ts";
 
 const PRIORITY_MAX = 65_535;
@@ -61,16 +60,16 @@ async function printNext(context: CommandContext, queue: Queue, options: WaitOpt
  * if the item may be redelivered to another consumer. Resolves to false if there is no item.
  */
 async function processNext(
-  { flags, io }: CommandContext,
+  context: CommandContext,
   queue: Queue,
   options: { readonly signal: AbortSignal },
   program: readonly string[],
 ): Promise<boolean> {
+  const { flags, io } = context;
   const work = async ({ value }: KeyValue, lost: AbortSignal): Promise<void> => {
-    const signal = AbortSignal.any([lost, options.signal]);
-    const termination = { signal, graceMs: flags.number("grace") * 1000 };
-    const failure = await runUntilAborted(termination, program, { env: io.env, input: value });
-    if (lost.aborted) {
+    const signals = { held: lost, interruption: options.signal };
+    const failure = await runWhileHeld(context, signals, program, { env: io.env, input: value });
+    if (failure === LOST || lost.aborted) {
       const reason =
         lost.reason instanceof CallError
           ? "the cluster was unreachable for too long"

@@ -5,7 +5,7 @@ import { quote } from "@kvorum/proto/go";
 import { SilentExit } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Io } from "../../io/io.ts";
-import { runProgram } from "../../io/run-program.ts";
+import { type ProgramFailure, runProgram } from "../../io/run-program.ts";
 import type { CommandContext } from "../../command.ts";
 import type { ResponsePrinter } from "./changes.ts";
 import { formatWatchError } from "../../format-error.ts";
@@ -20,6 +20,33 @@ function eventEnv(io: Io, response: WatchResponse, event: Event): NodeJS.Process
   };
 }
 
+const KEY_BYTES_SHOWN = 200;
+
+/**
+ * Leaves out the value, and then the key, if the system's limits on the environment require it. A failure would stop a
+ * resumed watch at the same event in every run.
+ */
+async function runForEvent(
+  io: Io,
+  command: readonly string[],
+  response: WatchResponse,
+  event: Event,
+): Promise<ProgramFailure | undefined> {
+  const env = eventEnv(io, response, event);
+  let failure = await runProgram(command, { env });
+  for (const name of ["ETCD_WATCH_VALUE", "ETCD_WATCH_KEY"]) {
+    if (failure?.startError !== "E2BIG") break;
+    const key = quote((event.kv?.key ?? EMPTY_BYTES).subarray(0, KEY_BYTES_SHOWN));
+    io.err(
+      `Warning: the change of ${key} at revision ${event.kv?.modRevision} is too large for the environment; ` +
+        `the program runs without $${name}, and can read the key with get\n`,
+    );
+    env[name] = undefined;
+    failure = await runProgram(command, { env });
+  }
+  return failure;
+}
+
 /** Runs the command once per event, sequentially. A failure terminates the watch. */
 async function runForEachEvent(
   io: Io,
@@ -27,7 +54,7 @@ async function runForEachEvent(
   response: WatchResponse,
 ): Promise<void> {
   for (const event of response.events) {
-    const failure = await runProgram(command, eventEnv(io, response, event));
+    const failure = await runForEvent(io, command, response, event);
     if (failure !== undefined) {
       const words = command.map((word) => quote(word)).join(" ");
       io.err(`command [${words}] error (${failure.message})\n`);

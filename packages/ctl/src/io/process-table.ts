@@ -1,0 +1,67 @@
+/** Lists the processes of a Linux host. */
+import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+
+export interface ProcessEntry {
+  readonly pid: number;
+  /** Includes the start time, because the kernel reuses process IDs. */
+  readonly identity: string;
+  readonly parent: number;
+  readonly group: number;
+  readonly session: number;
+  readonly hasTerminal: boolean;
+  readonly isStopped: boolean;
+  readonly hasExited: boolean;
+}
+
+/** Returns undefined if there is no such process. proc_pid_stat(5) describes the fields. */
+export function readProcess(pid: number): ProcessEntry | undefined {
+  let text: string;
+  try {
+    text = readFileSync(`/proc/${pid}/stat`, "latin1");
+  } catch {
+    return undefined;
+  }
+  const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
+  const [state, parent, group, session, terminal] = fields;
+  const [threads, startTime] = [fields[17], fields[19]];
+  return {
+    pid,
+    identity: `${pid}@${startTime}`,
+    parent: Number(parent),
+    group: Number(group),
+    session: Number(session),
+    hasTerminal: terminal !== "0",
+    isStopped: state === "T",
+    // The state is that of the main thread, which others may outlive.
+    hasExited: (state === "Z" || state === "X") && Number(threads) <= 1,
+  };
+}
+
+/** Returns false without /proc, and if it belongs to another PID namespace, whose IDs would name other processes. */
+export function hasProcessTable(): boolean {
+  try {
+    return process.platform === "linux" && readlinkSync("/proc/self") === String(process.pid);
+  } catch {
+    return false;
+  }
+}
+
+export function readProcessTable(): ProcessEntry[] {
+  if (!hasProcessTable()) return [];
+  return readdirSync("/proc")
+    .filter((name) => /^\d+$/.test(name))
+    .flatMap((name) => readProcess(Number(name)) ?? []);
+}
+
+/** Returns the entries that `isRoot` selects, and their descendants. */
+export function selectTrees(
+  table: readonly ProcessEntry[],
+  isRoot: (entry: ProcessEntry) => boolean,
+): ProcessEntry[] {
+  const selected = new Set(table.filter(isRoot));
+  // The loop also visits the entries that it adds.
+  for (const { pid } of selected) {
+    for (const entry of table) if (entry.parent === pid) selected.add(entry);
+  }
+  return [...selected];
+}

@@ -1,0 +1,115 @@
+/** Tests what a program under a lock inherits, how it ends, and what the command then reports. */
+import assert from "node:assert/strict";
+import { execFile, spawnSync } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, describe, test } from "node:test";
+import { promisify } from "node:util";
+import { shellQuote } from "@kvorum/proto/text";
+import { startCluster } from "../client/connect.ts";
+import { kvorumctl } from "../harness/ctl.ts";
+
+const cluster = await startCluster({ after }, { size: 1 });
+const ctl = kvorumctl(cluster.endpoints);
+const root = mkdtempSync(join(tmpdir(), "program-"));
+after(() => rmSync(root, { recursive: true, force: true }));
+
+const CTL = [...ctl.command, `--endpoints=${ctl.endpoints}`].map(shellQuote).join(" ");
+const PRELUDE = `
+printf '#!/bin/bash\\nexec %s "$@"\\n' ${shellQuote(CTL)} >ctl; chmod +x ctl
+await() { until "$@" 2>/dev/null; do sleep 0.05; done; }
+ended() { ! grep -qs '^State:.[^Z]' /proc/$(cat "$1")/status; }
+echo 'echo $$ >$1; exec sleep 100' >worker
+`;
+
+/** Runs a script in a directory of its own. Resolves to its stdout and stderr. */
+async function bash(script: string): Promise<string> {
+  const options = { cwd: mkdtempSync(join(root, "case-")), timeout: 60_000 };
+  const text = `exec 2>&1 </dev/null\n${PRELUDE}${script}`;
+  return (await promisify(execFile)("bash", ["-c", text], options)).stdout;
+}
+
+describe("a program under a lock", { skip: process.platform !== "linux" }, () => {
+  for (const [command, signal, trap, expected] of [
+    ["rwlock write a", "TERM", "-", "Error: signal: terminated\n255\n"],
+    ["semaphore b 1", "QUIT", "exit 0", "Error: interrupted before the program finished\n5\n"],
+    ["lead c", "TERM", "exit 0", "0\n"],
+  ]) {
+    test(`${command} reports SIG${signal}, and releases`, async () => {
+      const output = await bash(`
+        ./ctl ${command} -- sh -c 'trap "${trap}" TERM; sh worker pid & wait' &
+        await test -s pid; kill -${signal} $!; wait $!; echo $?; ended pid || echo running`);
+      assert.equal(output, expected);
+      assert.equal(await ctl.out("lease", "list"), "found 0 leases\n");
+    });
+  }
+
+  test("an item stays in its queue if the interrupted program exits with 0", async () => {
+    await ctl.out("queue", "add", "jobs", "item");
+    const output = await bash(`
+      ./ctl queue take jobs -- sh -c 'trap "exit 0" TERM; cat; sh worker pid & wait' 2>err &
+      await test -s pid; kill $!; wait $!; echo " $?"`);
+    assert.equal(output, "item 5\n");
+    assert.equal(await ctl.out("queue", "take", "--no-wait", "jobs"), "item\n");
+  });
+
+  test("its descendants end with it, but the other children of the command do not", async () => {
+    const output = await bash(`
+      cat >wrapper <<'END'
+        sh worker plain &
+        timeout 100 sh worker group &
+        (trap "" TERM; setsid sh worker daemon &)
+        until [ -s plain ] && [ -s group ] && [ -s daemon ] && [ -s other ]; do sleep 0.05; done
+        exit 3
+END
+      (sh worker other & exec ./ctl lock d --grace 1 -- sh wrapper); echo $?
+      for name in plain group daemon other; do ended $name || { echo $name; kill -9 $(cat $name); }; done`);
+    const warning = "Warning: the program has left processes running; terminating them\n";
+    assert.equal(output, `${warning}Error: exit status 3\n3\nother\n`);
+  });
+
+  test("it gets the bytes, descriptors and signal state that it would get without the lock", async () => {
+    const [direct, locked] = (
+      await bash(`
+        cat >report <<'END'
+          printf '[%s]' "$@" "$NAME" | od -An -tx1; cat; echo written >&3; cat <&7
+          ls /proc/$$/fd | cat; env | grep -v -e ^ETCD_LOCK -e ^_= -e ^SHLVL | sort | cksum
+          grep -E '^Sig(Ign|Blk)' /proc/self/status
+END
+        chmod +x report; trap "" HUP
+        for prefix in env "./ctl rwlock read e --"; do
+          echo input | NAME=$'caf\\xe9' $prefix ./report $'\\xff' "" 3>&1 7< <(echo piped) 16<report 40<report
+          echo ---
+        done`)
+    ).split("---\n");
+    assert.match(direct ?? "", /5b ff 5d 5b 5d 5b 63 61 66 e9 5d\ninput\nwritten\npiped\n/);
+    assert.equal(locked, direct);
+  });
+
+  const skip = spawnSync("script", ["--version"]).status !== 0 && "util-linux's script is missing";
+  test("it reads the terminal, also after Ctrl-Z", { skip }, async () => {
+    const output = await bash(`
+      echo 'touch started; read -r line </dev/tty; echo "read $line"' >reader
+      { await test -e started; printf '\\032'; await grep -q suspended screen; echo text; await grep -q status screen; } |
+        SHELL=bash script -qfc 'set -m; ./ctl lead f -- sh reader; echo "status $?"' /dev/null >screen
+      cat screen`);
+    assert.match(output, /cannot be suspended[^]*read text\r\nstatus 0/);
+  });
+
+  test("a worker in another process group ends if the command is killed", async () => {
+    const output = await bash(`
+      ./ctl lead g --grace 1 -- sh -c 'timeout 100 sh worker pid; true' >/dev/null 2>&1 &
+      disown; await test -s pid; kill -9 $!; await ended pid; echo ended`);
+    assert.equal(output, "ended\n");
+  });
+
+  test("watch runs it without a value that is too large for the environment", async () => {
+    const output = await bash(`
+      head -c 200000 /dev/zero | ./ctl put h/large; ./ctl put h/small 1
+      ./ctl watch --prefix h/ --rev 1 -- sh -c 'echo $ETCD_WATCH_KEY \${ETCD_WATCH_VALUE-unset} >>log' >/dev/null &
+      await grep -q small log; disown; kill $!; cat log`);
+    assert.match(output, /"h\/large" at revision \d+ is too large .* without \$ETCD_WATCH_VALUE/);
+    assert.match(output, /"h\/large" unset\n"h\/small" "1"\n$/);
+  });
+});
