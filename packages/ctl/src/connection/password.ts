@@ -1,6 +1,6 @@
 /** Prompts for passwords without echoing them on a terminal. */
 import { SilentExit } from "../ctl-error.ts";
-import { sharedLines } from "../input/shared-lines.ts";
+import { sharedLines } from "../io/shared-lines.ts";
 import type { Io } from "../io/io.ts";
 
 const CTRL_C = "\u0003";

@@ -1,7 +1,7 @@
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
-import { checkingUnread, sharedLines } from "../../input/shared-lines.ts";
-import { warnOfIgnored } from "../../input/warn-of-ignored.ts";
+import { checkingUnread, sharedLines } from "../../io/shared-lines.ts";
+import { warnOfIgnored } from "../shared/warn-of-ignored.ts";
 import { logWarning } from "../../io/log.ts";
 import { promptPasswords } from "../../connection/password.ts";
 import { badArguments } from "../shared/arguments.ts";

@@ -85,7 +85,6 @@ async function keptChangeNotes(
     "only-deleted": flags.bool("only-deleted"),
     "include-leased": flags.bool("include-leased"),
     "without-lease": flags.bool("without-lease"),
-    "dry-run": flags.bool("dry-run"),
   });
   try {
     for await (const _ of history.changes(range, { from: revision, to: revision, limit: 1 })) {

@@ -1,4 +1,4 @@
-import type { CommandContext } from "../command.ts";
+import type { CommandContext } from "../../command.ts";
 
 export type Warn = (text: string) => void;
 

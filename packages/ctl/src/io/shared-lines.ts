@@ -1,7 +1,7 @@
 /** Lets the parts of a command read stdin in turn, such as the login and a txn, and notices what none of them read. */
 import type { Readable } from "node:stream";
-import type { Io } from "../io/io.ts";
-import { StdinLines } from "../io/stdin-lines.ts";
+import type { Io } from "./io.ts";
+import { StdinLines } from "./stdin-lines.ts";
 
 const READERS = new WeakMap<Readable, StdinLines>();
 
