@@ -251,6 +251,8 @@ export class Invoker {
         for (let next = first; next.done !== true; next = await iterator.next()) {
           yield next.value;
         }
+      } catch (error) {
+        throw error instanceof EtcdError ? call.explainInterruption(error) : error;
       } finally {
         await iterator.return();
       }

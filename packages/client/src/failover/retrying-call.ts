@@ -127,6 +127,13 @@ export class RetryingCall<Result> {
     });
   }
 
+  /** Takes the error of a stream after its first response. Whatever the status, a write may have had some of its effect. */
+  explainInterruption(error: EtcdError): EtcdError {
+    if (!this.#spec.isWrite) return error;
+    this.#reportUnknown();
+    return this.#toCallError(error, [], true);
+  }
+
   #act(action: Action): void {
     if (action.kind === "fail") this.#fail(action.error);
     if (action.kind === "restart") this.#cancelAll();
