@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { runSchedule } from "../testing/sim/run-schedule.ts";
 import { CallPolicy } from "./call-policy.ts";
+import { HealthMonitor } from "./health-monitor.ts";
 import { Router } from "./router.ts";
 import { type AttemptGroup, WriteAttempts } from "./write-attempts.ts";
 
@@ -67,6 +68,11 @@ const BUGS: readonly (readonly [rule: string, bug: string, plant: (t: TestContex
         };
         t.mock.method(CallPolicy.prototype, "onFailure", planted);
       },
+    ],
+    [
+      "a stream resumes",
+      "no timer watches a stream",
+      (t) => t.mock.method(HealthMonitor.prototype, "track", () => () => undefined),
     ],
     [
       "closing is final",

@@ -24,6 +24,7 @@ import {
   type Request,
 } from "./model-cluster.ts";
 import { type ModelPath, REFUSED_STREAM } from "./model-path.ts";
+import { ModelStream } from "./model-stream.ts";
 
 const NOT_CONNECTED = { code: GrpcCode.Unavailable, message: "No connection established" };
 const DROPPED = { code: GrpcCode.Unavailable, message: "Connection dropped" };
@@ -158,6 +159,20 @@ class ModelConnection {
       Member.create({ ID: BigInt(id), clientURLs: [`http://${url}`] }),
     );
     return method.responseType.create({ header, members } as Output);
+  }
+
+  bidiStream({ name }: { name: string }, metadata: RequestMetadata, scope: CallScope): ModelStream {
+    const request = { ...this.#toRequest(name, {}, metadata), isQuery: false };
+    this.#pool.log(`${this.#path.name} ${name} is opened`);
+    const stream = new ModelStream({
+      request,
+      members: this.#pool.cluster.members,
+      send: (resolve) => this.#send(request, resolve),
+      broken: { status: this.#path.proxy?.onBroken ?? DROPPED },
+      toError: ({ status }) => toError(status!),
+    });
+    scope.onAbort(() => stream.cancel());
+    return stream;
   }
 
   #toRequest(method: string, input: object, metadata: RequestMetadata): Request {

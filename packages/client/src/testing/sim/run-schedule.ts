@@ -2,7 +2,7 @@
  * Runs all of `failover/` against modeled members and paths, under the faults and calls that a seed draws, and checks the
  * rules in `docs/internals/failover.md`.
  */
-import { EtcdError, EtcdErrors, KV } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, KV, Lease, LeaseKeepAliveRequest } from "@kvorum/proto";
 import { isOutcomeUnknown } from "../../diagnostics/errors.ts";
 import { Invoker } from "../../failover/invoker.ts";
 import { ModelCluster, SERVER_KINDS } from "./model-cluster.ts";
@@ -15,6 +15,7 @@ const ACTIVE_MS = 3000;
 const FAULT_MS_MAX = 4000;
 /** A call with this timeout outlasts every fault but the permanent one of a single member. */
 const LONG_TIMEOUT_MS = 25_000;
+const RENEWAL_INTERVAL_MS = 300;
 const CALLBACK_ERROR = "the application's callback has failed";
 
 interface Call {
@@ -41,6 +42,8 @@ class Schedule {
   readonly #invoker: Invoker;
   readonly #calls: Call[] = [];
   #callbacksThrow = false;
+  /** The violations of the stream, or undefined while it runs. */
+  #streamResult: string[] | undefined = [];
 
   constructor(time: VirtualTime) {
     this.#time = time;
@@ -59,14 +62,18 @@ class Schedule {
     );
   }
 
-  async run(): Promise<string[]> {
+  async run(hasStream: boolean): Promise<string[]> {
     const time = this.#time;
     const faultAt = this.#planMemberFault();
     for (let count = time.between(0, 2); count > 0; count--) this.#planOtherFault(faultAt);
     for (let count = time.between(4, 10); count > 0; count--) this.#planCall(faultAt);
+    if (hasStream) this.#planStream(faultAt);
     const isOverdue = (): boolean => time.elapsedMs > 2 * LONG_TIMEOUT_MS;
-    await time.runUntil(() => this.#calls.every(({ result }) => result) || isOverdue());
+    const isDone = (): boolean =>
+      this.#streamResult !== undefined && this.#calls.every(({ result }) => result);
+    await time.runUntil(() => isDone() || isOverdue());
     const violations = this.#calls.flatMap((call) => this.#checkPatience(call));
+    violations.push(...(this.#streamResult ?? ["a stream resumes: it has had no response"]));
     // An endpoint has its connection, a spare, and one that confirms a fault on each.
     if (this.#countOpen() > 4 * this.#paths.length) {
       violations.push(`closing is final: ${this.#countOpen()} connections have accumulated`);
@@ -202,6 +209,46 @@ class Schedule {
     });
   }
 
+  #planStream(faultAt: number): void {
+    this.#streamResult = undefined;
+    const end = (error?: unknown): void => {
+      const isExcused = error === undefined || hasCause(error, CALLBACK_ERROR);
+      const { message } = (error ?? {}) as Partial<Error>;
+      this.#note(`the stream ends: ${message ?? "OK"}`);
+      this.#streamResult = isExcused ? [] : [`a stream resumes: it has failed with "${message}"`];
+    };
+    this.#at(this.#drawTime(faultAt), "a stream starts", () => {
+      this.#renewUntil(faultAt + 2 * RENEWAL_INTERVAL_MS).then(end, end);
+    });
+  }
+
+  /** Ends with the first response after that time, or with the client. */
+  async #renewUntil(endAt: number): Promise<void> {
+    let since = Infinity;
+    let renew: (() => void) | undefined;
+    const stream = this.#invoker.bidiStream(
+      Lease.leaseKeepAlive,
+      {},
+      {
+        onOpen: ({ write }) => {
+          renew = () => {
+            since = performance.now();
+            write(LeaseKeepAliveRequest.create({}));
+          };
+          renew();
+        },
+        onClose: () => (renew = undefined),
+        waitingSince: () => since,
+      },
+    );
+    for await (const _ of stream.responses(this.#invoker.scope({}))) {
+      if (this.#time.elapsedMs > endAt) return;
+      since = Infinity;
+      const own = renew;
+      this.#time.after(RENEWAL_INTERVAL_MS, () => own === renew && renew?.());
+    }
+  }
+
   #checkPatience({ key, kind, timeoutMs, abort, result }: Call): string[] {
     if (result === undefined) return [`a call ends at its deadline: ${key} has not`];
     const { error, elapsedMs } = result;
@@ -252,7 +299,7 @@ export async function runSchedule(seed: number): Promise<Outcome> {
   const uninstall = time.install();
   try {
     const schedule = new Schedule(time);
-    return { violations: await schedule.run(), log: schedule.log };
+    return { violations: await schedule.run(seed % 3 === 0), log: schedule.log };
   } finally {
     uninstall();
   }
