@@ -40,7 +40,7 @@ export interface CallTraits {
   /** It may run for long. A member would abort it halfway for lack of a leader, so it does not require one. */
   readonly isOpenEnded: boolean;
   readonly needsLeader: boolean;
-  readonly duration: Wait["duration"];
+  readonly isLong: boolean;
   readonly requestBytes: () => number;
 }
 
@@ -227,7 +227,7 @@ export class CallPolicy {
   }
 
   #describeWait({ sentAt, halfTimeoutMs, group }: Attempt): Wait {
-    const { isWrite, isRepeatable, isOpenEnded, duration, requestBytes } = this.#traits;
+    const { isWrite, isRepeatable, isOpenEnded, isLong, requestBytes } = this.#traits;
     const hasId = group?.id !== undefined;
     return {
       since: isWrite && isOpenEnded ? Infinity : sentAt,
@@ -235,8 +235,8 @@ export class CallPolicy {
       hedges: this.#hedges,
       isWrite,
       canRepeat: !isWrite || isRepeatable || hasId,
-      // A hedge without an ID may be applied too, so it takes more than a short delay.
-      duration: duration === "short" && !hasId ? "unknown" : duration,
+      isHarmless: !isWrite || hasId,
+      isLong,
       requestBytes: isWrite ? requestBytes() : 0,
     };
   }

@@ -155,6 +155,11 @@ export class EndpointHealth {
     return this.#retired.signal.aborted;
   }
 
+  /** True if the probe in flight still has time. Its limit grows when other endpoints turn out to be as slow. */
+  get mayStillPass(): boolean {
+    return this.#probeStartedAt !== undefined && !this.isOverdue();
+  }
+
   isOverdue(): boolean {
     const now = activeNow();
     return this.#isLate(this.#probeStartedAt ?? this.#identifyingSince ?? now, now);

@@ -143,6 +143,7 @@ export class HealthMonitor {
     // An endpoint that was removed from the client cannot be probed any longer.
     if (current.connection.isClosed) return isHealthy && other.clusterId === current.clusterId;
     if (this.#endpoints.isForeign(current)) return isHealthy;
+    if (current.rank === Rank.unresponsive && current.mayStillPass) return false;
     const isFresh = other.probedAt >= (current.fault?.confirmedAt ?? Infinity);
     return isFresh && other.rank < Math.min(current.rank, Rank.rejecting);
   }

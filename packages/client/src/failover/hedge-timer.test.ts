@@ -9,7 +9,8 @@ const PUT: Wait = {
   hedges: 0,
   isWrite: true,
   canRepeat: true,
-  duration: "short",
+  isHarmless: true,
+  isLong: false,
   requestBytes: 100,
 };
 const VIEW: EndpointView = {
@@ -25,20 +26,36 @@ const VIEW: EndpointView = {
   readAt: 0,
   confirmation: undefined,
 };
-const READ = { isWrite: false, duration: "unknown" } as const;
+const READ = { isWrite: false } as const;
 const LARGE = { requestBytes: 1e6 };
-const NO_ID = { canRepeat: false, duration: "unknown" } as const;
+const NO_ID = { canRepeat: false, isHarmless: false } as const;
+const BALANCED = { balancesRequests: true };
+const HALF = { now: 4000 };
 const FAILED = { isSuperseded: true, now: 6000 };
 
 const CASES: readonly (readonly [string, Partial<Wait>, Partial<EndpointView>, TimerAction])[] = [
   ["a recent put", {}, { now: 400 }, "wait"],
-  ["a put to a silent endpoint", {}, {}, "leave"],
-  ["its hedge", { hedges: 1 }, {}, "probe"],
-  ["its hedge behind a balancer", { hedges: 1 }, { balancesRequests: true }, "leave"],
-  ["a put to a distant endpoint", {}, { handshakeMs: 300 }, "probe"],
-  ["a put to the only member", {}, { mayReachAnother: false }, "probe"],
-  ["a put to an overloaded endpoint", {}, { writes: { sentAt: -10, receivedAt: 590 } }, "probe"],
-  ["a put that later ones overtake", {}, { writes: { sentAt: 580, receivedAt: 590 } }, "leave"],
+  ["a slow put", {}, {}, "probe"],
+  ["a put at half of its timeout", {}, HALF, "leave"],
+  ["a put without a timeout", { halfTimeoutMs: Infinity }, { now: 5000 }, "leave"],
+  ["its hedge", { hedges: 1 }, HALF, "probe"],
+  ["a repeatable put without an ID", { isHarmless: false }, HALF, "probe"],
+  ["a slow put behind a balancer", {}, BALANCED, "leave"],
+  ["its hedge behind a balancer", { hedges: 1 }, BALANCED, "leave"],
+  ["a put to a distant balancer", {}, { ...BALANCED, handshakeMs: 300 }, "wait"],
+  ["a put to the only member", {}, { ...HALF, mayReachAnother: false }, "probe"],
+  [
+    "a put to an overloaded endpoint",
+    {},
+    { ...HALF, writes: { sentAt: -10, receivedAt: 900 } },
+    "probe",
+  ],
+  [
+    "a put that later ones overtake",
+    {},
+    { ...HALF, writes: { sentAt: 3980, receivedAt: 3990 } },
+    "leave",
+  ],
   ["a slow read", READ, {}, "probe"],
   ["a read at half of its timeout", READ, { now: 4000 }, "leave"],
   ["a download", READ, { now: 4000, isTransferring: true }, "probe"],
@@ -54,12 +71,7 @@ const CASES: readonly (readonly [string, Partial<Wait>, Partial<EndpointView>, T
     { ...FAILED, confirmation: "down" },
     "leave",
   ],
-  [
-    "a membership change",
-    { ...NO_ID, duration: "long" },
-    { ...FAILED, confirmation: "down" },
-    "wait",
-  ],
+  ["a membership change", { ...NO_ID, isLong: true }, { ...FAILED, confirmation: "down" }, "wait"],
 ];
 
 for (const [name, wait, view, action] of CASES) {

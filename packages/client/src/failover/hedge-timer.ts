@@ -3,9 +3,9 @@
  * supplies the time. `docs/internals/failover.md` has the rules.
  */
 
-/** A wait of this length triggers a probe or a hedge. It is also the interval between probes while the wait lasts. */
+/** A wait of this length triggers a probe. It is also the interval between probes while the wait lasts. */
 export const SLOW_RESPONSE_MS = 500;
-/** A write that cannot be sent again waits at least this long, since its member may only have paused. */
+/** A write that has no timeout, or cannot be sent again, waits this long, since its member may only have paused. */
 const ABANDON_MS = 5000;
 /** A larger request may itself be what delays the probes, and a second copy would halve its bandwidth. */
 const SMALL_BYTES_MAX = 32 * 1024;
@@ -54,8 +54,10 @@ export interface Wait {
   readonly isWrite: boolean;
   /** False if another attempt could apply the write twice. */
   readonly canRepeat: boolean;
-  /** How long a healthy member takes: as long as for a put, any time, or so long that time alone shows nothing. */
-  readonly duration: "short" | "unknown" | "long";
+  /** True for a read, and for a write with an ID. A repeatable write without one may be applied by every attempt. */
+  readonly isHarmless: boolean;
+  /** True if a healthy member may take so long that time alone shows nothing. */
+  readonly isLong: boolean;
   readonly requestBytes: number;
 }
 
@@ -66,7 +68,7 @@ export function checkTimer(wait: Wait, view: EndpointView): TimerAction {
   const isSmall = wait.requestBytes <= SMALL_BYTES_MAX;
   if (view.isSuperseded) {
     if (wait.canRepeat) return isSmall || isUploadStalled(wait, view) ? "leave" : "confirm";
-    if (wait.duration === "long" || !isOverdue(wait, view)) return "wait";
+    if (wait.isLong || !isOverdue(wait, view)) return "wait";
     return view.confirmation === "down" ? "leave" : "confirm";
   }
   if (wait.canRepeat && isSmall && isHedgeDue(wait, view)) return "leave";
@@ -80,17 +82,21 @@ export function isOverdue({ since }: Wait, { isSuperseded, now }: EndpointView):
   return isSuperseded && now - since >= ABANDON_MS;
 }
 
-/** A member can pass its probes and still lose one request, and a proxy may give the probes to other members. */
+/**
+ * A slow response alone causes no early hedge, because hedges would multiply the load of a slow cluster. But a proxy may give
+ * the probes to other members than the request, and a member can pass its probes and still lose one request.
+ */
 function isHedgeDue(wait: Wait, view: EndpointView): boolean {
-  const { since, hedges, isWrite, duration } = wait;
-  const { now, balancesRequests } = view;
-  if (duration === "long" || !view.mayReachAnother) return false;
-  if (!isWrite && view.isTransferring) return false;
-  if (!isWrite && hedges === 0 && now - since >= wait.halfTimeoutMs) return true;
-  if (duration !== "short" && !balancesRequests) return false;
-  const delayMs = Math.max(SLOW_RESPONSE_MS, 4 * view.handshakeMs);
-  const doublings = balancesRequests ? Math.max(0, hedges - BALANCED_HEDGES) : hedges;
-  if (now - since < delayMs * 2 ** doublings) return false;
+  const { since, hedges, isWrite } = wait;
+  const { now } = view;
+  if (wait.isLong || !view.mayReachAnother || (!isWrite && view.isTransferring)) return false;
+  const slowMs = Math.max(SLOW_RESPONSE_MS, 4 * view.handshakeMs);
+  const patienceMs = isWrite && wait.halfTimeoutMs === Infinity ? ABANDON_MS : wait.halfTimeoutMs;
+  const delayMs = Math.min(
+    wait.isHarmless ? patienceMs * 2 ** hedges : Infinity,
+    view.balancesRequests ? slowMs * 2 ** Math.max(0, hedges - BALANCED_HEDGES) : Infinity,
+  );
+  if (delayMs === Infinity || now - since < delayMs) return false;
   // An endpoint that responds to earlier requests only is overloaded, and a hedge would add to its load.
   const { sentAt, receivedAt } = isWrite ? view.writes : view.calls;
   return now - receivedAt >= delayMs || sentAt - since >= delayMs / 2;

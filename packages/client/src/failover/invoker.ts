@@ -38,13 +38,10 @@ import { type Invoke, LeaderCheck } from "./leader-check.ts";
 import { ResumingStream, type StreamHandler } from "./resuming-stream.ts";
 import { type CallSpec, RetryingCall, type Send } from "./retrying-call.ts";
 import { Router } from "./router.ts";
-import type { Wait } from "./hedge-timer.ts";
 import type { TokenSource } from "./token-cache.ts";
 
 /** Every response of this service lists the members. */
 const CLUSTER_SERVICE = "/etcdserverpb.Cluster/";
-/** A compaction, or the hashing of a password, takes longer than these. */
-const SHORT_WRITE = /\/(Put|DeleteRange|Txn|LeaseGrant|LeaseRevoke)$/;
 
 interface OpenedStream<Response> {
   readonly iterator: AsyncGenerator<Response, void, void>;
@@ -174,7 +171,8 @@ export class Invoker {
       path,
       isWrite,
       takesId,
-      duration: isWrite ? findWriteDuration(path, takesId, policy) : "unknown",
+      // A compaction and a change of the cluster wait for their response, because the member may still be at work.
+      isLong: isWrite && policy !== "repeatable" && (!takesId || path === KV.compact.path),
       onResult: listsMembers
         ? (list, endpoint) => onMembers(list as MemberListResponse, endpoint)
         : undefined,
@@ -205,7 +203,7 @@ export class Invoker {
   read<Result>(path: string, options: WriteOptions, send: Send<Result>): Promise<Result> {
     const isRepeatable = options.retry !== "nonRepeatable";
     const spec = { path, isWrite: false, isRepeatable, isOpenEnded: false, options, send };
-    return this.#run({ ...spec, duration: "unknown" });
+    return this.#run({ ...spec, isLong: false });
   }
 
   /**
@@ -225,7 +223,7 @@ export class Invoker {
     const trace = isTracing() ? new CallTrace(path, "stream") : undefined;
     const spec: CallSpec<OpenedStream<Response>> = {
       path,
-      duration: path === Maintenance.snapshot.path ? "long" : "unknown",
+      isLong: path === Maintenance.snapshot.path,
       isWrite: isMutation(path, message as object),
       isRepeatable: method.options?.idempotency !== "unknown",
       isOpenEnded: true,
@@ -268,12 +266,6 @@ export class Invoker {
   ): ResumingStream<Request, Response> {
     return new ResumingStream(this.#router, method, options, handler);
   }
-}
-
-/** A compaction and a change of the cluster wait for their response, because the member may still be at work. */
-function findWriteDuration(path: string, takesId: boolean, policy: RetryPolicy): Wait["duration"] {
-  if (SHORT_WRITE.test(path)) return "short";
-  return (takesId && path !== KV.compact.path) || policy === "repeatable" ? "unknown" : "long";
 }
 
 /** The caller may reuse its buffers, and the cluster would take an attempt with other bytes for another write. */

@@ -59,7 +59,8 @@ const STREAM_WAIT = {
   halfTimeoutMs: Infinity,
   isWrite: false,
   canRepeat: true,
-  duration: "unknown",
+  isHarmless: true,
+  isLong: false,
   requestBytes: 0,
 } as const;
 

@@ -97,7 +97,7 @@ export class RetryingCall<Result> {
   #reject!: (error: unknown) => void;
 
   constructor(router: Router, spec: CallSpec<Result>, scope: CallScope, trace?: CallTrace) {
-    const { isWrite, isRepeatable, isOpenEnded, duration, options, takesId = false } = spec;
+    const { isWrite, isRepeatable, isOpenEnded, isLong, options, takesId = false } = spec;
     const { requestBytes = () => 0 } = spec;
     this.#router = router;
     this.#spec = spec;
@@ -107,7 +107,7 @@ export class RetryingCall<Result> {
     const canRepeatRead = options.endpoint === undefined && options.retry !== "nonRepeatable";
     const needsLeader = options.hasLeader === true;
     this.#policy = new CallPolicy(
-      { isWrite, isRepeatable, canRepeatRead, isOpenEnded, needsLeader, duration, requestBytes },
+      { isWrite, isRepeatable, canRepeatRead, isOpenEnded, needsLeader, isLong, requestBytes },
       ENV,
     );
     if (!isWrite) return;

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { runSchedule } from "../testing/sim/run-schedule.ts";
 import { CallPolicy } from "./call-policy.ts";
+import { EndpointBackends } from "./endpoint-backends.ts";
 import { HealthMonitor } from "./health-monitor.ts";
 import { Router } from "./router.ts";
 import { type AttemptGroup, WriteAttempts } from "./write-attempts.ts";
@@ -73,6 +74,11 @@ const BUGS: readonly (readonly [rule: string, bug: string, plant: (t: TestContex
       "a stream resumes",
       "no timer watches a stream",
       (t) => t.mock.method(HealthMonitor.prototype, "track", () => () => undefined),
+    ],
+    [
+      "slowness adds no load",
+      "every slow write is hedged",
+      (t) => t.mock.getter(EndpointBackends.prototype, "balancesRequests", () => true),
     ],
     [
       "closing is final",

@@ -51,6 +51,8 @@ export class ModelCluster {
   readonly applied: Map<string, number> = new Map();
   /** The token that members accept, while authentication is enabled. */
   token: string | undefined;
+  /** The additional time that every member takes for a request that needs a quorum. */
+  delayMs = 0;
   hasChangedEpoch = false;
   leader: ModelMember | undefined;
   #epoch = 1;
@@ -149,7 +151,7 @@ export class ModelMember {
           this.#waiting.push(attempt);
         else step();
       };
-      time.after(time.between(1, 15), attempt);
+      time.after(time.between(1, 15) + (needsQuorum ? this.#cluster.delayMs : 0), attempt);
     };
     this.onDeath.add(onDeath);
     schedule(false, () => {

@@ -94,6 +94,10 @@ export class ModelPath {
     this.#members = members;
   }
 
+  get balancesRequests(): boolean {
+    return this.proxy !== undefined && this.#members.length > 1;
+  }
+
   /** Every balancer skips a member that refuses the connection. None has health checks. */
   nextMember(): ModelMember | undefined {
     for (const _ of this.#members) {

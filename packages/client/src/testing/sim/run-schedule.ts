@@ -62,10 +62,13 @@ class Schedule {
     );
   }
 
-  async run(hasStream: boolean): Promise<string[]> {
+  async run(hasStream: boolean, isSlow: boolean): Promise<string[]> {
     const time = this.#time;
-    const faultAt = this.#planMemberFault();
-    for (let count = time.between(0, 2); count > 0; count--) this.#planOtherFault(faultAt);
+    // A slow cluster has no fault.
+    if (isSlow) this.#cluster.delayMs = time.between(500, 3000);
+    const faultAt = isSlow ? 0 : this.#planMemberFault();
+    for (let count = isSlow ? 0 : time.between(0, 2); count > 0; count--)
+      this.#planOtherFault(faultAt);
     for (let count = time.between(4, 10); count > 0; count--) this.#planCall(faultAt);
     if (hasStream) this.#planStream(faultAt);
     const isOverdue = (): boolean => time.elapsedMs > 2 * LONG_TIMEOUT_MS;
@@ -74,6 +77,7 @@ class Schedule {
     await time.runUntil(() => isDone() || isOverdue());
     const violations = this.#calls.flatMap((call) => this.#checkPatience(call));
     violations.push(...(this.#streamResult ?? ["a stream resumes: it has had no response"]));
+    if (isSlow) violations.push(...this.#calls.flatMap((call) => this.#checkLoad(call)));
     // An endpoint has its connection, a spare, and one that confirms a fault on each.
     if (this.#countOpen() > 4 * this.#paths.length) {
       violations.push(`closing is final: ${this.#countOpen()} connections have accumulated`);
@@ -178,7 +182,8 @@ class Schedule {
     const call: Call = {
       key: `k${this.#calls.length}`,
       kind: time.pick(["read", "write", "write", "write", "repeatable write"] as const),
-      timeoutMs: time.chance(0.7) ? LONG_TIMEOUT_MS : time.between(10, 2000),
+      timeoutMs:
+        time.chance(0.7) || this.#cluster.delayMs > 0 ? LONG_TIMEOUT_MS : time.between(10, 2000),
       abort: new AbortController(),
       wasReported: false,
     };
@@ -266,6 +271,13 @@ class Schedule {
     ];
   }
 
+  /** Behind a proxy that balances requests, the client cannot tell a slow cluster from one failed member. */
+  #checkLoad({ key }: Call): string[] {
+    const count = this.#pool.attempts.get(key)?.length ?? 0;
+    if (count <= 1 || this.#paths[0]!.balancesRequests) return [];
+    return [`slowness adds no load: ${key} was sent ${count} times`];
+  }
+
   #checkEffect({ key, kind, result, wasReported }: Call): string[] {
     if (kind === "read" || result === undefined) return [];
     const count = this.#cluster.applied.get(key) ?? 0;
@@ -299,7 +311,7 @@ export async function runSchedule(seed: number): Promise<Outcome> {
   const uninstall = time.install();
   try {
     const schedule = new Schedule(time);
-    return { violations: await schedule.run(seed % 3 === 0), log: schedule.log };
+    return { violations: await schedule.run(seed % 3 === 0, seed % 10 === 5), log: schedule.log };
   } finally {
     uninstall();
   }
