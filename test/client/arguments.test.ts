@@ -181,7 +181,7 @@ const BAD_OPTIONS = [
   new AbortController().signal,
   { timeout: 5 },
   { timeoutMS: 5 },
-  { timeoutMs: NaN },
+  { timeoutMs: "5s" },
   { signal: new AbortController() },
 ];
 
@@ -257,6 +257,9 @@ test("untyped arguments that do what they appear to do are accepted", async () =
     [kv, "range", { ...lib.prefixRange("p"), prefix: "p", limit: "10", sortOrder: "ASCEND" }],
     [kv, "get", "k", { endpoints: [endpoint], limit: 1, prefix: false }],
     [kv, "get", "k", new AbortController()],
+    [kv, "get", "k", { timeoutMs: NaN }],
+    [kv, "txn", { success: ["a", "b"].map(untyped(lib.getOp)) }],
+    [kv, "txn", { success: ["a", "b"].map(untyped(lib.deleteOp)) }],
     [lease, "grant", { TTL: "5", ID: 0 }],
     [lease, "revoke", "0x7f"],
   ];

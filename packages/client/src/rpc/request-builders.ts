@@ -9,7 +9,7 @@ export function getOp(
   options?: Omit<proto.RangeInput, "key" | "rangeEnd">,
 ): proto.RequestOp {
   checkTarget(target);
-  if (options) checkRequest(proto.RangeRequest, withTarget(options, target), "options");
+  if (hasOptions(options)) checkRequest(proto.RangeRequest, withTarget(options, target), "options");
   return proto.getOp(target, options);
 }
 
@@ -29,7 +29,8 @@ export function deleteOp(
   options?: Omit<proto.DeleteRangeInput, "key" | "rangeEnd">,
 ): proto.RequestOp {
   checkTarget(target);
-  if (options) checkRequest(proto.DeleteRangeRequest, withTarget(options, target), "options");
+  if (hasOptions(options))
+    checkRequest(proto.DeleteRangeRequest, withTarget(options, target), "options");
   return proto.deleteOp(target, options);
 }
 
@@ -43,6 +44,11 @@ export function prefixRange(prefix: proto.Bytes): proto.KeyRange {
 export function checkTarget(target: unknown): void {
   if (hasFields(target)) checkRequest(proto.DeleteRangeRequest, target);
   else checkBytes("key", target);
+}
+
+/** `keys.map(getOp)` passes an index in place of the options. */
+function hasOptions(options: unknown): boolean {
+  return Boolean(options) && typeof options !== "number";
 }
 
 /** An extra field such as `prefix` is harmless if the target already is a range. */

@@ -103,6 +103,8 @@ export function checkFields(label: string, input: unknown, known: readonly strin
 
 function checkOption(name: string, value: unknown): void {
   if (value === undefined || value === null) return;
+  // `Number(process.env.TIMEOUT)` is NaN if the variable is unset, which means no timeout.
+  if (name === "timeoutMs" && Number.isNaN(value)) return;
   switch (name) {
     case "timeoutMs":
     case "ttlSeconds":
