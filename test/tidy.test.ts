@@ -193,8 +193,8 @@ test("packages import only the public entry points of lower layers", () => {
     proto: /^$/,
     client: /^@kvorum\/proto$/,
     server:
-      /^@kvorum\/(proto|proto\/disk|proto\/go|proto\/realm|proto\/text|proto\/time|proto\/version|client)$/,
-    ctl: /^@kvorum\/(proto|proto\/disk|proto\/go|proto\/text|proto\/time|proto\/version|client|server\/offline)$/,
+      /^@kvorum\/(proto|proto\/disk|proto\/go|proto\/realm|proto\/text|proto\/time|proto\/unix|proto\/version|client)$/,
+    ctl: /^@kvorum\/(proto|proto\/disk|proto\/go|proto\/text|proto\/time|proto\/unix|proto\/version|client|server\/offline)$/,
   };
   const violations: string[] = [];
   for (const name of PACKAGES) {
@@ -350,6 +350,7 @@ test("unit test hooks are inside a `describe`, because top-level hooks run for e
 /** These must run before anything is built, or cannot be compiler output. */
 const PLAIN_JAVASCRIPT = [
   "bin/check-node.js",
+  "bin/disable-debugger.js",
   "bin/drop-in/etcdctl.js",
   "bin/drop-in/etcdutl.js",
   "bin/is-current.js",
