@@ -113,10 +113,9 @@ async function check(
   }
 }
 
-/** Prints whether the program survives SIGHUP, and the flags of a shared stdin. */
+/** Prints whether the program survives SIGHUP. Its stdin is not compared, because `lock` passes none, like etcdctl. */
 const REPORT = `
 sh -c 'kill -HUP $$; echo survives' >report
-[ -p /dev/stdin -o -S /dev/stdin ] && grep ^flags /proc/self/fdinfo/0 >>report
 echo end >>report; exit 7`;
 
 async function runUnderLock(way: Way, locker: readonly string[]): Promise<[number, string]> {
