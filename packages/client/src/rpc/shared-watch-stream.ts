@@ -42,6 +42,8 @@ export interface StreamOptions
 }
 
 export interface StreamMember extends Subscriber {
+  /** True if its consumer is far behind. */
+  readonly isFull: boolean;
   /** True from `start` until `stop`. */
   readonly isStarted: boolean;
   /** True once any stream has created its watcher. */

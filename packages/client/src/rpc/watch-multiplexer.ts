@@ -17,7 +17,7 @@ const CREATES_IN_FLIGHT_MAX = 128;
 export interface Subscriber {
   readonly request: WatchCreateRequest;
   /** True if its watcher must be canceled instead of delivering more. */
-  readonly isFull: boolean;
+  readonly overflows: boolean;
   readonly wantsProgress: boolean;
   push(response: WatchResponse): void;
   /** Returns true if the response has answered a request of the consumer. */
@@ -207,7 +207,7 @@ export class WatchMultiplexer {
   #onResponse(response: WatchResponse): void {
     const subscriber = this.#byId.get(response.watchId)?.subscriber;
     if (subscriber === undefined) return;
-    if (subscriber.isFull) return this.#stop(subscriber);
+    if (subscriber.overflows) return this.#stop(subscriber);
     subscriber.push(response);
     if (response.canceled) this.#stop(subscriber);
   }

@@ -1,7 +1,7 @@
 /**
  * One watch's part of a shared stream: a bounded queue of its responses.
  *
- * When the queue is full or the stream breaks, the watch loses its watcher on the server. It gets a new one only after the
+ * When the queue overflows or the stream breaks, the watch loses its watcher on the server. It gets a new one only after the
  * consumer has read the whole queue, so the new watcher starts exactly where the consumer is.
  */
 import {
@@ -23,7 +23,10 @@ import {
   type StreamOptions,
 } from "./shared-watch-stream.ts";
 
-const QUEUE_BYTES_MAX = 4 * 1024 * 1024;
+/** A watch that is alone on its stream stops reading at this size, and flow control holds the rest. */
+const FULL_BYTES = 4 * 1024 * 1024;
+/** On a shared stream, the queue takes the place of the transport's and the member's buffers, which survive a compaction. */
+const OVERFLOW_BYTES = 16 * 1024 * 1024;
 /** The approximate memory of a response or a key-value pair, without the keys and values. */
 const OBJECT_BYTES = 200;
 const RESTART_DELAY_MS = 1000;
@@ -78,7 +81,11 @@ export class WatchSubscription implements StreamMember {
 
   /** The fragments of a revision are taken in any case, because a new watcher would start at the first one again. */
   get isFull(): boolean {
-    return this.#queuedBytes >= QUEUE_BYTES_MAX && !this.#isWithinRevision;
+    return this.#queuedBytes >= FULL_BYTES && !this.#isWithinRevision;
+  }
+
+  get overflows(): boolean {
+    return this.isFull && this.#queuedBytes >= OVERFLOW_BYTES;
   }
 
   get wantsProgress(): boolean {

@@ -9,6 +9,7 @@ import { KeyPrefix } from "./key-prefix.ts";
 import { WatchCompactedError, Watcher, type WatchOptions } from "./watcher.ts";
 
 const MEBIBYTE = new Uint8Array(1024 * 1024);
+const LARGE_VALUE = new Uint8Array(4 * MEBIBYTE.length);
 
 function setUp(t: TestContext, isProxy = false) {
   const server = new ModelWatchServer(isProxy);
@@ -91,7 +92,7 @@ for (let seed = 1; seed <= 12; seed++) {
     const actions: [weight: number, run: () => unknown][] = [
       [3, () => add(randomKey(), random(2) * (1 + random(server.revision + 3)))],
       [1, () => consumers.splice(random(consumers.length + 1), 1)[0]?.watcher.cancel()],
-      [6, () => server.write(Array.from({ length: 1 + random(4) }, randomKey), MEBIBYTE)],
+      [6, () => server.write(Array.from({ length: 1 + random(4) }, randomKey), LARGE_VALUE)],
       [6, () => consumers.forEach((consumer) => random(2) === 0 && void consumer.read(server))],
       [2, () => consumers[random(consumers.length + 1)]?.watcher.requestProgress()],
       [1, () => (random(2) === 0 ? server.breakStreams() : server.token++)],
@@ -125,12 +126,25 @@ test("a thousand watches share a stream, and each sees its own watch ID", async 
 test("a slow consumer loses its watcher, stalls no other, and misses nothing", async (t) => {
   const { server, until, next, open } = setUp(t);
   const [slow, fast] = [await open({ key: "a" }), await open({ key: "a" })];
-  for (let revision = 2; revision < 20; revision++) {
+  for (let revision = 2; revision < 24; revision++) {
     server.write(["a"], MEBIBYTE);
     assert.deepEqual(revisionsOf(await next(fast)), [revision]);
   }
   await until(() => server.watcherCount === 1);
-  for (let revision = 2; revision < 20; revision++) {
+  for (let revision = 2; revision < 24; revision++) {
+    assert.deepEqual(revisionsOf(await next(slow)), [revision]);
+  }
+});
+
+test("a consumer that is 12 MiB behind on a shared stream survives a compaction", async (t) => {
+  const { server, next, open } = setUp(t);
+  const [slow, fast] = [await open({ key: "a" }), await open({ key: "a" })];
+  for (let revision = 2; revision < 14; revision++) {
+    server.write(["a"], MEBIBYTE);
+    await next(fast);
+  }
+  server.compactRevision = server.revision;
+  for (let revision = 2; revision < 14; revision++) {
     assert.deepEqual(revisionsOf(await next(slow)), [revision]);
   }
 });
