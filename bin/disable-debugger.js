@@ -6,6 +6,6 @@ if (!/--inspect(-brk|-wait)?(=|"|\s|$)/.test(options) && process._debugEnd) {
   // A signal that arrived while Node.js was starting has opened the port, or is about to. Loading node:inspector for
   // its `close` would slow down every command.
   process._debugEnd();
-  setImmediate(process._debugEnd).unref();
-  setTimeout(process._debugEnd, 1000).unref();
+  setImmediate(() => process._debugEnd()).unref();
+  setTimeout(() => process._debugEnd(), 1000).unref();
 }
