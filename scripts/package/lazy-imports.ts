@@ -10,7 +10,7 @@ const LAZY_IMPORTS: readonly (readonly [importer: RegExp, ...specifiers: RegExp[
   [/client.src.namespace\.ts$/, /concurrency\//],
   [/client.src.rpc.lease-client\.ts$/, /keep-alive/],
   [/client.src.rpc.keyspace-client\.ts$/, /watcher/, /txn-builder/],
-  [/client.src.failover.invoker\.ts$/, /resuming-stream/, /call-trace/, /connection-renewer/],
+  [/client.src.failover.invoker\.ts$/, /resuming-stream/, /call-trace/],
   [/client.src.transport.certificate-store\.ts$/, /check-certificates/],
   [/ctl.src.contexts.(cluster-id-cache|member-record)\.ts$/, /atomic-file/],
   [/ctl.src.commands.cluster.member\.ts$/, /^\.(?!\.\/shared\/arguments)/],

@@ -23,7 +23,10 @@ function takeForWrites(balancer: Balancer, count: number): string {
 
 describe("Balancer", () => {
   test("round robin cycles through the endpoints", () => {
-    assert.equal(takeMany(new Balancer(["a", "b", "c"], "roundRobin", 1), 7), "bcabcab");
+    assert.equal(
+      takeMany(new Balancer(["a", "b", "c"], "roundRobin", 1, setImmediate), 7),
+      "bcabcab",
+    );
   });
 
   for (const [balancing, expected] of [
@@ -31,7 +34,7 @@ describe("Balancer", () => {
     ["pinned", "aaaaaaa"],
   ] as const) {
     test(`${balancing} gives the writes of one iteration to one endpoint`, async () => {
-      const balancer = new Balancer(["a", "b", "c"], balancing, 0);
+      const balancer = new Balancer(["a", "b", "c"], balancing, 0, setImmediate);
       let names = "";
       for (const count of [3, 1, 1, 2]) {
         names += takeForWrites(balancer, count);
@@ -42,7 +45,7 @@ describe("Balancer", () => {
   }
 
   test("a full batch or a read moves round robin on, and no endpoint is skipped", async () => {
-    const balancer = new Balancer(["a", "b", "c"], "roundRobin", 0);
+    const balancer = new Balancer(["a", "b", "c"], "roundRobin", 0, setImmediate);
     assert.equal(takeForWrites(balancer, BATCH_WRITES_MAX + 1), `${"a".repeat(BATCH_WRITES_MAX)}b`);
     assert.equal(take(balancer), "b");
     await nextIteration();
@@ -50,21 +53,21 @@ describe("Balancer", () => {
   });
 
   test("pinned stays with the endpoint that was used last", () => {
-    const balancer = new Balancer(["a", "b", "c"], "pinned", 1);
+    const balancer = new Balancer(["a", "b", "c"], "pinned", 1, setImmediate);
     assert.equal(takeMany(balancer, 3), "bbb");
     balancer.markUsed("c");
     assert.equal(takeMany(balancer, 3), "ccc");
   });
 
   test("ordered starts with the first endpoint, and stays with the one that was used last", () => {
-    const balancer = new Balancer(["a", "b", "c"], "ordered", 1);
+    const balancer = new Balancer(["a", "b", "c"], "ordered", 1, setImmediate);
     assert.equal(takeMany(balancer, 3), "aaa");
     balancer.markUsed("c");
     assert.equal(takeMany(balancer, 3), "ccc");
   });
 
   test("replace keeps the current endpoint if it is still listed", () => {
-    const balancer = new Balancer(["a", "b", "c"], "pinned", 1);
+    const balancer = new Balancer(["a", "b", "c"], "pinned", 1, setImmediate);
     balancer.replace(["c", "d", "b"]);
     assert.equal(take(balancer), "b");
     balancer.replace(["d"]);

@@ -6,13 +6,20 @@ export const BATCH_WRITES_MAX = 64;
 /** Orders endpoints for load balancing. The caller takes the first usable one in `order`, and reports it with `markUsed`. */
 export class Balancer {
   readonly #balancing: Balancing;
+  readonly #defer: (run: () => void) => void;
   #endpoints: readonly string[];
   #next: number;
   #batchedWrites = 0;
   #isBatchEndScheduled = false;
 
   /** `start` is the index of the first endpoint. It should be random, so that many clients spread over a cluster. */
-  constructor(endpoints: readonly string[], balancing: Balancing, start: number) {
+  constructor(
+    endpoints: readonly string[],
+    balancing: Balancing,
+    start: number,
+    defer: (run: () => void) => void,
+  ) {
+    this.#defer = defer;
     this.#endpoints = endpoints;
     this.#balancing = balancing;
     this.#next = balancing === "ordered" ? 0 : start % endpoints.length;
@@ -45,7 +52,7 @@ export class Balancer {
     this.#next = Math.max(0, this.#endpoints.indexOf(name));
     if (this.#isBatchEndScheduled) return;
     this.#isBatchEndScheduled = true;
-    setImmediate(() => {
+    this.#defer(() => {
       this.#isBatchEndScheduled = false;
       if (this.#batchedWrites > 0) this.markUsed(this.#endpoints[this.#next]!);
     });

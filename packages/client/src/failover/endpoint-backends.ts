@@ -39,8 +39,9 @@ export class EndpointBackends {
     { endpoint, remoteAddress }: Connection,
     report: MemberReport,
     isAnotherMember: boolean,
+    now: number,
   ): void {
-    this.reportedAt = performance.now();
+    this.reportedAt = now;
     this.#hasSwitched ||= isAnotherMember;
     const { clusterId, memberId, members = [] } = report;
     if (remoteAddress !== undefined) {

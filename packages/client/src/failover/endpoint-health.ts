@@ -1,15 +1,13 @@
-/** Tracks the health of the connection to one endpoint. Any failure takes it out of use, and only a probe puts it back. */
+/**
+ * The health of one connection. Any failure takes it out of use, and only a probe puts it back. This state machine only reads
+ * the state of the connection: events bring the time, and `endpoint-prober.ts` carries out the actions.
+ */
 import { Backoff, EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
-import { activeNow } from "../transport/active-time.ts";
-import { CallScope } from "../transport/call-scope.ts";
 import type { Connection } from "../transport/connection.ts";
-import type { TransportOptions } from "../transport/options.ts";
-import { toEtcdError } from "../transport/to-etcd-error.ts";
 import { lacksQuorum } from "./classify-failure.ts";
 import type { EndpointBackends } from "./endpoint-backends.ts";
 import type { Confirmation, Progress } from "./hedge-timer.ts";
-import { MemberProbe, type MemberReport, readHeaderAnonymously } from "./member-probe.ts";
-import type { TokenCache } from "./token-cache.ts";
+import type { MemberReport } from "./member-probe.ts";
 
 /** How much an endpoint can do, from the most to the least. */
 export const Rank = {
@@ -27,23 +25,34 @@ export interface Fault {
   readonly confirmedAt: number | undefined;
 }
 
-export interface HealthOptions {
-  readonly tokens: TokenCache;
-  readonly guard?: TransportOptions["guard"];
-  /** How long a probe may take before the endpoint counts as unresponsive. */
-  readonly probeLimitMs: () => number;
-  /** The guard checks endpoints, so its approval does not cover a further connection to one. */
-  readonly isSpare?: boolean;
-  readonly expectedId: () => bigint | undefined;
-  readonly backends: EndpointBackends;
-  readonly onChange: () => void;
-  readonly closed: AbortSignal;
+export interface HealthActions {
+  connect(): void;
+  /** Ends with `onChecked` or `onCheckFailed`. */
+  check(canFailOver: boolean): void;
+  /** Ends with `onIdentified`. */
+  identify(): void;
+  /** Ends with `onConfirmed`. */
+  confirm(roundTripMs: number): void;
+  /** Finds out, once, whether a proxy balances the requests. */
+  sampleMembers(): void;
+  /** Sends one more request. A round-robin proxy could otherwise give every probe to one member, and every call to another. */
+  shiftRotation(): void;
+  cancelProbes(): void;
+  close(): void;
+  /** Makes this the connection of its endpoint. The previous one closes after its last call. */
+  promote(): void;
 }
 
-/** A late response still ends a fault if no endpoint is faster, so a probe stays open long after its limit. */
-const PROBE_TIMEOUT_MS = 30_000;
+/** A request of a probe that is in flight. */
+interface Pending {
+  readonly startedAt: number;
+  /** Counts neither a stall of this process, nor the time until a large response has arrived. */
+  waitedMs: number;
+}
+
 const PROBE_BACKOFF_INITIAL_MS = 20;
 const PROBE_BACKOFF_MS_MAX = 400;
+const CONFIRM_INTERVAL_MS = 1000;
 /** Receiving this much more than small responses explain counts as a transfer. Pings and lease renewals are far smaller. */
 const TRANSFER_BYTES_MIN = 4096;
 
@@ -51,14 +60,16 @@ export class EndpointHealth {
   readonly connection: Connection;
   /** What the endpoint has led to, on any connection. */
   readonly backends: EndpointBackends;
+  readonly actions: HealthActions;
   readonly calls: Progress = { sentAt: -Infinity, receivedAt: -Infinity };
   readonly writes: Progress = { sentAt: -Infinity, receivedAt: -Infinity };
-  /** The last time that a tick has found new data. */
-  readAt: number = -Infinity;
+  fault: Fault | undefined;
+  /** True for a client's first endpoint until anything is known, so that a healthy call needs no extra round trip. */
+  isPresumedHealthy = false;
+  /** True once a better connection to the endpoint has replaced this one. */
+  isRetired = false;
   /** What a new connection has found since the fault began. */
   confirmation: Confirmation | undefined;
-  /** The earliest time for another such connection. */
-  confirmAt = 0;
   /** The ID that was reported on the current connection: undefined if none yet, and 0 if the endpoint reports none. */
   clusterId: bigint | undefined;
   /** The member that responded last on the current connection. */
@@ -67,47 +78,45 @@ export class EndpointHealth {
   raftTerm = 0;
   /** The number of calls and streams that have failed since the last response. */
   failures = 0;
+  hasProxyResponse = false;
+  /** The duration of the last probe, if it succeeded and nothing has failed since. */
+  latencyMs: number = Infinity;
+  /** When the last probe on the current connection ended. */
+  probedAt: number = -Infinity;
   /** The last time that a probe failed. */
   probeFailedAt: number = -Infinity;
-  hasProxyResponse = false;
-  /** When the endpoint was last chosen for a call. */
-  usedAt: number = -Infinity;
-  readonly #options: HealthOptions;
-  readonly #probe: MemberProbe;
+  /** The last time that a tick has found new data. */
+  readAt: number = -Infinity;
+  /** The last time that a tick has found a large response arriving. */
+  transferAt: number = -Infinity;
+  readonly #probeLimitMs: () => number;
   readonly #backoff = new Backoff(PROBE_BACKOFF_INITIAL_MS, PROBE_BACKOFF_MS_MAX);
-  readonly #retired = new AbortController();
-  #fault: Fault | undefined;
-  #isPresumedHealthy = false;
+  #check: Pending | undefined;
+  #identify: Pending | undefined;
   #wasReady = false;
-  #hasSampledMembers = false;
+  #wasIdentified = false;
   #hasIdentifyFailed = false;
-  // These three are in active time, so that a stall of this process is not taken for the endpoint's.
-  #identifyingSince: number | undefined;
-  #probeStartedAt: number | undefined;
-  #transferAt = -Infinity;
-  #probedAt = -Infinity;
   #nextProbeAt = 0;
-  #latencyMs = Infinity;
+  #nextConfirmAt = 0;
   #bytesRead = 0;
   /** The bytes that are attributed to completed calls, or to an earlier transfer. */
   #bytesExplained = 0;
-  #wasIdentified = false;
 
-  constructor(connection: Connection, options: HealthOptions) {
+  /** `probeLimitMs` says how long a probe may take before the endpoint counts as unresponsive. */
+  constructor(
+    connection: Connection,
+    backends: EndpointBackends,
+    actions: HealthActions,
+    probeLimitMs: () => number,
+  ) {
     this.connection = connection;
-    this.backends = options.backends;
-    this.#options = options;
-    const ownId = options.isSpare === true ? options.expectedId : undefined;
-    this.#probe = new MemberProbe(connection, options.tokens, options.guard, ownId);
-    connection.onChange(() => this.#onConnectionChange());
-  }
-
-  get fault(): Fault | undefined {
-    return this.#fault;
+    this.backends = backends;
+    this.actions = actions;
+    this.#probeLimitMs = probeLimitMs;
   }
 
   get rank(): number {
-    const error = this.#fault?.error;
+    const error = this.fault?.error;
     if (!this.connection.isReady || error?.code === GrpcCode.DeadlineExceeded) {
       return Rank.unresponsive;
     }
@@ -115,86 +124,57 @@ export class EndpointHealth {
     return lacksQuorum(error) ? Rank.noQuorum : Rank.rejecting;
   }
 
-  /** True for a client's first endpoint until anything is known, so that a healthy call needs no extra round trip. */
-  get isPresumedHealthy(): boolean {
-    return this.#isPresumedHealthy;
-  }
-
-  set isPresumedHealthy(value: boolean) {
-    this.#isPresumedHealthy = value && this.#fault === undefined;
-  }
-
-  /** When the last probe on the current connection ended. */
-  get probedAt(): number {
-    return this.#probedAt;
-  }
-
-  /** The duration of the last probe, if it succeeded and nothing has failed since. */
-  get latencyMs(): number {
-    return this.#latencyMs;
-  }
-
-  /** The time since a large response was last seen arriving. */
-  get sinceTransferMs(): number {
-    return activeNow() - this.#transferAt;
+  get isChecking(): boolean {
+    return this.#check !== undefined;
   }
 
   get isIdentifying(): boolean {
-    return this.#identifyingSince !== undefined;
+    return this.#identify !== undefined;
+  }
+
+  /** This can turn false again, because the limit grows when other endpoints turn out to be as slow. */
+  get isOverdue(): boolean {
+    return ((this.#check ?? this.#identify)?.waitedMs ?? 0) > this.#probeLimitMs();
   }
 
   /** True if the connection is open, but no member responds on it, as with a frozen member or a proxy without a backend. */
   get isDown(): boolean {
-    if (this.rank === Rank.unresponsive && this.#fault?.confirmedAt !== undefined) return true;
-    if (this.clusterId !== undefined) return false;
-    return this.#hasIdentifyFailed || this.isOverdue();
+    if (this.rank === Rank.unresponsive && this.fault?.confirmedAt !== undefined) return true;
+    return this.clusterId === undefined && (this.#hasIdentifyFailed || this.isOverdue);
   }
 
-  /** True once another connection to the endpoint has replaced this one. */
-  get isRetired(): boolean {
-    return this.#retired.signal.aborted;
+  /** Connects, or starts a probe unless one is in flight or has ended within `intervalMs`. */
+  probe(intervalMs: number, now: number): void {
+    if (this.connection.isClosed) return;
+    if (!this.connection.isReady) return this.actions.connect();
+    if (this.isChecking || now < Math.max(this.probedAt + intervalMs, this.#nextProbeAt)) return;
+    // Only a member list shows whether a refusal came straight from a member, and a failed check has none.
+    const isUnknown = this.clusterId === undefined || (this.fault && !this.#wasIdentified);
+    if (isUnknown && !this.isIdentifying) {
+      this.#identify = { startedAt: now, waitedMs: 0 };
+      this.actions.identify();
+    }
+    this.#check = { startedAt: now, waitedMs: 0 };
+    // A member that has refused on suspicion gets the chance to complete the read, which settles the matter.
+    this.actions.check(this.fault === undefined);
   }
 
-  /** True if the probe in flight still has time. Its limit grows when other endpoints turn out to be as slow. */
-  get mayStillPass(): boolean {
-    return this.#probeStartedAt !== undefined && !this.isOverdue();
-  }
-
-  isOverdue(): boolean {
-    const now = activeNow();
-    return this.#isLate(this.#probeStartedAt ?? this.#identifyingSince ?? now, now);
+  /** Finds out on a new connection whether the endpoint is down, unless that has just been done. */
+  confirm(roundTripMs: number, now: number): void {
+    // A new connection to a balancer says nothing about the member that the client has left.
+    if (this.isRetired && this.backends.isShared) this.confirmation = "down";
+    if (this.confirmation === "down" || now < this.#nextConfirmAt) return;
+    this.#nextConfirmAt = Infinity;
+    this.actions.confirm(roundTripMs);
   }
 
   /** Cancels the probe in flight, which would keep the connection open. */
   retire(): void {
-    this.#retired.abort();
+    this.isRetired = true;
+    this.actions.cancelProbes();
   }
 
-  /** Sends one more request. A round-robin proxy could otherwise give every probe to one member, and every call to another. */
-  shiftRotation(): void {
-    const scope = this.#probeScope();
-    this.#probe.identify(scope, undefined).catch(() => undefined);
-  }
-
-  /** Finds out, once, whether a proxy balances the requests. Before a login, etcd's responses to probes name no member. */
-  sampleMembers(): void {
-    const { tokens, onChange } = this.#options;
-    if (this.#hasSampledMembers || tokens.current || this.connection.position.epoch) return;
-    this.#hasSampledMembers = true;
-    const scope = this.#probeScope();
-    // Three requests reach two members although one has failed.
-    for (let count = 0; count < 3; count++) {
-      readHeaderAnonymously(this.connection, {}, scope).then(
-        (header) => {
-          if (header?.clusterId) this.record(header);
-          onChange();
-        },
-        () => undefined,
-      );
-    }
-  }
-
-  record(report: MemberReport | undefined): void {
+  onReport(report: MemberReport | undefined, now: number): void {
     if (report === undefined || (report.clusterId === 0n && this.clusterId)) return;
     const { clusterId, memberId, raftTerm } = report;
     const isSameCluster = clusterId === this.clusterId;
@@ -202,125 +182,103 @@ export class EndpointHealth {
     this.clusterId = clusterId;
     this.memberId = memberId || (isSameCluster ? this.memberId : undefined);
     this.raftTerm = raftTerm || (isSameCluster ? this.raftTerm : 0);
-    if (clusterId !== 0n) this.backends.record(this.connection, report, isAnotherMember);
+    if (clusterId !== 0n) this.backends.record(this.connection, report, isAnotherMember, now);
   }
 
-  onResponse(sentAt: number, isWrite: boolean): void {
+  onResponse(sentAt: number, isWrite: boolean, now: number): void {
     const { calls, writes } = this;
     calls.sentAt = Math.max(calls.sentAt, sentAt);
-    calls.receivedAt = performance.now();
+    calls.receivedAt = now;
     this.#bytesExplained += TRANSFER_BYTES_MIN;
     if (!isWrite) return;
     writes.sentAt = Math.max(writes.sentAt, sentAt);
-    writes.receivedAt = calls.receivedAt;
+    writes.receivedAt = now;
   }
 
-  /** Records a failed call or stream. */
-  fail(error: EtcdError): void {
+  /** Takes the error of a call or stream. */
+  onFailure(error: EtcdError): void {
     this.failures++;
     if (error.is(EtcdErrors.clusterIdMismatch)) this.clusterId = undefined;
     // A probe has found the reason for the timeout.
-    if (error.code === GrpcCode.DeadlineExceeded && this.#fault?.confirmedAt !== undefined) return;
-    this.#setFault(error, false);
+    if (error.code === GrpcCode.DeadlineExceeded && this.fault?.confirmedAt !== undefined) return;
+    this.#setFault(error, undefined);
   }
 
-  /** Connects, or starts a probe unless one is in flight or has ended within `intervalMs`. */
-  probe(intervalMs: number): void {
-    if (this.connection.isClosed) return;
-    if (!this.connection.isReady) return this.connection.connect();
-    const now = performance.now();
-    const dueAt = Math.max(this.#probedAt + intervalMs, this.#nextProbeAt);
-    if (this.#probeStartedAt !== undefined || now < dueAt) return;
-    const scope = this.#probeScope();
-    // Only a member list shows whether a refusal came straight from a member, and a failed check has none.
-    const isUnknown = this.clusterId === undefined || (this.#fault && !this.#wasIdentified);
-    if (isUnknown && !this.isIdentifying) void this.#identify(scope);
-    void this.#check(scope, activeNow());
-  }
-
-  /** Detects a probe that is overdue. Returns true while a probe is in flight. */
-  tick(): boolean {
-    const now = activeNow();
-    const { bytesRead } = this.connection;
-    if (bytesRead !== this.#bytesRead) this.readAt = performance.now();
-    this.#bytesRead = bytesRead;
-    if (bytesRead - this.#bytesExplained >= TRANSFER_BYTES_MIN) this.#transferAt = now;
-    if (this.#transferAt === now || this.#bytesExplained > bytesRead)
-      this.#bytesExplained = bytesRead;
-    if (this.#probeStartedAt === undefined) return false;
-    const isKnown = this.rank === Rank.unresponsive && this.#fault?.confirmedAt !== undefined;
-    if (!isKnown && this.#isLate(this.#probeStartedAt, now)) {
-      this.#setFault(EtcdError.from(EtcdErrors.contextDeadlineExceeded), true);
-      this.#options.onChange();
+  onChecked(report: MemberReport | undefined, latencyMs: number, now: number): void {
+    this.onReport(report, now);
+    // The limit depends on this latency, so the fastest endpoint is never late.
+    this.latencyMs = latencyMs;
+    if (this.isOverdue) {
+      return this.onCheckFailed(EtcdError.from(EtcdErrors.contextDeadlineExceeded), now);
     }
-    return true;
+    if (this.failures > 0 && this.failures % 2 === 0) this.actions.shiftRotation();
+    this.fault = this.confirmation = undefined;
+    this.#backoff.reset();
+    this.#endCheck(now);
   }
 
-  #probeScope(): CallScope {
-    return new CallScope(PROBE_TIMEOUT_MS, this.#options.closed, this.#retired.signal).unref();
+  onCheckFailed(error: EtcdError, now: number): void {
+    if (this.isRetired) return;
+    this.#setFault(error, now);
+    this.#endCheck(now);
   }
 
-  /** A probe's response may be queued behind a large one, which is progress too. */
-  #isLate(startedAt: number, now: number): boolean {
-    return now - Math.max(startedAt, this.#transferAt) > this.#options.probeLimitMs();
-  }
-
-  async #check(scope: CallScope, startedAt: number): Promise<void> {
-    this.#probeStartedAt = startedAt;
-    try {
-      // A member that has refused on suspicion gets the chance to complete the read, which settles the matter.
-      this.record(await this.#probe.check(scope, !this.#fault));
-      const now = activeNow();
-      this.#latencyMs = now - startedAt;
-      if (this.#isLate(startedAt, now)) throw EtcdError.from(EtcdErrors.contextDeadlineExceeded);
-      if (this.failures > 0 && this.failures % 2 === 0) this.shiftRotation();
-      this.#fault = this.confirmation = undefined;
-      this.#backoff.reset();
-    } catch (error) {
-      if (this.isRetired) return;
-      this.#setFault(toEtcdError(error), true);
-    }
-    this.#isPresumedHealthy = false;
-    this.#probeStartedAt = undefined;
-    this.#probedAt = performance.now();
-    this.#nextProbeAt = this.#probedAt + this.#backoff.nextMs();
-    this.#options.onChange();
-  }
-
-  async #identify(scope: CallScope): Promise<void> {
-    this.#identifyingSince = activeNow();
-    // The check that runs beside this reports a failure, and the next probe asks again.
-    const report = await this.#probe
-      .identify(scope, this.#options.expectedId())
-      .catch(() => undefined);
-    this.record(report);
+  /** Takes undefined after a failure. The check that runs beside it reports the error, and the next probe asks again. */
+  onIdentified(report: MemberReport | undefined, now: number): void {
+    this.onReport(report, now);
     this.#wasIdentified = true;
     this.#hasIdentifyFailed = report === undefined && this.connection.isReady;
-    this.#identifyingSince = undefined;
-    this.#options.onChange();
+    this.#identify = undefined;
   }
 
-  #setFault(error: EtcdError, isConfirmed: boolean): void {
-    const confirmedAt = this.#fault?.confirmedAt ?? (isConfirmed ? performance.now() : undefined);
-    if (isConfirmed) this.probeFailedAt = performance.now();
-    this.#fault = { error, confirmedAt };
-    this.#isPresumedHealthy = false;
-    this.#latencyMs = Infinity;
+  onConfirmed(confirmation: Confirmation, now: number): void {
+    this.confirmation = confirmation;
+    this.#nextConfirmAt = now + CONFIRM_INTERVAL_MS;
+  }
+
+  /** `activeMs` is the time since the last tick in which this process was able to read a response. */
+  onTick(activeMs: number, now: number): void {
+    const { bytesRead } = this.connection;
+    if (bytesRead !== this.#bytesRead) this.readAt = now;
+    this.#bytesRead = bytesRead;
+    const isTransfer = bytesRead - this.#bytesExplained >= TRANSFER_BYTES_MIN;
+    if (isTransfer) this.transferAt = now;
+    if (isTransfer || this.#bytesExplained > bytesRead) this.#bytesExplained = bytesRead;
+    for (const pending of [this.#check, this.#identify]) {
+      if (pending === undefined) continue;
+      // A probe's response may be queued behind a large one, which is progress too.
+      if (isTransfer) pending.waitedMs = 0;
+      else pending.waitedMs += Math.min(activeMs, now - pending.startedAt);
+    }
+    const isKnown = this.rank === Rank.unresponsive && this.fault?.confirmedAt !== undefined;
+    if (this.isChecking && this.isOverdue && !isKnown) {
+      this.#setFault(EtcdError.from(EtcdErrors.contextDeadlineExceeded), now);
+    }
   }
 
   /** The next connection may lead to another process, or another cluster. */
-  #onConnectionChange(): void {
-    const { isReady, hasFailed, isClosed } = this.connection;
-    if (isClosed) return;
+  onConnectionChange(): void {
+    const { isReady, hasFailed } = this.connection;
     if (hasFailed || (this.#wasReady && !isReady)) {
-      this.clusterId = undefined;
-      this.#isPresumedHealthy = false;
-      this.memberId = undefined;
-      this.#hasIdentifyFailed = false;
-      this.#probedAt = -Infinity;
-      this.#latencyMs = Infinity;
+      this.clusterId = this.memberId = undefined;
+      this.isPresumedHealthy = this.#hasIdentifyFailed = false;
+      this.probedAt = -Infinity;
+      this.latencyMs = Infinity;
     }
     this.#wasReady = isReady;
-    this.#options.onChange();
+  }
+
+  #endCheck(now: number): void {
+    this.isPresumedHealthy = false;
+    this.#check = undefined;
+    this.probedAt = now;
+    this.#nextProbeAt = now + this.#backoff.nextMs();
+  }
+
+  #setFault(error: EtcdError, probeFailedAt: number | undefined): void {
+    this.fault = { error, confirmedAt: this.fault?.confirmedAt ?? probeFailedAt };
+    this.probeFailedAt = probeFailedAt ?? this.probeFailedAt;
+    this.isPresumedHealthy = false;
+    this.latencyMs = Infinity;
   }
 }

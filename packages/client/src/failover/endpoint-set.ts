@@ -1,70 +1,73 @@
-/** The health of a client's endpoints, and the cluster that they belong to. */
+/** The health of a client's endpoints, and the cluster that they belong to. It does no I/O: `health-monitor.ts` drives it. */
 import { EtcdError, EtcdErrors, quorumSize, type ResponseHeader } from "@kvorum/proto";
 import { type EndpointFault, NO_RESPONSE } from "../diagnostics/errors.ts";
 import { shortAddress } from "../net/endpoint.ts";
 import type { Connection } from "../transport/connection.ts";
-import type { ConnectionPool } from "../transport/connection-pool.ts";
 import type { TransportOptions } from "../transport/options.ts";
 import { Balancer } from "./balancer.ts";
 import { describeFailure } from "./classify-failure.ts";
 import { ClusterIdentity } from "./cluster-identity.ts";
-import { confirmFault } from "./confirm-fault.ts";
 import { type EndpointHealth, Rank } from "./endpoint-health.ts";
-import { EndpointSlot, type SlotOptions } from "./endpoint-slot.ts";
-import type { TokenCache } from "./token-cache.ts";
+import { EndpointSlot, type SlotEnv } from "./endpoint-slot.ts";
 
+export interface SetEnv extends Omit<SlotEnv, "isForeign" | "log"> {
+  /** Calls `run` in the next event-loop iteration. */
+  readonly defer: (run: () => void) => void;
+  /** Closes the connection of an endpoint after its last call. */
+  readonly remove: (name: string) => void;
+  /** Returns a string that is equal for all spellings of an endpoint. */
+  readonly addressOf: (name: string) => string;
+}
+
+export interface TickEvent {
+  readonly now: number;
+  /** The time since the last tick, without a stall of this process. */
+  readonly activeMs: number;
+  /** The time since the client was last idle. */
+  readonly runningMs: number;
+  readonly hasAttempts: (health: EndpointHealth) => boolean;
+}
+
+export const PROBE_INTERVAL_MS = 2500;
+/** For how long after its last call an endpoint is still probed. */
+const IN_USE_MS = 60_000;
+/** A client whose only endpoint is a member's own URL is unlikely to find another member, so it probes less often. */
+const DIRECT_INTERVAL_FACTOR = 12;
 const PROBE_LIMIT_MS_MIN = 750;
 /** A probe is late only in comparison with the fastest endpoint, so that distance alone is no fault. */
 const PROBE_LIMIT_FACTOR = 4;
 /** An older probe does not show that a cluster still has a quorum. */
 const QUORUM_VALID_MS = 3000;
-const CONFIRM_INTERVAL_MS = 1000;
 
 export class EndpointSet {
   /** The cluster of the last response to the application. */
   lastClusterId = 0n;
   /** The highest revision in those responses, before or after a restore. */
   revisionMax = 0;
+  readonly intervalMs: number;
   readonly #options: TransportOptions;
-  readonly #pool: ConnectionPool;
   readonly #balancer: Balancer;
-  readonly #slotOptions: SlotOptions;
+  readonly #env: SetEnv & SlotEnv;
   readonly #slots = new Map<string, EndpointSlot>();
-  readonly #listeners = new Set<() => void>();
   #identity: ClusterIdentity;
   /** The endpoint that takes the first call without a probe, and whose cluster becomes the client's. */
   #first: string | undefined;
   #lastReport = "";
 
-  constructor(
-    options: TransportOptions,
-    pool: ConnectionPool,
-    tokens: TokenCache,
-    closed: AbortSignal,
-  ) {
-    const { endpoints, balancing = "roundRobin", clusterId } = options;
+  constructor(options: TransportOptions, env: SetEnv) {
+    const { endpoints, balancing = "roundRobin", clusterId, log } = options;
+    this.intervalMs = options.probeIntervalMs ?? PROBE_INTERVAL_MS;
+    if (!(this.intervalMs > 0)) throw new RangeError("probeIntervalMs must be positive");
     checkEndpoints(endpoints);
     this.#options = options;
-    this.#pool = pool;
-    const start = Math.floor(Math.random() * endpoints.length);
-    this.#balancer = new Balancer(endpoints, balancing, start);
+    this.#env = { ...env, log, isForeign: (health) => this.isForeign(health) };
+    const start = Math.floor(env.random() * endpoints.length);
+    this.#balancer = new Balancer(endpoints, balancing, start, env.defer);
     const isVoting = clusterId === "majority";
     // An application with `isRestored` knows which endpoints were members, and has the last word.
     const members = options.isRestored === undefined ? [] : endpoints;
     this.#identity = new ClusterIdentity(isVoting ? undefined : clusterId, members);
     this.#first = isVoting ? undefined : this.#balancer.order()[0];
-    const probeLimitMs = (): number => this.#probeLimitMs();
-    this.#slotOptions = {
-      pool,
-      isForeign: (health) => this.isForeign(health),
-      expectedId: () => this.clusterId,
-      tokens,
-      guard: options.guard,
-      closed,
-      probeLimitMs,
-      onChange: () => this.#onChange(),
-    };
-    closed.addEventListener("abort", () => this.#slots.forEach((slot) => slot.endSearch()));
   }
 
   get names(): readonly string[] {
@@ -99,8 +102,18 @@ export class EndpointSet {
   }
 
   /** The endpoints that have been used or probed. */
-  get known(): Iterable<EndpointHealth> {
+  get known(): EndpointHealth[] {
     return this.slots.map(({ current }) => current);
+  }
+
+  /** How long a probe may take before its endpoint counts as unresponsive. */
+  get probeLimitMs(): number {
+    const open = this.slots.flatMap(({ connections }) => connections);
+    const fastestMs = Math.min(...open.map(({ latencyMs }) => latencyMs));
+    return Math.max(
+      PROBE_LIMIT_MS_MIN,
+      fastestMs === Infinity ? 0 : PROBE_LIMIT_FACTOR * fastestMs,
+    );
   }
 
   /** Yields the endpoints in the order in which to try them. Each gets its channel only when it is reached. */
@@ -115,29 +128,18 @@ export class EndpointSet {
   slot(name: string): EndpointSlot {
     let slot = this.#slots.get(name);
     if (slot === undefined) {
-      slot = new EndpointSlot(name, this.#slotOptions);
+      slot = new EndpointSlot(name, this.#env);
       slot.current.isPresumedHealthy = name === this.#first;
       this.#slots.set(name, slot);
     }
     return slot;
   }
 
-  /** Looks for other members behind the endpoints that have a fault. */
-  redial(): void {
-    for (const slot of this.slots) slot.redial();
-  }
-
   markUsed(health: EndpointHealth, now: number, isWrite = false): void {
-    health.usedAt = now;
     const name = health.connection.endpoint.text;
+    this.slot(name).usedAt = now;
     if (isWrite) this.#balancer.markUsedForWrite(name);
     else this.#balancer.markUsed(name);
-  }
-
-  /** Calls `listener` after each probe and each change of a connection. Returns a function that removes it. */
-  onChange(listener: () => void): () => void {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
   }
 
   /**
@@ -146,13 +148,13 @@ export class EndpointSet {
    */
   replace(endpoints: readonly string[]): void {
     checkEndpoints(endpoints);
-    const pool = this.#pool;
-    const known = new Map(this.names.map((text) => [pool.addressOf(text), text]));
-    const names = [...new Set(endpoints.map((text) => known.get(pool.addressOf(text)) ?? text))];
+    const { addressOf, remove } = this.#env;
+    const known = new Map(this.names.map((text) => [addressOf(text), text]));
+    const names = [...new Set(endpoints.map((text) => known.get(addressOf(text)) ?? text))];
     const removed = this.names.filter((text) => !names.includes(text));
     const isDisjoint = removed.length === this.names.length;
     for (const name of removed) {
-      pool.remove(name);
+      remove(name);
       this.#slots.get(name)?.endSearch();
       this.#slots.delete(name);
     }
@@ -167,43 +169,57 @@ export class EndpointSet {
     return this.#identity.admit(connection.endpoint.text, clusterId);
   }
 
-  /** Finds out on a new connection whether the endpoint is down, unless that has just been done. */
-  confirmFault(health: EndpointHealth): void {
-    const { connection, backends, isRetired } = health;
-    // A new connection to a balancer says nothing about the member that the client has left.
-    if (isRetired && backends.isShared) health.confirmation = "down";
-    if (health.confirmation === "down" || performance.now() < health.confirmAt) return;
-    health.confirmAt = Infinity;
-    const { handshakeMs } = connection;
-    const { tokens, closed } = this.#slotOptions;
-    // An upload fills the link's queues, which the probes of the other endpoints measure.
-    const probesMs = [...this.known].map(({ latencyMs }) => latencyMs).filter(Number.isFinite);
-    const roundTripMs = Math.max(handshakeMs, ...probesMs);
-    const needsToken = tokens.current === undefined || tokens.current.value !== undefined;
-    const check = { handshakeMs, roundTripMs, needsToken, closed };
-    void confirmFault(this.#pool.open(connection.endpoint.text), check).then((confirmation) => {
-      health.confirmation = confirmation;
-      health.confirmAt = performance.now() + CONFIRM_INTERVAL_MS;
-    });
-  }
-
   isForeign({ clusterId }: EndpointHealth): boolean {
     const { id } = this.#identity;
     return id !== undefined && clusterId !== undefined && clusterId !== 0n && clusterId !== id;
   }
 
-  /** Records the header of a call's response. */
-  observe(health: EndpointHealth, header: ResponseHeader | undefined): void {
+  /** Takes the header of a response to the application. Returns true if it is news, so that `onChange` must follow. */
+  onHeader(health: EndpointHealth, header: ResponseHeader | undefined, now: number): boolean {
     health.failures = 0;
     // Only a proxy omits the cluster ID, and its own response does not show that it has a backend.
     if (header?.clusterId === 0n) health.hasProxyResponse = true;
-    if (!header?.clusterId) return;
+    if (!header?.clusterId) return false;
     this.lastClusterId = header.clusterId;
     this.revisionMax = Math.max(this.revisionMax, header.revision);
     if (header.clusterId === health.clusterId && header.memberId === (health.memberId ?? 0n))
-      return;
-    health.record(header);
-    this.#onChange();
+      return false;
+    health.onReport(header, now);
+    return true;
+  }
+
+  /** Probes the endpoints in use. Returns false if no further tick is needed. */
+  onTick({ now, activeMs, runningMs, hasAttempts }: TickEvent): boolean {
+    let isNeeded = false;
+    for (const slot of this.slots) {
+      slot.onTick(activeMs, now);
+      const { backends, current, usedAt } = slot;
+      const isInUse = now - usedAt < IN_USE_MS || hasAttempts(current);
+      isNeeded ||= isInUse || slot.needsTicks;
+      if (!isInUse || runningMs < this.intervalMs) continue;
+      // Each member behind an HTTP/2 proxy gets about as many probes as it would in a list.
+      const members = backends.balancesRequests ? backends.memberCount + 1 : 1;
+      current.probe(
+        (this.intervalMs * (this.isDirect ? DIRECT_INTERVAL_FACTOR : 1)) / members,
+        now,
+      );
+    }
+    return isNeeded;
+  }
+
+  /** Draws the conclusions from an event of any connection. */
+  onChange(now: number): void {
+    const isAlone = this.names.length === 1 && !this.isPinned;
+    const name = isAlone ? this.names[0] : this.#first;
+    const first = name === undefined ? undefined : this.#slots.get(name)?.current;
+    const decides = isAlone || (this.clusterId === undefined && first?.fault === undefined);
+    if (decides && first?.clusterId && first.clusterId !== this.clusterId) {
+      this.#identity.adopt(first.clusterId, [first.connection.endpoint.text]);
+    }
+    for (const health of this.known) this.belongs(health);
+    this.#observeClusters(now);
+    this.#report();
+    for (const slot of this.slots) slot.advance(now);
   }
 
   /** Lets the endpoints decide on the cluster. Throws if a client without one finds them evenly split. */
@@ -229,7 +245,7 @@ export class EndpointSet {
   /** Says why each endpoint is out of use. */
   describeFaults(): EndpointFault[] {
     const isSplit = this.clusterId === undefined && new Set(this.#definiteIds().values()).size > 1;
-    return [...this.known].flatMap((health) => {
+    return this.known.flatMap((health) => {
       const { connection, clusterId, fault } = health;
       if (clusterId && (isSplit || this.isForeign(health))) {
         const own = isSplit ? "" : `, not to ${this.clusterId?.toString(16)}`;
@@ -256,7 +272,7 @@ export class EndpointSet {
     return !reporters.every(({ backends }) => backends.mayStillLeadTo(own, id));
   }
 
-  #observeClusters(): void {
+  #observeClusters(now: number): void {
     const open = this.slots.flatMap(({ connections }) => connections);
     // The ID of a connection that has stopped responding is out of date.
     const known = open.filter(
@@ -264,7 +280,7 @@ export class EndpointSet {
     );
     const foreignIds = this.#identity.observe(
       known.flatMap(({ connection, clusterId: id, raftTerm, latencyMs, probedAt }) => {
-        const hasQuorum = latencyMs < Infinity && performance.now() - probedAt < QUORUM_VALID_MS;
+        const hasQuorum = latencyMs < Infinity && now - probedAt < QUORUM_VALID_MS;
         return id ? { endpoint: connection.endpoint.text, id, raftTerm, hasQuorum } : [];
       }),
     );
@@ -281,20 +297,6 @@ export class EndpointSet {
     );
   }
 
-  #onChange(): void {
-    const isAlone = this.names.length === 1 && !this.isPinned;
-    const name = isAlone ? this.names[0] : this.#first;
-    const first = name === undefined ? undefined : this.#slots.get(name)?.current;
-    const decides = isAlone || (this.clusterId === undefined && first?.fault === undefined);
-    if (decides && first?.clusterId && first.clusterId !== this.clusterId) {
-      this.#identity.adopt(first.clusterId, [first.connection.endpoint.text]);
-    }
-    for (const health of this.known) this.belongs(health);
-    this.#observeClusters();
-    this.#report();
-    for (const listener of [...this.#listeners]) listener();
-  }
-
   #report(): void {
     const { clusterId } = this;
     if (clusterId === undefined) return;
@@ -309,15 +311,6 @@ export class EndpointSet {
       this.#options.log?.("warn", "ignoring an endpoint of another cluster", fields);
     }
     this.#options.onClusterId?.(clusterId, reported);
-  }
-
-  #probeLimitMs(): number {
-    const open = this.slots.flatMap(({ connections }) => connections);
-    const fastestMs = Math.min(...open.map(({ latencyMs }) => latencyMs));
-    return Math.max(
-      PROBE_LIMIT_MS_MIN,
-      fastestMs === Infinity ? 0 : PROBE_LIMIT_FACTOR * fastestMs,
-    );
   }
 }
 

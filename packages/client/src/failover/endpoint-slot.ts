@@ -1,30 +1,36 @@
 /**
- * Holds the connection in use for one endpoint. Behind a name or a load balancer, a new connection may lead to another
- * member. During a fault, the slot therefore opens a spare connection, which replaces the current one only if it does
+ * Holds the connection in use for one endpoint, without I/O. Behind a name or a load balancer, a new connection may lead to
+ * another member. During a fault, the slot therefore opens a spare connection, which replaces the current one only if it does
  * better in a probe. A client of a single member thus keeps its connection.
+ *
+ * A connection with earlier certificates keeps the old identity, and blocks the end of a CA rotation. A spare that does as well
+ * replaces it, so a certificate that the cluster does not trust yet causes no outage.
  */
 import type { Connection } from "../transport/connection.ts";
-import type { ConnectionPool } from "../transport/connection-pool.ts";
+import type { Rotation, TransportOptions } from "../transport/options.ts";
 import { EndpointBackends } from "./endpoint-backends.ts";
-import { EndpointHealth, type HealthOptions, Rank } from "./endpoint-health.ts";
+import { type EndpointHealth, Rank } from "./endpoint-health.ts";
 
-export interface SlotOptions extends Omit<HealthOptions, "backends"> {
-  readonly pool: ConnectionPool;
+export interface SlotEnv {
+  readonly random: () => number;
+  /** Returns a connection that has yet to connect. */
+  readonly open: (name: string, backends: EndpointBackends, spare?: Spare) => EndpointHealth;
+  readonly hasOldCertificates: (connection: Connection) => boolean;
   readonly isForeign: (health: EndpointHealth) => boolean;
+  readonly log: TransportOptions["log"];
 }
 
-/** The number of spares that may follow each other without a delay. */
-const BURST = 4;
-/** The time in which a slot earns one spare of a burst, so that recurring faults cause no flood of connections. */
-const BURST_REFILL_MS = 1000;
-/** After the burst, the delay is a fraction of the search's duration, within limits. */
-const DELAYS = {
-  shared: { fraction: 0.25, minMs: 250, maxMs: 5000 },
-  unknown: { fraction: 1, minMs: 500, maxMs: 5000 },
-  direct: { fraction: 1, minMs: 2500, maxMs: 30_000 },
-} as const;
-/** A spare is closed when no call or stream has asked for one for this long. */
-const UNWANTED_MS = 5000;
+export interface Spare {
+  readonly rotation: Rotation | undefined;
+}
+
+/** A call waits for this many spares before it settles for a connection with a fault. */
+const FIRST_SPARES = 4;
+/** The delay before a spare is half of the search's duration, within limits. */
+const DELAY_MS_MIN = 250;
+const DELAY_MS_MAX = 5000;
+/** A member's own URL rarely leads to another, so an election should not make every client dial it. */
+const DIRECT_DELAY_MS_MIN = 2500;
 
 interface Search {
   readonly startedAt: number;
@@ -37,48 +43,75 @@ interface Search {
 
 export class EndpointSlot {
   readonly backends: EndpointBackends = new EndpointBackends();
-  readonly #options: SlotOptions;
-  #current: EndpointHealth;
+  current: EndpointHealth;
+  /** When the endpoint was last chosen for a call. */
+  usedAt: number = -Infinity;
+  readonly #name: string;
+  readonly #env: SlotEnv;
   #spare: EndpointHealth | undefined;
   #search: Search | undefined;
-  #refilledAt = 0;
-  /** Starts at random, so that the clients of a failed member spread over the other addresses. */
-  #offset = Math.floor(Math.random() * 2 ** 16);
+  #offset: number;
 
-  constructor(name: string, options: SlotOptions) {
-    this.#options = options;
-    this.#current = this.#track(options.pool.get(name));
-  }
-
-  get current(): EndpointHealth {
-    return this.#current;
+  constructor(name: string, env: SlotEnv) {
+    this.#name = name;
+    this.#env = env;
+    // The clients of a failed member should spread over the other addresses.
+    this.#offset = Math.floor(env.random() * 2 ** 16);
+    this.current = env.open(name, this.backends);
   }
 
   get connections(): EndpointHealth[] {
-    return this.#spare === undefined ? [this.#current] : [this.#current, this.#spare];
+    return this.#spare === undefined ? [this.current] : [this.current, this.#spare];
   }
 
-  /** True until the first spares of a search have all failed. */
+  /** True until the first spares of a search for another member have all failed. */
   get isSearching(): boolean {
-    if (this.#search === undefined || this.backends.isDirect) return false;
-    return this.#search.dials < BURST + (this.#spare === undefined ? 0 : 1);
+    if (this.#search === undefined || this.backends.isDirect || !this.#needsOther()) return false;
+    return this.#search.dials < FIRST_SPARES + (this.#spare === undefined ? 0 : 1);
   }
 
-  /** Looks for a better connection if the current one has a fault. Call repeatedly while one is needed. */
-  redial(isForHedge = false): void {
-    if (!this.#current.connection.isReady || !(isForHedge || this.#isFaulty())) return;
-    const now = performance.now();
+  get needsTicks(): boolean {
+    return this.#spare !== undefined || this.current.isChecking || this.#isOutdated();
+  }
+
+  /** Looks for a better connection if one is needed. Call repeatedly while that is so. */
+  redial(now: number, isForHedge = false): void {
+    if (!this.current.connection.isReady) return;
+    if (!isForHedge && !this.#isFaulty() && !this.#isOutdated()) return;
     this.#search ??= { startedAt: now, dialedAt: now, wantedAt: now, dials: 0, isForHedge };
     this.#search.wantedAt = now;
     this.#search.isForHedge ||= isForHedge;
-    this.#advance();
+    this.advance(now);
   }
 
-  /** Returns true while a spare is open. */
-  tick(): boolean {
-    this.#spare?.tick();
-    this.#advance();
-    return this.#spare !== undefined;
+  onTick(activeMs: number, now: number): void {
+    for (const health of this.connections) health.onTick(activeMs, now);
+    if (this.#isOutdated()) this.redial(now);
+  }
+
+  /** Judges the spare, and opens the next one when it is due. */
+  advance(now: number): void {
+    const search = this.#search;
+    if (search === undefined) return;
+    const isWanted = now - search.wantedAt <= DELAY_MS_MAX;
+    search.isForHedge &&= isWanted;
+    const needsOther = this.#needsOther();
+    if (!needsOther && !this.#isOutdated()) return this.endSearch();
+    if (!isWanted) return this.#closeSpare();
+    const spare = this.#spare;
+    if (spare !== undefined) {
+      const isOwn = spare.clusterId !== undefined && !this.#env.isForeign(spare);
+      const isProbed = spare.probedAt > -Infinity && (isOwn || !spare.isIdentifying);
+      if (isProbed && needsOther && this.#isBetter(spare)) return this.#promote(spare, true);
+      if (isProbed && this.#isOutdated() && this.#isAsGood(spare))
+        return this.#promote(spare, false);
+      if (isProbed || spare.connection.hasFailed) this.#rejectSpare(needsOther);
+      // A spare whose probe is overdue may still pass it, until the next one is due.
+      else if (!spare.isOverdue || !needsOther) return spare.probe(DELAY_MS_MAX, now);
+    }
+    const minMs = this.backends.isDirect && needsOther ? DIRECT_DELAY_MS_MIN : DELAY_MS_MIN;
+    const delayMs = Math.max(minMs, (search.dialedAt - search.startedAt) / 2);
+    if (now - search.dialedAt >= Math.min(delayMs, DELAY_MS_MAX)) this.#dial(search, now);
   }
 
   endSearch(): void {
@@ -86,58 +119,21 @@ export class EndpointSlot {
     this.#closeSpare();
   }
 
-  /** Opens a further connection, which the caller must close or pass to `replace`. */
-  openSuccessor(): EndpointHealth {
-    return this.#track(this.#options.pool.open(this.#current.connection.endpoint.text), true);
-  }
-
-  /** Replaces a connection that has no fault, so its calls finish on it. Streams move, as from a removed endpoint. */
-  replace(successor: EndpointHealth): void {
-    this.endSearch();
-    successor.usedAt = this.#current.usedAt;
-    this.#current = successor;
-    this.#options.pool.replace(successor.connection);
-    this.#options.onChange();
-  }
-
-  #track(connection: Connection, isSpare = false): EndpointHealth {
-    return new EndpointHealth(connection, {
-      ...this.#options,
-      isSpare,
-      backends: this.backends,
-      onChange: () => {
-        this.#options.onChange();
-        this.#advance();
-      },
-    });
-  }
-
   #isFaulty(): boolean {
-    return this.#current.fault?.confirmedAt !== undefined || this.#options.isForeign(this.#current);
+    return this.current.fault?.confirmedAt !== undefined || this.#env.isForeign(this.current);
   }
 
-  #advance(): void {
-    const search = this.#search;
-    if (search === undefined) return;
-    const isNeeded = search.isForHedge || this.#isFaulty();
-    if (!isNeeded || this.#options.closed.aborted) return this.endSearch();
-    const now = performance.now();
-    if (now - search.wantedAt > UNWANTED_MS) return this.#closeSpare();
-    const spare = this.#spare;
-    if (spare !== undefined) {
-      const isOwn = spare.clusterId !== undefined && !this.#options.isForeign(spare);
-      const isProbed = spare.probedAt > -Infinity && (isOwn || !spare.isIdentifying);
-      if (isProbed && this.#isBetter(spare)) return this.#promote(spare);
-      if (isProbed || spare.connection.hasFailed) this.#closeSpare();
-      // A spare whose probe is overdue may still pass it, until the next one is due.
-      else if (!spare.isOverdue()) return spare.probe(UNWANTED_MS);
-    }
-    if (this.#isDue(search, now)) this.#dial(search, now);
+  #needsOther(): boolean {
+    return this.#search?.isForHedge === true || this.#isFaulty();
+  }
+
+  #isOutdated(): boolean {
+    return this.#env.hasOldCertificates(this.current.connection);
   }
 
   #isBetter(spare: EndpointHealth): boolean {
-    const current = this.#current;
-    const { isForeign } = this.#options;
+    const { current } = this;
+    const { isForeign } = this.#env;
     if (spare.clusterId === undefined) return false;
     // Only the current connection takes part in the vote that recognizes a restore.
     if (isForeign(spare)) return isForeign(current) && spare.clusterId !== current.clusterId;
@@ -149,47 +145,48 @@ export class EndpointSlot {
     return spare.rank < Math.min(current.rank, Rank.rejecting);
   }
 
-  #isDue({ startedAt, dialedAt, dials }: Search, now: number): boolean {
-    const { isDirect, isShared } = this.backends;
-    const hasCredit = this.#refilledAt - now <= (BURST - 1) * BURST_REFILL_MS;
-    if (!isDirect && dials < BURST && hasCredit) return true;
-    const indirect = isShared ? DELAYS.shared : DELAYS.unknown;
-    const { fraction, minMs, maxMs } = isDirect ? DELAYS.direct : indirect;
-    return now - dialedAt >= Math.min(maxMs, Math.max(minMs, fraction * (dialedAt - startedAt)));
+  #isAsGood(spare: EndpointHealth): boolean {
+    const { clusterId, rank } = this.current;
+    if (spare.clusterId === undefined || spare.rank > rank) return false;
+    return spare.clusterId === clusterId || !this.#env.isForeign(spare);
   }
 
   #dial(search: Search, now: number): void {
     this.#closeSpare();
     search.dials++;
     search.dialedAt = now;
-    const refilledAt = Math.max(this.#refilledAt, now) + BURST_REFILL_MS;
-    this.#refilledAt = Math.min(refilledAt, now + BURST * BURST_REFILL_MS);
-    const connection = this.#options.pool.open(this.#current.connection.endpoint.text, {
+    const rotation: Rotation = {
       offset: this.#offset++,
       // The address may itself be a balancer, so later spares include it.
-      failed: search.dials === 1 ? this.#current.connection.remoteAddress : undefined,
+      failed: search.dials === 1 ? this.current.connection.remoteAddress : undefined,
       onResolved: (addresses) => this.backends.setAddresses(addresses),
+    };
+    this.#spare = this.#env.open(this.#name, this.backends, {
+      rotation: this.#needsOther() ? rotation : undefined,
     });
-    this.#spare = this.#track(connection, true);
-    connection.connect();
+    this.#spare.actions.connect();
   }
 
-  #promote(spare: EndpointHealth): void {
-    const old = this.#current;
-    this.#current = spare;
+  /** Calls leave the old connection only if it is worse. Otherwise they finish on it, and only streams move. */
+  #promote(spare: EndpointHealth, isBetter: boolean): void {
+    if (isBetter) this.current.retire();
+    if (isBetter && this.#env.random() < 0.5) spare.actions.shiftRotation();
+    this.current = spare;
     this.#spare = undefined;
     if (!this.#isFaulty()) this.#search = undefined;
-    spare.usedAt = old.usedAt;
-    if (Math.random() < 0.5) spare.shiftRotation();
-    old.retire();
-    this.#options.pool.replace(spare.connection);
-    this.#options.onChange();
+    spare.actions.promote();
+  }
+
+  #rejectSpare(isFaultExpected: boolean): void {
+    this.#closeSpare();
+    if (isFaultExpected) return;
+    this.#env.log?.("warn", "failed to connect with the new certificates", { target: this.#name });
   }
 
   #closeSpare(): void {
     const spare = this.#spare;
     this.#spare = undefined;
     spare?.retire();
-    spare?.connection.close();
+    spare?.actions.close();
   }
 }

@@ -33,7 +33,6 @@ import type {
   WriteOptions,
 } from "../transport/options.ts";
 import { readStream } from "../transport/read-stream.ts";
-import { ConnectionRenewer } from "./connection-renewer.ts";
 import { type Invoke, LeaderCheck } from "./leader-check.ts";
 import { ResumingStream, type StreamHandler } from "./resuming-stream.ts";
 import { type CallSpec, RetryingCall, type Send } from "./retrying-call.ts";
@@ -61,9 +60,7 @@ export class Invoker {
     const expectsWrites = (): boolean => this.#hasWritten;
     const { tls, log } = options;
     const closed = this.#closed.signal;
-    let renewer: ConnectionRenewer | undefined;
-    const onChange = (): void =>
-      (renewer ??= new ConnectionRenewer(this.#router, certificates!)).start();
+    const onChange = (): void => this.#router.onNewCertificates();
     const certificates = tls ? new CertificateStore(tls, { closed, log, onChange }) : undefined;
     this.#router = new Router({ ...options, expectsWrites, certificates }, closed, pool);
     if (options.failFast === true) {

@@ -4,29 +4,27 @@ import { CallScope } from "../transport/call-scope.ts";
 import type { Connection } from "../transport/connection.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
 import { isEndpointFailure, isProxyFailure } from "./classify-failure.ts";
-import type { EndpointSet } from "./endpoint-set.ts";
 import { SLOW_RESPONSE_MS } from "./hedge-timer.ts";
 
 /** A proxy may route each query to another member. */
 const QUERIES_MAX = 3;
-const POLL_MS = 20;
 
 export interface PositionDemand {
   /** The position must have been returned after this time. */
   readonly after: number;
-  /** The endpoints that could take the write instead. */
-  readonly others: EndpointSet | undefined;
+  /** True if another endpoint could take the write instead. */
+  readonly hasOthers: boolean;
   readonly closed: AbortSignal;
 }
 
 /**
- * Resolves to an error if the connection has failed the query while another endpoint responds. Otherwise the position
- * may still be unknown, because a proxy that blocks health checks must get the write anyway.
+ * Resolves to an error if the write should look for another connection. Otherwise the position may still be unknown,
+ * because the only endpoint must get the write even if it blocks health checks.
  */
 export async function queryPosition(
   connection: Connection,
   scope: CallScope,
-  { after, others, closed }: PositionDemand,
+  { after, hasOthers, closed }: PositionDemand,
 ): Promise<EtcdError | undefined> {
   const { position } = connection;
   const slowMs = Math.max(SLOW_RESPONSE_MS, 2 * connection.handshakeMs);
@@ -41,15 +39,10 @@ export async function queryPosition(
     const error = await round.race(query).catch(toEtcdError);
     scope.throwIfDone();
     if (position.query === query) position.query = undefined;
+    if (error === undefined) continue;
     // A new connection may lead to another proxy.
-    if (count === QUERIES_MAX - 1 && error && error.code !== GrpcCode.DeadlineExceeded)
+    if (hasOthers || (count === QUERIES_MAX - 1 && error.code !== GrpcCode.DeadlineExceeded))
       return error;
-    if (error === undefined || others === undefined) continue;
-    while (!isOver()) {
-      if (probeOthers(others, connection)) return error;
-      if (round.isExpired || round.isAborted) break;
-      await round.sleep(POLL_MS);
-    }
   }
   return undefined;
 }
@@ -65,11 +58,4 @@ async function check(connection: Connection, scope: CallScope): Promise<EtcdErro
     position.update(position.value);
   }
   return undefined;
-}
-
-/** Returns true once another endpoint has responded to a query, even if it is waiting for an election. */
-function probeOthers(endpoints: EndpointSet, own: Connection): boolean {
-  const others = [...endpoints.inOrder()].filter(({ connection }) => connection !== own);
-  for (const health of endpoints.inOrder()) health.probe(SLOW_RESPONSE_MS);
-  return others.some(({ connection }) => connection.position.updatedAt > -Infinity);
 }

@@ -28,10 +28,11 @@ import {
   isStaleToken,
   isUnavailable,
 } from "./classify-failure.ts";
+import { ELECTION_WAIT_MS } from "./endpoint-choice.ts";
 import { toFault } from "./endpoint-set.ts";
-import type { Tick } from "./health-monitor.ts";
 import { checkTimer } from "./hedge-timer.ts";
-import { ELECTION_WAIT_MS, type Route, type Router } from "./router.ts";
+import type { Route, Router } from "./router.ts";
+import type { Tick } from "./tick-attempts.ts";
 
 /** The number of refusals after which an endpoint with several members is taken to lead only to learners. */
 const SHARED_OPENS_MAX = 8;
@@ -172,7 +173,7 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
       onOpen({ write, abandon });
       for await (const response of responses) {
         if (health !== undefined && !connection.isClosed) {
-          endpoints.observe(health, response.header);
+          monitor.observe(health, response.header, performance.now());
           if (endpoints.isForeign(health)) throw EtcdError.from(EtcdErrors.clusterIdMismatch);
         }
         const error = errorOf?.(response);

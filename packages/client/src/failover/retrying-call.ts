@@ -23,9 +23,10 @@ import {
   isRefusal,
   isStaleToken,
 } from "./classify-failure.ts";
+import { type Demand, ELECTION_WAIT_MS } from "./endpoint-choice.ts";
 import { toFault } from "./endpoint-set.ts";
 import type { EndpointView } from "./hedge-timer.ts";
-import { type Demand, ELECTION_WAIT_MS, type Route, type Router } from "./router.ts";
+import type { Route, Router } from "./router.ts";
 import { WriteRouter } from "./write-router.ts";
 import { findTarget } from "./write-target.ts";
 
@@ -240,8 +241,9 @@ export class RetryingCall<Result> {
     try {
       if (pending) error = await this.#finishCheck(flight, pending, error);
       if (!error && health && !canceler.aborted) {
-        endpoints.observe(health, (result as { header?: ResponseHeader }).header);
-        health.onResponse(attempt.sentAt, isWrite);
+        const now = performance.now();
+        monitor.observe(health, (result as { header?: ResponseHeader }).header, now);
+        health.onResponse(attempt.sentAt, isWrite, now);
         if (endpoints.isForeign(health)) error = await this.#checkCluster(flight);
       }
       if (canceler.aborted) return;

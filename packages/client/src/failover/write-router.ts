@@ -4,8 +4,9 @@ import type { CallScope } from "../transport/call-scope.ts";
 import type { Connection } from "../transport/connection.ts";
 import type { CallOptions } from "../transport/options.ts";
 import type { Attempt, CallPolicy } from "./call-policy.ts";
+import { type Demand, ELECTION_WAIT_MS } from "./endpoint-choice.ts";
 import { queryPosition } from "./query-position.ts";
-import { type Demand, ELECTION_WAIT_MS, type Route, type Router } from "./router.ts";
+import type { Route, Router } from "./router.ts";
 
 const POLL_MS = 100;
 
@@ -118,8 +119,8 @@ export class WriteRouter {
     const { connection } = route;
     const { position } = connection;
     const { endpoints, closed } = this.#router;
-    const others = this.#router.hasChoice(options) ? endpoints : undefined;
-    const error = await queryPosition(connection, scope, { after, others, closed });
+    const hasOthers = options.endpoint === undefined && endpoints.names.length > 1;
+    const error = await queryPosition(connection, scope, { after, hasOthers, closed });
     if (error !== undefined) avoid(route, error);
     return error === undefined && connection.position === position;
   }
