@@ -123,3 +123,17 @@ test("a connection with old certificates serves until a spare does as well, and 
     [false, false, false],
   );
 });
+
+for (const isBusy of [true, false]) {
+  test(`a spare to the same member replaces only a silent connection (busy: ${isBusy})`, () => {
+    const { endpoints, tick, endProbe, now } = setUp("a:1");
+    const slot = endpoints.slot("a:1");
+    const first = slot.current;
+    endProbe(first, EtcdError.from(EtcdErrors.contextDeadlineExceeded));
+    slot.redial(now());
+    tick();
+    if (isBusy) first.onResponse(0, true, now());
+    endProbe(slot.connections[1]!, 5);
+    assert.equal(slot.current === first, isBusy);
+  });
+}

@@ -31,6 +31,8 @@ const DELAY_MS_MIN = 250;
 const DELAY_MS_MAX = 5000;
 /** A member's own URL rarely leads to another, so an election should not make every client dial it. */
 const DIRECT_DELAY_MS_MIN = 2500;
+/** A connection that has delivered a response within this time is busy, and not broken. */
+const BUSY_MS = 2000;
 
 interface Search {
   readonly startedAt: number;
@@ -102,7 +104,7 @@ export class EndpointSlot {
     if (spare !== undefined) {
       const isOwn = spare.clusterId !== undefined && !this.#env.isForeign(spare);
       const isProbed = spare.probedAt > -Infinity && (isOwn || !spare.isIdentifying);
-      if (isProbed && needsOther && this.#isBetter(spare)) return this.#promote(spare, true);
+      if (isProbed && needsOther && this.#isBetter(spare, now)) return this.#promote(spare, true);
       if (isProbed && this.#isOutdated() && this.#isAsGood(spare))
         return this.#promote(spare, false);
       if (isProbed || spare.connection.hasFailed) this.#rejectSpare(needsOther);
@@ -131,7 +133,7 @@ export class EndpointSlot {
     return this.#env.hasOldCertificates(this.current.connection);
   }
 
-  #isBetter(spare: EndpointHealth): boolean {
+  #isBetter(spare: EndpointHealth, now: number): boolean {
     const { current } = this;
     const { isForeign } = this.#env;
     if (spare.clusterId === undefined) return false;
@@ -142,6 +144,8 @@ export class EndpointSlot {
     // The member has recovered, which the next probe on the current connection will show too.
     const isSameMember = spare.memberId !== undefined && spare.memberId === current.memberId;
     if (isSameMember && current.rank !== Rank.unresponsive) return false;
+    // The probe is queued behind a burst of calls, which a move would send to the same member again.
+    if (isSameMember && now - current.calls.receivedAt < BUSY_MS) return false;
     return spare.rank < Math.min(current.rank, Rank.rejecting);
   }
 
