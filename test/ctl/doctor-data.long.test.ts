@@ -57,7 +57,9 @@ test("doctor reports a member whose data has diverged", async (t) => {
   // The cluster ID is in the WAL. With a WAL from the correct snapshot, the diverged member can join.
   const donor = join(cluster.dir, "donor");
   await restore("right", diverged, donor);
-  cpSync(join(donor, "member/wal"), join(diverged.dataDir, "member/wal"), { recursive: true });
+  for (const path of ["member/wal", "member/RESTORED"]) {
+    cpSync(join(donor, path), join(diverged.dataDir, path), { recursive: true });
+  }
   await cluster.startAll();
   await cluster.leader();
   assert.deepEqual(await listFindings(cluster.endpoints), ["m2 hashes"]);

@@ -1,17 +1,33 @@
 /** Reconciles the write-ahead log with the store, so that the log continues from the applied index. */
 import { assert } from "../lib/assert.ts";
+import { isMigratingStore } from "../membership/cluster.ts";
 import { type HardState, NONE, type SnapshotMetadata } from "../raft/messages.ts";
+import { LogHash } from "../state/log-hash.ts";
+import { readSourceCluster } from "../state/source-cluster.ts";
+import type { Backend } from "../storage/backend.ts";
 import type { WalContent } from "../wal/wal-reader.ts";
 import type { Wal } from "../wal/wal.ts";
 import { StartError } from "./bootstrap/bootstrap.ts";
+import { describeForeignLog } from "./bootstrap/recovery-hints.ts";
 import { type LogPosition, StableLog } from "./log/stable-log.ts";
 
-/** Throws StartError if the WAL has released entries that the store does not contain. */
+interface CheckedStore {
+  readonly backend: Pick<Backend, "get">;
+  readonly dataDirectory: string;
+  readonly directory: string;
+}
+
+/** Throws StartError if the WAL holds another history, or has released entries that the store does not contain. */
 export function checkStoreNotStale(
   applied: LogPosition,
-  { checkpoint }: Pick<WalContent, "checkpoint">,
-  { store, walDirectory }: { readonly store: { directory: string }; readonly walDirectory: string },
+  content: WalContent,
+  { store, walDirectory }: { readonly store: CheckedStore; readonly walDirectory: string },
 ): void {
+  const conflict = findConflict(store.backend, applied, content);
+  if (conflict !== undefined) {
+    throw new StartError(describeForeignLog(store.dataDirectory, walDirectory, conflict));
+  }
+  const { checkpoint } = content;
   if (applied.index < checkpoint.index) {
     throw new StartError(
       `the store (${store.directory}) is missing or older than the write-ahead log (${walDirectory}) expects: ` +
@@ -19,6 +35,32 @@ export function checkStoreNotStale(
         'correct --data-dir or --wal-dir, or run "kvorumctl member replace"',
     );
   }
+}
+
+/** Returns the evidence that the store was not built from this log. */
+function findConflict(
+  backend: CheckedStore["backend"],
+  applied: LogPosition,
+  content: WalContent,
+): string | undefined {
+  const { previous, entries, hardState } = content;
+  // Each member of a migrating cluster converts etcd's entries and snapshots itself.
+  if (isMigratingStore(backend)) return undefined;
+  // No member of a restored cluster has the first entry, because the restore omits it.
+  if (entries[0]?.index === 1 && readSourceCluster(backend) !== undefined) {
+    return "the data was restored from a backup, but the log is that of a cluster that was never restored";
+  }
+  const term = termAt(content, applied.index);
+  if (term !== undefined && term !== applied.term && applied.index <= hardState.commit) {
+    return `entry ${applied.index} has term ${term} in the log, and term ${applied.term} in the store`;
+  }
+  // An interrupted snapshot installation leaves uncommitted entries that the store's history has replaced.
+  const sharedIndex = term === applied.term ? applied.index : hardState.commit;
+  const hash = new LogHash();
+  hash.load(backend, applied.index);
+  return hash.contradicts(entries.slice(0, Math.max(0, sharedIndex - previous.index)))
+    ? "the store has applied other entries than those in the log"
+    : undefined;
 }
 
 export interface ContinuedLog {

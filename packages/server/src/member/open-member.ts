@@ -15,6 +15,7 @@ import { StateMachine } from "../state/state-machine.ts";
 import { continueLog, checkStoreNotStale } from "./continue-log.ts";
 import { bootstrap, type BootstrapState, StartError } from "./bootstrap/bootstrap.ts";
 import { isUnusedRestore, checkNoEarlierRestore } from "./bootstrap/repeated-restore.ts";
+import { checkRestoreRecord, removeRestoreRecord } from "./bootstrap/restore-record.ts";
 import { checkRestoredMembership } from "./bootstrap/restored-membership.ts";
 import { checkNoUnfinishedRestore } from "./bootstrap/unfinished-restore.ts";
 import { StableLog } from "./log/stable-log.ts";
@@ -142,6 +143,11 @@ async function openExistingWal(
   if (await hasWal(env.fs, walDirectory)) {
     const beforeWriting = async (content: WalContent): Promise<void> => {
       for (const step of steps) await step.checkRestart?.(store.dataDirectory);
+      await checkRestoreRecord(
+        env.fs,
+        { dataDir: store.dataDirectory, walDir: walDirectory },
+        content,
+      );
       checkStoreNotStale((await loading).applied, content, { store, walDirectory });
       await store.accept();
     };
@@ -189,6 +195,7 @@ async function start(
   const { memberId, clusterId, entries, hardState, remotes, joinsEtcd = false } = initial;
   const metadata = { nodeId: memberId, clusterId };
   const options = walOptions(settings, loaded.measurements);
+  await removeRestoreRecord(deps.env.fs, loaded.store.dataDirectory);
   const wal = await createWal(walEnv(deps), settings.walDirectory, metadata, options);
   if (entries.length > 0) await wal.append({ entries, hardState }, { sync: true });
   const stableLog = new StableLog({

@@ -6,6 +6,7 @@ import { toError } from "../lib/error-code.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { KVORUM_VERSION } from "../lib/version.ts";
 import { encodeApplied } from "../state/applied.ts";
+import { checkRestoreRecord } from "../member/bootstrap/restore-record.ts";
 import { checkStoreNotStale, reconcileLog } from "../member/continue-log.ts";
 import { isHostFault } from "../state/cannot-apply-error.ts";
 import { ENTRY_KINDS } from "../state/entry-kinds.ts";
@@ -70,6 +71,7 @@ function copyCheckpoint(deps: RestoreDeps, location: DataLocation, path: string)
       throw new ValueError(`there is no write-ahead log in ${location.walDir}; specify --wal-dir`);
     }
     const { content } = await readWal(fs, location.walDir);
+    await checkRestoreRecord(fs, location, content);
     checkStoreNotStale(applied, content, { store, walDirectory: location.walDir });
     const { stableLog } = reconcileLog(content, applied);
     const view = await store.backend.frozenView(() => encodeApplied(applied));

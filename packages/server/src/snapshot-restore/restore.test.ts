@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { RangeRequest, type RangeResponse } from "@kvorum/proto";
+import { AlarmMember, AlarmType, RangeRequest, type RangeResponse } from "@kvorum/proto";
 import { rangeSync } from "../mvcc/testing/range-sync.ts";
 import { type BucketSource, memoryBucket } from "../snapshot-file/bolt/bucket-source.ts";
 import { openSnapshotStream } from "../snapshot-file/snapshot-stream.ts";
 import { collect } from "../snapshot-file/testing/images.ts";
 import { createPrivateDirectory } from "../env/private-directory.ts";
 import { crc32c } from "../lib/crc32c.ts";
+import { AlarmStore } from "../state/alarm-store.ts";
 import { ClusterSettings } from "../state/cluster-settings.ts";
 import { computeClusterId } from "../membership/member.ts";
 import { type HashResult } from "../mvcc/store.ts";
@@ -141,6 +142,16 @@ test("etcdutl's revision bump record is not a key, but is included in hashes", a
   const before = await computeHashes();
   await store.compact(501);
   assert.deepEqual(await computeHashes(), before);
+});
+
+test("a restore clears the alarms of the old members, and says so", async () => {
+  const key = AlarmMember.encode({ memberID: 7n, alarm: AlarmType.CORRUPT });
+  const host = await RestoreHost.withSnapshot(
+    await bumpedSnapshot([memoryBucket("alarm", [{ key, value: Buffer.alloc(0) }])]),
+  );
+  await host.restore();
+  assert.equal((await AlarmStore.load((await host.load()).backend)).size, 0);
+  assert.ok(host.logged.includes("cleared an alarm of the old cluster"));
 });
 
 test("a new cluster decides its own version and ignores a downgrade planned in the file", async () => {

@@ -1,18 +1,24 @@
 /**
  * Turns a snapshot file into the data directory of a member of a new cluster. Every member in
- * `initialCluster` restores the same file and reaches the same state: the file's keys, leases, alarms and
+ * `initialCluster` restores the same file and reaches the same state: the file's keys, leases and
  * users, a new membership, and a log that starts after the bootstrap entries. Because the log omits those
  * entries, a member that joins later cannot be built from the log alone and must receive the restored data.
  *
  * The cluster id depends on the restored data, so a member with different data, or none, is rejected as
  * belonging to another cluster.
  */
-import { provisionalRestoreRevision, type StorageEngine } from "@kvorum/proto";
+import {
+  AlarmMember,
+  AlarmType,
+  provisionalRestoreRevision,
+  type StorageEngine,
+} from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
 import { FileSource } from "../env/random-access-source.ts";
 import type { Env } from "../env/env.ts";
 import { createPrivateDirectory } from "../env/private-directory.ts";
 import { createSha256 } from "../env/sha256.ts";
+import { BUCKET_NAME } from "../snapshot-file/buckets/names.ts";
 import { ContentDigest } from "../snapshot-file/digest.ts";
 import { parseInitialCluster } from "../lib/initial-cluster.ts";
 import { parseUrlList } from "../lib/member-url.ts";
@@ -20,12 +26,13 @@ import { encodeApplied } from "../state/applied.ts";
 import { writeProvisionalRevision } from "../state/revision-bump.ts";
 import { recordSourceCas } from "../state/source-cluster.ts";
 import { bootstrap, type BootstrapState } from "../member/bootstrap/bootstrap.ts";
+import { writeRestoreRecord } from "../member/bootstrap/restore-record.ts";
 import {
+  type BucketImport,
   type ImportResult,
   importSnapshot,
   importVerifiedSnapshot,
   RestoreImport,
-  type StoreImport,
 } from "../snapshot-file/store-import.ts";
 import { Cluster } from "../membership/cluster.ts";
 import { decodeMemberChange, type MemberChange } from "../membership/member-change.ts";
@@ -49,7 +56,7 @@ import {
   type ProgressListener,
   withProgress,
 } from "../snapshot-file/offline/read-progress.ts";
-import { RestoreTargets, type TryLock } from "./restore-targets.ts";
+import { type Directories, RestoreTargets, type TryLock } from "./restore-targets.ts";
 
 export interface RestoreOptions {
   readonly snapshotPath: string;
@@ -112,7 +119,7 @@ export function restoreInto(deps: RestoreDeps, options: RestoreOptions): Promise
     const hash = createSha256(source.size);
     try {
       const digest = new ContentDigest(hash);
-      const target = createImport(deps.engines, directory, digest);
+      const target = withoutAlarms(createImport(deps.engines, directory, digest), options.log);
       const { revision } = await importSource(source, target, skipHashCheck, onProgress);
       return {
         revision,
@@ -143,7 +150,7 @@ export async function createDataDir(
   await new RestoreTargets(fs, deps.tryLock, { dataDir, walDir }).populate(async (staged) => {
     options.log("restoring snapshot", fields);
     const restored = await writeStore(deps, { ...options, ...staged }, bootstrap, fill);
-    await writeWal(deps, staged.walDir, restored);
+    await writeWal(deps, staged, restored);
   });
   options.log("restored snapshot", fields);
 }
@@ -163,13 +170,35 @@ export async function importFile(
   }
 }
 
-function createImport(engines: Engines, directory: string, digest?: ContentDigest): StoreImport {
+function createImport(engines: Engines, directory: string, digest?: ContentDigest): BucketImport {
   return new RestoreImport(new StoreBulkLoader(createBulkLoader(engines, directory)), digest);
+}
+
+/**
+ * Alarms describe the old members' disks, and would block the writes of the new cluster. The digest omits them too, so
+ * that a member whose restore kept them has another cluster ID.
+ */
+function withoutAlarms(target: BucketImport, log: RestoreOptions["log"]): BucketImport {
+  return {
+    async write(bucket, entries) {
+      if (bucket !== BUCKET_NAME.alarm) return target.write(bucket, entries);
+      for (const { key } of entries) {
+        const { memberID, alarm } = AlarmMember.decode(key);
+        const name = Object.entries(AlarmType).find(([, value]) => value === alarm)?.[0];
+        log("cleared an alarm of the old cluster", {
+          "member-id": formatId(memberID),
+          alarm: name ?? String(alarm),
+        });
+      }
+    },
+    finish: () => target.finish(),
+    close: () => target.close(),
+  };
 }
 
 function importSource(
   source: FileSource,
-  target: StoreImport,
+  target: BucketImport,
   skipHashCheck: boolean,
   onProgress?: ProgressListener,
 ): Promise<ImportResult> {
@@ -299,11 +328,14 @@ function logAddedMember(
 
 async function writeWal(
   { env }: RestoreDeps,
-  walDir: string,
+  { dataDir, walDir }: Directories,
   { memberId, clusterId, hardState }: BootstrapState,
 ): Promise<void> {
   const position = { index: hardState.commit, term: hardState.term };
   const start = { position, hardState };
-  const wal = await createWal(env, walDir, { nodeId: memberId, clusterId }, { start });
+  // Zero stands for a log without a restore ID.
+  const metadata = { nodeId: memberId, clusterId, restoreId: env.random.nextUint64() | 1n };
+  await writeRestoreRecord(env.fs, dataDir, metadata);
+  const wal = await createWal(env, walDir, metadata, { start });
   await wal.close();
 }

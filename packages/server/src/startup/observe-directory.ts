@@ -5,6 +5,7 @@ import { findLockHolder, type LockHolder } from "../env/lock-holder.ts";
 import { isOutOfSpace } from "../env/out-of-space.ts";
 import { toError } from "../lib/error-code.ts";
 import { StartError } from "../member/bootstrap/bootstrap.ts";
+import { checkRestoreRecord } from "../member/bootstrap/restore-record.ts";
 import {
   AUTO_JOIN_DIRECTORY,
   checkNoUnfinishedRestore,
@@ -179,6 +180,7 @@ async function readStored(
     const { applied, cluster } = state;
     if (!hasLog) return { members: cluster.members() };
     const { content } = await readWal(env.fs, walDir);
+    await checkRestoreRecord(env.fs, context, content);
     checkStoreNotStale(applied, content, { store, walDirectory: walDir });
     const { stableLog } = reconcileLog(content, applied);
     return {

@@ -29,6 +29,7 @@ interface StoredHash {
 const HASH_KEY = Buffer.from("logHash");
 const MARKS_KEY = Buffer.from("logHashMarks");
 const MARKS_MAX = 2048;
+const CHECKED_MARKS = 6;
 const RECENT_HASHES = 65_536;
 const STAMP = /^(\d{1,16})-([0-9a-f]{1,8})-(\d{1,16})-([0-9a-f]{1,8})$/;
 
@@ -126,6 +127,27 @@ export class LogHash {
     if (own === undefined) return "unknown";
     if (own[0] !== markIndex || own[1] !== markHash) return "diverged";
     return isAhead ? "ahead" : "same";
+  }
+
+  /**
+   * True if a log's entries do not lead to the recorded hashes. `entries` are consecutive and committed. Only the latest
+   * marks among them are checked, because histories that have forked do not share later requests.
+   */
+  contradicts(entries: readonly Entry[]): boolean {
+    const first = entries[0]?.index;
+    if (first === undefined || this.#marks.length === 0) return false;
+    const latest: Mark = [this.#index, this.#hash];
+    const points = [...this.#marks.filter(([index]) => index < this.#index), latest]
+      .filter(([index]) => index >= first - 1 && index < first + entries.length)
+      .slice(-CHECKED_MARKS);
+    return points.slice(1).some(([end, expected], i) => {
+      const [start, seed] = points[i]!;
+      let hash = seed;
+      for (let index = start + 1; index <= end; index++)
+        hash = digestEntry(entries[index - first]!, hash);
+      // The hash may have restarted at a mark.
+      return hash !== expected && digestEntry(entries[end - first]!, 0) !== expected;
+    });
   }
 
   #addMark(mark: Mark): void {

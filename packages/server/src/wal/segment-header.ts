@@ -5,9 +5,10 @@
  *           8  format version (u32)     56  hard state: term, vote, commit
  *          12  header bytes (u32)       80  last checkpoint: index, term
  *          16  cluster id               96  checksum that the record chain starts from (u32)
- *          24  node id                 100  zeros
- *          32  sequence number         508  CRC-32C of bytes 0 to 507 (u32)
- *          40  index of the entry before this segment
+ *          24  node id                 100  restore id, or zero
+ *          32  sequence number         108  zeros
+ *          40  index of the entry      508  CRC-32C of bytes 0 to 507 (u32)
+ *              before this segment
  *
  * Integers are big-endian, 64 bits unless noted. A header is durable before the file gets its final name, so
  * a crash never leaves a corrupt one.
@@ -38,6 +39,8 @@ const CRC_OFFSET: number = HEADER_BYTES - 4;
 export interface WalMetadata {
   readonly clusterId: bigint;
   readonly nodeId: bigint;
+  /** Identifies the restore that created the log. Releases before 0.8.0 omit it from the segments that they write. */
+  readonly restoreId?: bigint;
 }
 
 export interface LogPosition {
@@ -72,6 +75,7 @@ export function encodeHeader(header: SegmentHeader): Uint8Array {
   putUint64(bytes, 80, header.checkpoint.index);
   putUint64(bytes, 88, header.checkpoint.term);
   putUint32(bytes, 96, header.chain);
+  putBigUint64(bytes, 100, header.metadata.restoreId ?? 0n);
   putUint32(bytes, CRC_OFFSET, crc32c(bytes, 0, 0, CRC_OFFSET));
   return bytes;
 }
@@ -91,8 +95,13 @@ export function decodeHeader(bytes: Uint8Array, path: string): SegmentHeader {
     throw new CorruptionError(path, 8, `unknown format version ${getUint32(bytes, 8)}`);
   }
   const readNumber = (offset: number): number => readUint64(bytes, offset, path);
+  const restoreId = getBigUint64(bytes, 100);
   return {
-    metadata: { clusterId: getBigUint64(bytes, 16), nodeId: getBigUint64(bytes, 24) },
+    metadata: {
+      clusterId: getBigUint64(bytes, 16),
+      nodeId: getBigUint64(bytes, 24),
+      ...(restoreId !== 0n && { restoreId }),
+    },
     sequence: readNumber(32),
     previous: { index: readNumber(40), term: readNumber(48) },
     hardState: { term: readNumber(56), vote: getBigUint64(bytes, 64), commit: readNumber(72) },

@@ -29,3 +29,11 @@ export function describeLostEntries(
     `(${dataDirectory}) is corrupt or an older copy; ${howToReplace(member)}`
   );
 }
+
+export function describeForeignLog(dataDir: string, walDir: string, reason: string): string {
+  return (
+    `the write-ahead log (${walDir}) and the data directory (${dataDir}) hold different histories: ${reason}; ` +
+    "set --data-dir and --wal-dir to directories that were written together (without --wal-dir, a restore writes " +
+    "the log to member/wal in its data directory), or move both aside and restore again with the member's --wal-dir"
+  );
+}
