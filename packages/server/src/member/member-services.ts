@@ -81,6 +81,7 @@ export function createMembership(
     rules: components.rules,
     memory: components.memory,
     learnersMax: flags["max-learners"],
+    flags,
   });
 }
 

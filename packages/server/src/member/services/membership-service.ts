@@ -21,6 +21,7 @@ import type { RequestIds } from "../log/request-ids.ts";
 import type { AddedMember, ClusterInterface, Transport } from "../interfaces.ts";
 import type { ReleaseTracker } from "../routines/release-tracker.ts";
 import type { MemoryGuard } from "../space/memory-guard.ts";
+import { checkListedUrl, type PeerUrlFlags } from "./listed-url.ts";
 import type { ReconfigurationGuard } from "./reconfiguration-guard.ts";
 import type { ClusterRules } from "../cluster-rules.ts";
 
@@ -55,6 +56,7 @@ export interface MembershipServiceOptions {
   readonly guard: ReconfigurationGuard;
   readonly releases: Pick<ReleaseTracker, "list">;
   readonly learnersMax: number;
+  readonly flags: PeerUrlFlags;
   readonly rules: ClusterRules;
 }
 
@@ -100,6 +102,7 @@ export class MembershipService implements ClusterInterface {
       checkSupport(releases.list().filter(stays), "read-replicas", "read replicas");
     } else guard.checkAdd(true, leaving);
     this.#checkUrlsUnused(id, peerURLs, leaving);
+    this.#checkReachable(peerURLs);
     const freed = cluster()
       .members()
       .filter((other) => !stays(other) && isPlainLearner(other));
@@ -134,6 +137,7 @@ export class MembershipService implements ClusterInterface {
     else if (isLearner) guard.checkAddLearner();
     else guard.checkAdd(false);
     this.#checkUrlsUnused(id, peerURLs);
+    this.#checkReachable(peerURLs);
     const learner = newLearner(id, peerURLs, isReadReplica);
     const member = isLearner || isReadReplica ? learner : toVoter(learner);
     this.#validate(additionType(member), member, false);
@@ -212,6 +216,13 @@ export class MembershipService implements ClusterInterface {
     if (members.some((other) => other.id !== id && sharesUrl(other.peerURLs, peerURLs))) {
       throw EtcdError.from(EtcdErrors.peerUrlExists);
     }
+  }
+
+  /** A second voter proves that the listed URLs work, so only a sole voter is checked, by itself. */
+  #checkReachable(newUrls: readonly string[]): void {
+    const { cluster, driver, flags } = this.#options;
+    const voters = cluster().voters();
+    if (voters.length === 1 && driver.isLeader) checkListedUrl(voters[0]!, flags, newUrls);
   }
 
   async #add(
