@@ -5,6 +5,7 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { Cluster } from "../harness/cluster.ts";
+import { kvorumctl } from "../harness/ctl.ts";
 import { serverKind } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
@@ -53,4 +54,6 @@ test("the last member continues with --force-new-cluster, and the old members ca
   await last.start();
   const { members: finalMembers } = await admin.memberList({});
   assert.deepEqual(finalMembers.map(({ name }) => name).sort(), ["joined", last.name].sort());
+  const { stdout } = await kvorumctl(last.endpoint).run(["status"]);
+  assert.match(stdout, /ignored\s+--force-new-cluster/);
 });

@@ -27,6 +27,10 @@ export interface MemberDetails {
   readonly lastWriteMs?: number;
   /** See `SnapshotProvenance.originId`. */
   readonly originId?: string | undefined;
+  /** A random ID that changes at each start, and so tells apart two processes with one member ID. Absent before 0.8.0. */
+  readonly instanceId?: string;
+  /** Present if the member ignored `--force-new-cluster`, because its previous start also had it. Absent before 0.8.0. */
+  readonly isForceIgnored?: true | undefined;
   /** An absolute path. */
   readonly dataDir?: string;
   /** Absent before 0.3.0, when every member ran on LevelDB. */

@@ -154,6 +154,8 @@ export interface Responder {
   readonly about: MemberDetails | undefined;
   /** True if its leader was shown to be serving at the same time as a different leader with the same cluster ID. */
   readonly hasRivalLeader: boolean;
+  /** True if another process was shown to be running at the same time with the same cluster ID and member ID. */
+  readonly hasDuplicate?: boolean;
 }
 
 /** An endpoint that leads to a member of another cluster. */

@@ -25,7 +25,38 @@ export async function observeSides(
     ),
   );
   const confirmed = withRivalLeader(confirmations.flat());
-  return responders.map((item) => ({ ...item, hasRivalLeader: confirmed.includes(item) }));
+  const duplicated = await confirmDuplicates(responders, prober);
+  return responders.map((item) => ({
+    ...item,
+    hasRivalLeader: confirmed.includes(item),
+    hasDuplicate: duplicated.includes(item),
+  }));
+}
+
+type Response = Pick<Responder, "endpoint" | "status" | "about">;
+
+/** A release before 0.8.0 has no instance ID, but separate restores still differ in their origin IDs. */
+export function getInstanceId({ about }: Pick<Responder, "about">): string | undefined {
+  return about?.instanceId ?? about?.originId;
+}
+
+/** A restart between two responses also gives two instance IDs, but the earlier one then never responds again. */
+async function confirmDuplicates(
+  responders: readonly Response[],
+  prober: Prober,
+): Promise<Response[]> {
+  const suspects = withDuplicate(responders.filter((item) => getInstanceId(item) !== undefined));
+  const later = await Promise.all(suspects.map(({ endpoint }) => prober.probe(endpoint)));
+  const running = new Set(later.map(getInstanceId));
+  return withDuplicate(suspects.filter((item) => running.has(getInstanceId(item))));
+}
+
+function withDuplicate(responders: readonly Response[]): Response[] {
+  const members = groupBy(
+    responders,
+    ({ status: { header } }) => `${header?.clusterId} ${header?.memberId}`,
+  );
+  return [...members.values()].filter((group) => new Set(group.map(getInstanceId)).size > 1).flat();
 }
 
 /** Reports whether a new linearizable read succeeds while the member still has the same leader, in the same term. */

@@ -69,6 +69,8 @@ export interface DaemonOptions {
   readonly env: Env;
   /** The planned state of a member without data. */
   readonly initialState?: BootstrapState | undefined;
+  /** True if the plan is a plain restart, although `--force-new-cluster` is set. */
+  readonly isForceIgnored?: boolean | undefined;
   /** Called last before the data directory is opened, once the ports are bound and all other files are loaded. */
   readonly prepareDirectory?: (target: ConversionTarget) => Promise<void>;
   /**
@@ -90,6 +92,7 @@ const STOP_IDLE_TIMEOUT_MS = 2_000;
 
 export class Daemon {
   readonly #options: DaemonOptions;
+  readonly #instanceId: string;
   readonly #limits: ResourceLimits;
   readonly #peers: PeerServer;
   readonly #dialer: Dialer;
@@ -114,6 +117,7 @@ export class Daemon {
 
   constructor(options: DaemonOptions) {
     this.#options = options;
+    this.#instanceId = formatId(options.env.random.nextUint64());
     this.#limits = new ResourceLimits(options.env, options.config.memoryLimit);
     this.#peers = new PeerServer({ clock: options.env.clock });
     const isDiskFull = (): boolean =>
@@ -165,6 +169,8 @@ export class Daemon {
           limits,
         ),
         advertisedPeerURLs: config.flags["initial-advertise-peer-urls"].map(({ text }) => text),
+        instanceId: this.#instanceId,
+        isForceIgnored: this.#options.isForceIgnored || undefined,
         moves: mover.details,
         autoJoin: config.flags["auto-join"],
         security: getSecurityDetails(config, tls, this.#tokenKey),

@@ -90,6 +90,7 @@ export class MemberRunner {
         removedFrom,
         isRehearsal: this.#options.isRehearsal,
         initialState: "state" in plan ? plan.state : undefined,
+        isForceIgnored: plan.kind === "restart" && config.flags["force-new-cluster"],
         prepareDirectory: (target) => convert(plan, target),
         onStopped: (failure) => this.#onStopped(failure),
         onRejoin: (from) => this.#settle(this.#relaunch(from)),

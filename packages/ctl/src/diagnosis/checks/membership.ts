@@ -24,9 +24,15 @@ import {
 import { processStartTime } from "../metrics.ts";
 import { describeOutage, formatFault, isLocalFault } from "./faults.ts";
 import { FREE_DISK_STEP } from "./host.ts";
+import { findIgnoredForce, noteIgnoredForce } from "./ignored-force.ts";
 
 /** Detects a cluster without a leader, and members that are partitioned from the leader. */
-export const leader: Check = { name: "leader", isQuick: true, examine: examineLeader };
+export const leader: Check = {
+  name: "leader",
+  isQuick: true,
+  examine: (state) => [...examineLeader(state), ...findIgnoredForce(state)],
+  listNotes: noteIgnoredForce,
+};
 
 function examineLeader(state: ClusterState): readonly Finding[] {
   const responsive = responsiveMembers(state);

@@ -6,6 +6,7 @@ import { hexId } from "../../printers/table-data.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
 import { groupBy } from "../group-by.ts";
 import type { ClusterState, Responder } from "../observations.ts";
+import { getInstanceId } from "../sides.ts";
 
 export const splitBrain: Check = {
   name: "split-brain",
@@ -35,7 +36,10 @@ export function findSplitBrain(state: ClusterState): Finding | undefined {
     return { ...finding, since: rescue.timeMs, ...describeOldSide(rescue, old) };
   }
   const contested = responders(state).filter(({ hasRivalLeader }) => hasRivalLeader);
-  return contested.length === 0 ? undefined : { ...finding, ...describeLeaders(contested, state) };
+  if (contested.length > 0) return { ...finding, ...describeLeaders(contested, state) };
+  const duplicated = responders(state).filter(({ hasDuplicate }) => hasDuplicate);
+  const [processes] = groupBy(duplicated, idOf).values();
+  return processes && { ...finding, ...describeDuplicates(processes, state) };
 }
 
 /** Omits the endpoints of unrelated clusters. */
@@ -153,14 +157,35 @@ function describeLeaders(contested: readonly Responder[], state: ClusterState): 
     problem: `split brain: ${sides.length} leaders are serving, so writes diverge: ${sides.join(" and ")}`,
     next: [
       step`run "${kvorumctl("member list", [], { endpoints: "ENDPOINT" })}" against each side: a side that was rescued does not list the members of the other`,
-      ...groups.map(([, [first]], i) =>
-        kvorumctl("snapshot save", [`side${i + 1}.db`], { endpoints: first!.endpoint }),
-      ),
-      ...groups
-        .slice(1)
-        .map((_, i) => kvorumctl("diff", ["side1.db", `side${i + 2}.db`]).standalone()),
+      ...compareSides(groups.map(([, group]) => group)),
       "choose one side, after a rescue normally the rescued one, and stop the members of the other",
       KEEP_DATA,
     ],
   };
+}
+
+function describeDuplicates(duplicated: readonly Responder[], state: ClusterState): Description {
+  const processes = [...groupBy(duplicated, (item) => getInstanceId(item) ?? "").values()];
+  const places = processes.map(([first]) => first!.endpoint).join(", ");
+  const name = findName(idOf(duplicated[0]!), state);
+  return {
+    problem: `split brain: ${processes.length} processes respond as member ${name}, each with its own data: ${places}`,
+    next: [
+      "they were restored separately, or run on copies of one data directory; to compare their data:",
+      ...compareSides(processes),
+      "choose one process, stop the others, and add their hosts as new members with empty data directories",
+      KEEP_DATA,
+    ],
+  };
+}
+
+function compareSides(sides: readonly (readonly Responder[])[]): Finding["next"] {
+  return [
+    ...sides.map(([first], i) =>
+      kvorumctl("snapshot save", [`side${i + 1}.db`], { endpoints: first!.endpoint }),
+    ),
+    ...sides
+      .slice(1)
+      .map((_, i) => kvorumctl("diff", ["side1.db", `side${i + 2}.db`]).standalone()),
+  ];
 }
