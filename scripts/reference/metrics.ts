@@ -35,6 +35,7 @@ const CONDITIONAL: ReadonlySet<string> = new Set([
   "kvorum_backup_spool_bytes",
   "kvorum_backup_spool_overflowed",
   "kvorum_backup_verify_failed",
+  "kvorum_client_certificate_expiry_timestamp_seconds",
   "kvorum_db_hourly_growth_in_bytes",
   "kvorum_disk_free_bytes",
   "kvorum_last_backup_time_seconds",

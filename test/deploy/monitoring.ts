@@ -53,6 +53,7 @@ export async function checkAlerts(): Promise<void> {
 export const CONDITIONAL_METRICS = [
   "etcd_debugging_server_alarms",
   "kvorum_certificate_days_left",
+  "kvorum_client_certificate_expiry_timestamp_seconds",
   "kvorum_member_certificate_expiry_timestamp_seconds",
   "kvorum_member_certificate_renewal_overdue",
   "kvorum_member_is_signer",

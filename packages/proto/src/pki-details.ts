@@ -21,6 +21,24 @@ export interface PkiDetails {
   readonly reloadError?: string;
   /** Absent before 0.7.0. */
   readonly sharedNames?: SharedNamesDetails;
+  /** The client certificates in use that expire first, if any expires soon. Absent before 0.8.0. */
+  readonly expiringClients?: readonly ExpiringClient[];
+}
+
+export interface ExpiringClient {
+  /** The common name. */
+  readonly name: string;
+  readonly notAfterMs: number;
+}
+
+export const EXPIRY_WARNING_MS_MAX: number = 14 * 86_400_000;
+
+/** How long before its expiry a client certificate is reported. A short-lived one is reported in its last third. */
+export function expiryWarningMs(validity: {
+  readonly notBeforeMs: number;
+  readonly notAfterMs: number;
+}): number {
+  return Math.min(EXPIRY_WARNING_MS_MAX, (validity.notAfterMs - validity.notBeforeMs) / 3);
 }
 
 export interface SharedNamesDetails {

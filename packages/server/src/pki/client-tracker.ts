@@ -4,11 +4,14 @@
  */
 import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
-import { StaleClient } from "@kvorum/proto";
+import { type ExpiringClient, StaleClient } from "@kvorum/proto";
 import { getCommonName } from "@kvorum/proto/go";
 import type { Clock } from "../env/env.ts";
 import { getPurpose } from "../lib/certificate-purpose.ts";
 import { getChain } from "../tls/revocation.ts";
+import { BACKDATE_MS } from "../tls/signing-ca.ts";
+import { notAfterMs, notBeforeMs } from "./certificates.ts";
+import { ClientExpiry } from "./client-expiry.ts";
 
 /** Bounds the memory for clients that are no longer connected. */
 const REMEMBERED_MAX = 1000;
@@ -36,6 +39,7 @@ export class ClientTracker {
   readonly #seen = new Map<string, StaleClient>();
   /** The other clients of the rotation. */
   readonly #renewed = new Map<string, StaleClient>();
+  readonly #expiry = new ClientExpiry(() => this.#clock.wallMs());
   #rotating: RotatedCas | undefined;
 
   constructor(clock: TrackerClock) {
@@ -53,6 +57,19 @@ export class ClientTracker {
       this.#members.delete(socket);
     });
     this.#remember(connection);
+    // A member reports its own certificate, and an invitation is meant to expire.
+    if (purpose !== undefined && purpose.kind !== "client") return;
+    // The cluster backdates its certificates, which would make a short-lived one look old from the start.
+    const issuedMs = notBeforeMs(certificate) + (purpose === undefined ? 0 : BACKDATE_MS);
+    const validity = { notBeforeMs: issuedMs, notAfterMs: notAfterMs(certificate) };
+    socket.once(
+      "close",
+      this.#expiry.add({ name: getCommonName(certificate), address, ...validity }),
+    );
+  }
+
+  expiringClients(): ExpiringClient[] {
+    return this.#expiry.list();
   }
 
   /** Starts reporting the clients of the retiring CAs as stale. Undefined ends that. */

@@ -1,5 +1,5 @@
 /** Describes a member's certificates for `Status` and for the metrics. */
-import type { PkiDetails, ServedCertificate } from "@kvorum/proto";
+import type { ExpiringClient, PkiDetails, ServedCertificate } from "@kvorum/proto";
 import { getCommonName } from "@kvorum/proto/go";
 import { gauge, labels, type MetricFamily } from "../metrics/metric-family.ts";
 import { getFingerprint } from "../tls/fingerprint.ts";
@@ -57,11 +57,20 @@ export function isRenewedOnSchedule(keystore: Keystore, side: Side, nowMs: numbe
   return leaf !== undefined && keystore.renews(side) && nowMs < getSchedule(leaf).overdueAtMs;
 }
 
-export function pkiMetrics(keystore: Keystore, nowMs: number): MetricFamily[] {
+export function pkiMetrics(
+  keystore: Keystore,
+  nowMs: number,
+  expiringClients: readonly ExpiringClient[],
+): MetricFamily[] {
   const renewed = SIDES.filter((side) => keystore.renews(side));
   const expiries = renewed.map((side) => notAfterMs(keystore.sides[side].chain[0]!) / 1000);
   const isOverdue = renewed.some((side) => !isRenewedOnSchedule(keystore, side, nowMs));
   return [
+    gauge(
+      "kvorum_client_certificate_expiry_timestamp_seconds",
+      "When the first client certificate in use expires, in seconds since the Unix epoch. Absent unless one expires soon.",
+      expiringClients.slice(0, 1).map((client) => [labels({}), client.notAfterMs / 1000]),
+    ),
     gauge(
       "kvorum_member_certificate_expiry_timestamp_seconds",
       "When this member's certificate expires, in seconds since the Unix epoch. Absent unless signers renew it.",

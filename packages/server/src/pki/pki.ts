@@ -261,15 +261,21 @@ export class Pki {
     const details = describePki(this.#local, (id) => this.#isRemoved(id));
     const [leaf] = this.#local.keystore.sides.client.chain;
     const sharedNames = this.#names?.describe({ leaf, hosts: this.#hosts });
+    const expiringClients = this.#clients.expiringClients();
     return {
       ...details,
+      ...(expiringClients.length > 0 && { expiringClients }),
       ...(sharedNames && { sharedNames }),
       ...(reloadError !== undefined && { reloadError }),
     };
   }
 
   metrics(): MetricFamily[] {
-    return pkiMetrics(this.#local.keystore, this.#env.clock.wallMs());
+    return pkiMetrics(
+      this.#local.keystore,
+      this.#env.clock.wallMs(),
+      this.#clients.expiringClients(),
+    );
   }
 
   #isRemoved(id: bigint): boolean {

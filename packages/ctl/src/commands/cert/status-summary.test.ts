@@ -19,6 +19,14 @@ test("a rotation in progress, or a member of an older release, does not", () => 
   assert.deepEqual([managedMember(2, { rotation }), member(2)].map(needsAttention), [false, false]);
 });
 
+test("an application's expiring certificate is reported once, although several members see it", () => {
+  const expiringClients = [{ name: "billing", notAfterMs: NOW + 3 * 86_400_000 }];
+  const state = cluster([1, 2].map((id) => managedMember(id, { expiringClients })));
+  const { findings } = summarize(state, { clients: [], unchecked: [] }).diagnosis;
+  const problems = findings.map(({ problem }) => problem).filter((text) => /billing/.test(text));
+  assert.deepEqual(problems, ["the client certificate of billing expires in 3d"]);
+});
+
 test("key holders are listed by name, like the members", () => {
   const keyHolders = ["m2", "m1"].map((name, id) => ({
     id: `${id}`,

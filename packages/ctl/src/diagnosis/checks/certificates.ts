@@ -1,5 +1,10 @@
 /** Checks of certificates, their renewal and the CA. */
-import type { CertificateValidity, PkiDetails, RotationPhase } from "@kvorum/proto";
+import {
+  type CertificateValidity,
+  expiryWarningMs,
+  type PkiDetails,
+  type RotationPhase,
+} from "@kvorum/proto";
 import { type Step, step } from "../../advice/step.ts";
 import { RESTORE_CA } from "../../advice/restore-ca.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
@@ -55,6 +60,7 @@ function examine(state: ClusterState): readonly Finding[] {
     ...rotationInProgress(pki),
     ...removedKeyHolders(pki),
     ...expiringCaller(state),
+    ...expiringClients(pki, state),
   ];
 }
 
@@ -241,11 +247,10 @@ function removedKeyHolders(pki: PkiState): readonly Finding[] {
   });
 }
 
-/** A certificate that was issued for a short time is reported only in the last third of its lifetime. */
 function expiringCaller({ now, callerCertificate }: ClusterState): readonly Finding[] {
   if (callerCertificate === undefined) return [];
-  const { user, notBeforeMs, notAfterMs, isClusterIssued } = callerCertificate;
-  if (notAfterMs - now >= Math.min(DAYS_MIN * DAY_MS, (notAfterMs - notBeforeMs) / 3)) return [];
+  const { user, notAfterMs, isClusterIssued } = callerCertificate;
+  if (notAfterMs - now >= expiryWarningMs(callerCertificate)) return [];
   const isExpired = notAfterMs <= now;
   const issue = kvorumctl("cert issue", [user], { "data-dir": isExpired && "DIR" });
   const command = isExpired ? step`on a signer's host: ${issue}` : issue;
@@ -259,6 +264,27 @@ function expiringCaller({ now, callerCertificate }: ClusterState): readonly Find
         : ["replace the files of --cert and --key"],
     },
   ];
+}
+
+function expiringClients(
+  { now, views, isManaged }: PkiState,
+  { callerCertificate: caller }: ClusterState,
+): readonly Finding[] {
+  const clients = views
+    .flatMap((view) => view.expiringClients ?? [])
+    .filter(({ name, notAfterMs }) => name !== caller?.user || notAfterMs !== caller.notAfterMs)
+    .toSorted((a, b) => a.notAfterMs - b.notAfterMs);
+  return [...groupBy(clients, ({ name }) => name)].map(([name, [first]]) => ({
+    where: CLUSTER,
+    severity: "warning",
+    problem: `the client certificate of ${name || "a client without a name"} ${formatExpiry(first!.notAfterMs, now)}`,
+    next: [
+      isManaged && name !== ""
+        ? kvorumctl("cert issue", [name], { "output-dir": "DIR" })
+        : "have its CA issue a new certificate",
+      "give the application the new files, and make it reconnect",
+    ],
+  }));
 }
 
 /** Detects certificates that kvorumctl accepts, but that etcdctl, Kubernetes and other Go programs reject. */
