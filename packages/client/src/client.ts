@@ -1,4 +1,10 @@
-import { Auth, EtcdError, EtcdErrors, type MethodDefinition } from "@kvorum/proto";
+import {
+  Auth,
+  EtcdError,
+  EtcdErrors,
+  hideEndpointPasswords,
+  type MethodDefinition,
+} from "@kvorum/proto";
 import { Namespace } from "./namespace.ts";
 import { parseEndpoint } from "./net/endpoint.ts";
 import { AuthClient } from "./rpc/auth-client.ts";
@@ -11,12 +17,18 @@ import { Invoker } from "./failover/invoker.ts";
 import { TIMER_MS_MAX } from "./transport/call-scope.ts";
 import { checkOptions } from "./transport/check-options.ts";
 import type { CallOptions, ClientLog, RetryPolicy, TransportOptions } from "./transport/options.ts";
+import { PlaintextPolicy } from "./transport/plaintext-policy.ts";
 import { toEtcdError } from "./transport/to-etcd-error.ts";
 
 const SYNC_TIMEOUT_MS = 5000;
 
 /** Client configuration. Durations are in milliseconds and sizes in bytes. */
 export interface ClientOptions extends TransportOptions {
+  /**
+   * For a program that puts URLs from a member list into `endpoints` or `setEndpoints`: the endpoints that its user
+   * chose. They alone then decide which URLs get credentials without TLS.
+   */
+  readonly givenEndpoints?: readonly string[] | undefined;
   /** The interval between automatic calls of `syncEndpoints`. Default: disabled. */
   readonly autoSyncIntervalMs?: number | undefined;
   /**
@@ -41,14 +53,23 @@ export class Client extends Namespace {
   readonly backup: BackupClient;
   readonly traffic: TrafficClient;
   readonly #invoker: Invoker;
+  readonly #plaintext: PlaintextPolicy;
+  readonly #hasGivenEndpoints: boolean;
   readonly #syncTimer: NodeJS.Timeout | undefined;
   #isSyncing = false;
 
   constructor(options: ClientOptions) {
     checkOptions(options);
-    const invoker = new Invoker(options);
+    const endpoints = options.endpoints.map(hideEndpointPasswords);
+    const plaintext = new PlaintextPolicy(options.givenEndpoints ?? endpoints, {
+      hasTls: options.tls !== undefined,
+      hasCredentials: options.authToken !== undefined,
+    });
+    const invoker = new Invoker({ ...options, endpoints, plaintext });
     super(invoker, new Uint8Array());
     this.#invoker = invoker;
+    this.#plaintext = plaintext;
+    this.#hasGivenEndpoints = options.givenEndpoints !== undefined;
     this.auth = new AuthClient(invoker);
     this.cluster = new ClusterClient(invoker);
     this.maintenance = new MaintenanceClient(invoker);
@@ -73,24 +94,30 @@ export class Client extends Namespace {
 
   /** Sends new calls to these endpoints, of which there must be at least one. In-flight calls continue. */
   setEndpoints(endpoints: readonly string[]): void {
-    this.#invoker.setEndpoints(endpoints);
+    if (!this.#hasGivenEndpoints) this.#plaintext.addGiven(endpoints);
+    this.#invoker.setEndpoints(endpoints.map(hideEndpointPasswords));
   }
 
   /**
    * Replaces the endpoints with the client URLs of the cluster's members, excluding learners and members that
    * have not started. A read replica may be in a distant site, so it is kept if the client uses it, but never added.
-   * Keeps the current endpoints if there are no such URLs.
+   * A client that uses TLS adds no plaintext URL. Keeps the current endpoints if there are no such URLs.
    */
   async syncEndpoints(options?: CallOptions): Promise<void> {
     const { members } = await this.cluster.memberList(options);
     const targetOf = (endpoint: string): string => parseEndpoint(endpoint, false).target;
-    const isInUse = (url: string): boolean =>
-      this.endpoints.some((endpoint) => targetOf(endpoint) === targetOf(url));
+    const inUseAt = (url: string): string[] =>
+      this.endpoints.filter((endpoint) => targetOf(endpoint) === targetOf(url));
+    const isInUse = (url: string): boolean => inUseAt(url).length > 0;
     const usable = members.filter(
       ({ name, isLearner, isReadReplica, clientURLs }) =>
         name !== "" && (isReadReplica ? clientURLs.some(isInUse) : !isLearner),
     );
-    const endpoints = usable.flatMap((member) => member.clientURLs);
+    const endpoints = usable
+      .flatMap((member) => member.clientURLs)
+      .flatMap((url) =>
+        this.#plaintext.isDowngrade(url) ? inUseAt(url) : hideEndpointPasswords(url),
+      );
     if (endpoints.length > 0) this.#invoker.setEndpoints(endpoints);
   }
 

@@ -1,10 +1,12 @@
+import { hideUrlPasswords } from "@kvorum/proto";
+
 /** Terminates the command with an exit status. The message is printed on stderr after "Error: ". */
 export class CtlError extends Error {
   override readonly name: string = "CtlError";
   readonly exitCode: number;
 
   constructor(exitCode: number, message: string, options?: ErrorOptions) {
-    super(message, options);
+    super(hideUrlPasswords(message), options);
     this.exitCode = exitCode;
   }
 }

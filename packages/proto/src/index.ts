@@ -56,3 +56,4 @@ export {
 } from "./wire/reader.ts";
 export * from "./wire/varint.ts";
 export { BinaryWriter, encodeWith } from "./wire/writer.ts";
+export * from "./url-password.ts";

@@ -8,6 +8,7 @@ import {
   ignoreUnnamedSignals,
   protectStandardStreams,
 } from "@kvorum/proto/unix";
+import { shellQuote } from "@kvorum/proto/text";
 import type { Config } from "./config/config.ts";
 import { ExitCode } from "./config/exit-codes.ts";
 import { UsageRequested } from "./config/flags/subcommand.ts";
@@ -52,7 +53,7 @@ function failureCode(error: unknown): ExitCode {
 function moveRemedy(error: unknown, { name, dataDir }: Config): { remedy?: string } {
   if (!(error instanceof ListenError) || error.code !== "EADDRNOTAVAIL") return {};
   return {
-    remedy: `if this member's address has changed, run kvorumctl member move ${name}=ADDRESS --data-dir ${dataDir}`,
+    remedy: `if this member's address has changed, run kvorumctl member move ${shellQuote(`${name}=ADDRESS`)} --data-dir ${shellQuote(dataDir)}`,
   };
 }
 

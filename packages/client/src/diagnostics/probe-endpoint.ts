@@ -168,7 +168,10 @@ class Probe {
     if (message === NO_RESPONSE.text) return NO_RESPONSE;
     // An alert proves that the server uses TLS, and such a server logs a warning for a plaintext probe.
     if (!isAlert(code) && (await this.#speaksPlainText())) {
-      const text = `the server does not use TLS; use ${this.#formatUrl(false)}`;
+      const url = this.#formatUrl(false);
+      const text = this.#endpoint.isUpgraded
+        ? `the server does not use TLS, so it gets no credentials; advertise an https:// URL, or add ${url} to the endpoints`
+        : `the server does not use TLS; use ${url}`;
       return { reason: "serverSpeaksPlainText", text };
     }
     return (

@@ -1,22 +1,25 @@
 /** Parses user-supplied endpoints into gRPC targets. */
-import { canonicalUrl } from "@kvorum/proto";
+import { canonicalUrl, hideEndpointPasswords } from "@kvorum/proto";
 
 /** gRPC's default for endpoints without a port. */
 export const DEFAULT_PORT = 443;
 const PORT_MAX = 65_535;
 
 export interface Endpoint {
-  /** The endpoint as the user specified it. */
+  /** The endpoint as the user specified it, with any password hidden. */
   readonly text: string;
   /** The grpc-js target, which is the same for every spelling of an address. */
   readonly target: string;
   readonly isSecure: boolean;
+  /** True if `text` is a plaintext URL that the client dials with TLS to protect its credentials. @internal */
+  readonly isUpgraded?: boolean;
   /** The name to verify the certificate against if the target has no host name. */
   readonly serverName: string | undefined;
 }
 
 /** Accepts host:port, http(s)://host:port and unix(s)://path, absolute or relative. */
-export function parseEndpoint(text: string, hasTls: boolean): Endpoint {
+export function parseEndpoint(endpoint: string, hasTls: boolean): Endpoint {
+  const text = hideEndpointPasswords(endpoint);
   const unix = /^unix(s?):(?:\/\/)?(.+)$/.exec(text);
   if (unix !== null) {
     const path = unix[2] as string;
@@ -39,7 +42,7 @@ export function parseEndpoint(text: string, hasTls: boolean): Endpoint {
 
 // Without `dns:`, grpc-js would read "localhost" in "localhost:2379" as the name of a scheme.
 function tcpTarget(hostPort: string): string {
-  const host = hostPort.replace(/^[^@]*@/, "");
+  const host = hostPort.replace(/^.*@/, "");
   return `dns:${host === "" ? "localhost" : canonicalUrl(host.replace(/^:/, "localhost:"))}`;
 }
 

@@ -1,7 +1,7 @@
 /** The connections of a client, and the wait for one that is usable. */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { type EndpointFailure, UnreachableError } from "../diagnostics/errors.ts";
-import { parseEndpoint } from "../net/endpoint.ts";
+import { type Endpoint, parseEndpoint } from "../net/endpoint.ts";
 import type { CallScope } from "./call-scope.ts";
 import { Connection } from "./connection.ts";
 import { type DialerModule, loadDialer } from "./load-dialer.ts";
@@ -44,6 +44,11 @@ export class ConnectionPool {
 
   get(text: string): Connection {
     let connection = this.#connections.get(text);
+    // The user may have given the plaintext URL since the connection was opened.
+    if (connection?.endpoint.isUpgraded === true && !this.#resolve(text).isSecure) {
+      this.remove(text);
+      connection = undefined;
+    }
     if (connection === undefined) {
       connection = this.open(text);
       this.#connections.set(text, connection);
@@ -57,7 +62,7 @@ export class ConnectionPool {
 
   /** Returns a further connection, which the caller must close or pass to `replace`. */
   open(text: string, rotation?: Rotation): Connection {
-    const endpoint = parseEndpoint(text, this.#options.tls !== undefined);
+    const endpoint = this.#resolve(text);
     const connection = new Connection(this.#module!, endpoint, { ...this.#options, rotation });
     this.#unclosed.add(connection);
     connection.onChange(() => connection.isClosed && this.#unclosed.delete(connection));
@@ -116,6 +121,11 @@ export class ConnectionPool {
   close(): void {
     this.#isClosed = true;
     for (const connection of this.#unclosed) connection.close();
+  }
+
+  #resolve(text: string): Endpoint {
+    const { plaintext, tls } = this.#options;
+    return plaintext?.resolve(text) ?? parseEndpoint(text, tls !== undefined);
   }
 }
 

@@ -3,6 +3,7 @@ import type { NoLeaderError, UnreachableError } from "../diagnostics/errors.ts";
 import type { TlsOptions } from "../net/verify-host.ts";
 import type { CallScope } from "./call-scope.ts";
 import type { CertificateStore } from "./certificate-store.ts";
+import type { PlaintextPolicy } from "./plaintext-policy.ts";
 
 export type Balancing = "roundRobin" | "pinned" | "ordered";
 
@@ -13,7 +14,8 @@ export type RetryPolicy = "nonRepeatable" | "repeatable";
 export interface TransportOptions {
   /**
    * At least one endpoint, as host:port, http://…, https://…, unix://… or unixs://…. https and unixs always use TLS,
-   * and http never does. The other forms use TLS if `tls` is set.
+   * and http never does. The other forms use TLS if `tls` is set. If one endpoint uses TLS, a client with `authToken`
+   * also requires TLS of every URL that is not listed here or passed to `setEndpoints`, such as a member's.
    */
   readonly endpoints: readonly string[];
   /**
@@ -80,6 +82,8 @@ export interface TransportOptions {
   /** The HTTP/2 flow control window, which limits a stream's bytes per round trip and its unread bytes. Default: 4 MiB. */
   readonly receiveWindowBytes?: number | undefined;
   readonly log?: ClientLog | undefined;
+  /** Default: each endpoint is dialed as it is written. @internal */
+  readonly plaintext?: PlaintextPolicy | undefined;
   /** Set if `tls` is. @internal */
   readonly certificates?: CertificateStore | undefined;
   /** Reports whether a new connection should query the log position at once. @internal */

@@ -70,10 +70,17 @@ async function createDebugLog(flags: FlagValues, io: Io): Promise<ClientOptions[
 }
 
 /** Returns the endpoints discovered through `--discovery-srv`, falling back to `--endpoints`. */
-async function resolveEndpoints(flags: FlagValues, io: Io): Promise<readonly string[]> {
+async function resolveEndpoints(
+  flags: FlagValues,
+  io: Io,
+  hasCredentials: boolean,
+): Promise<readonly string[]> {
   if (flags.string("discovery-srv") !== "") {
     const { discoverEndpoints } = await import("./discover-endpoints.ts");
-    const discovered = await discoverEndpoints(flags, io);
+    const discovered = await discoverEndpoints(flags, io, {
+      hasCredentials,
+      hasTls: isTlsEnabled(flags),
+    });
     if (discovered.length > 0) return discovered;
   }
   return flags.strings("endpoints").map((endpoint) => endpoint.trim());
@@ -84,8 +91,10 @@ export async function clientOptions(
   io: Io,
   authToken: ClientOptions["authToken"],
 ): Promise<ClientOptions> {
+  const endpoints = await resolveEndpoints(flags, io, authToken !== undefined);
   return {
-    endpoints: await resolveEndpoints(flags, io),
+    endpoints,
+    givenEndpoints: endpoints,
     // With a random start, successive commands could write to different clusters.
     balancing: "ordered",
     tls: await renewableTlsOptions(flags),

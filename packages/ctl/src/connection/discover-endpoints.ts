@@ -4,6 +4,11 @@ import { quote } from "@kvorum/proto/go";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
 
+interface PlaintextSettings {
+  readonly hasCredentials: boolean;
+  readonly hasTls: boolean;
+}
+
 interface LookupResult {
   readonly endpoints: readonly string[];
   readonly error?: string;
@@ -21,15 +26,21 @@ async function lookUp(scheme: "https" | "http", flags: FlagValues): Promise<Look
 }
 
 /**
- * Looks up the endpoints for `--discovery-srv`. Without --insecure-discovery, endpoints without TLS are skipped with a
- * warning. Throws if both lookups fail.
+ * Looks up the endpoints for `--discovery-srv`. Endpoints without TLS are skipped with a warning without
+ * --insecure-discovery, and if a client that uses TLS would send them credentials. Throws if both lookups fail.
  */
-export async function discoverEndpoints(flags: FlagValues, io: Io): Promise<readonly string[]> {
+export async function discoverEndpoints(
+  flags: FlagValues,
+  io: Io,
+  { hasCredentials, hasTls }: PlaintextSettings,
+): Promise<readonly string[]> {
   const [secure, plain] = [await lookUp("https", flags), await lookUp("http", flags)];
   if (secure.error !== undefined && plain.error !== undefined) {
     throw new Error(`dns lookup errors: ${secure.error} and ${plain.error}`);
   }
-  if (flags.bool("insecure-discovery")) return [...secure.endpoints, ...plain.endpoints];
+  const isDowngrade = hasCredentials && (hasTls || secure.endpoints.length > 0);
+  if (flags.bool("insecure-discovery") && !isDowngrade)
+    return [...secure.endpoints, ...plain.endpoints];
   for (const endpoint of plain.endpoints) {
     io.err(`ignoring discovered insecure endpoint ${quote(endpoint)}\n`);
   }

@@ -5,7 +5,12 @@
  */
 import { mkdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { dirname } from "node:path";
-import { type ContextFields, formatContextsFile, parseContextsFile } from "@kvorum/proto";
+import {
+  type ContextFields,
+  formatContextsFile,
+  hideEndpointPasswords,
+  parseContextsFile,
+} from "@kvorum/proto";
 import { decodeTextFile, InputError } from "@kvorum/proto/text";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
@@ -71,7 +76,8 @@ function parseContext(
       throw new InputError(lineOf(field), `context ${name} has an unknown field "${field}"`);
     }
     if (!hasKind(value, flag.kind)) throw wrongKindError(field, flag.kind);
-    return [field, value] as const;
+    const isEndpoints = field === "endpoints" && Array.isArray(value);
+    return [field, isEndpoints ? value.map(hideEndpointPasswords) : value] as const;
   });
   return { name, flags: new Map(flags), isReadOnly };
 }

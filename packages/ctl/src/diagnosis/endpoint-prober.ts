@@ -205,7 +205,8 @@ export class EndpointProber {
     const { endpoints, login } = this.#session;
     const isSecure = (url: string): boolean => parseEndpoint(url, this.#tls !== undefined).isSecure;
     // A member may advertise a plaintext URL although the caller chose TLS.
-    const isDowngrade = !isSecure(endpoint) && endpoints.every(isSecure);
+    const isDowngrade =
+      !isSecure(endpoint) && endpoints.some(isSecure) && !endpoints.includes(endpoint);
     const request = this.#requester(endpoint);
     return readLocalReport(request, isDowngrade ? undefined : login, query);
   }

@@ -1,5 +1,10 @@
 /** Parses flag values and provides typed access to them by flag name. */
-import { parseDuration, parseDurationMs, parseSizeWithUnit } from "@kvorum/proto";
+import {
+  hideEndpointPasswords,
+  parseDuration,
+  parseDurationMs,
+  parseSizeWithUnit,
+} from "@kvorum/proto";
 import {
   formatDuration,
   formatDurationError,
@@ -19,6 +24,9 @@ const ZERO: Readonly<Record<FlagKind, FlagValue>> = {
   uint: 0n,
   duration: 0,
 };
+
+/** A password in an endpoint is never used, so it is hidden before any output or file can get it. */
+const ENDPOINT_FLAGS: ReadonlySet<string> = new Set(["endpoints", "against"]);
 
 export function defaultValue(flag: FlagSpec): FlagValue {
   return flag.default ?? ZERO[flag.kind];
@@ -49,7 +57,9 @@ function parseList(text: string): Parsed<readonly string[]> {
 
 /** Parses a flag's value. The error messages match Go's. */
 export function parseFlagValue(flag: FlagSpec, rawText: string): Parsed<FlagValue> {
-  const text = normalizeUnit(flag, rawText);
+  const text = ENDPOINT_FLAGS.has(flag.name)
+    ? hideEndpointPasswords(rawText)
+    : normalizeUnit(flag, rawText);
   switch (flag.kind) {
     case "bool":
       return parseBool(text);

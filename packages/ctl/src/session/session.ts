@@ -3,7 +3,7 @@
  * are validated in the same order as in etcdctl.
  */
 import type { CallOptions, Client, ClientOptions } from "@kvorum/client";
-import { isTransient } from "@kvorum/proto";
+import { hideEndpointPasswords, hideUrlPasswords, isTransient } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
 import { getScope } from "../advice/invocation-scope.ts";
 import {
@@ -126,7 +126,8 @@ function warnAboutVariables(path: CommandPath, io: Io): void {
   for (const name of findUnrecognized(path, env)) {
     // etcdctl logs the value too. A mistyped variable may hold a secret.
     const showsValue = !io.stderrIsTTY && /^ETCDCTL_(?!.*(?:PAS|PW|USE|TOK|JWT))/.test(name);
-    const variable = showsValue ? `${name}=${env[name]}` : name;
+    const value = hideUrlPasswords(hideEndpointPasswords(env[name] ?? ""));
+    const variable = showsValue ? `${name}=${value}` : name;
     logWarning(io, "unrecognized environment variable", { "environment-variable": variable });
   }
   if (path[0].isDropIn !== true) {

@@ -1,4 +1,5 @@
 import { dirname } from "node:path";
+import { shellQuote } from "@kvorum/proto/text";
 import { errorCode } from "../lib/error-code.ts";
 import type { Log } from "./env.ts";
 import { tryStat } from "./file-io.ts";
@@ -66,7 +67,7 @@ export async function directoryAccessProblem(
     return `${path} belongs to user ${stat.uid}, not to ${fs.uid}`;
   }
   if (sharedPermissions(stat) === 0) return undefined;
-  return `${path} has mode ${stat.mode.toString(8)}; 700 is recommended (chmod 700 ${path})`;
+  return `${path} has mode ${stat.mode.toString(8)}; 700 is recommended (chmod 700 ${shellQuote(path)})`;
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Reports the result of the search for old members that `kvorum init --restore` makes. */
+import { shellQuote } from "@kvorum/proto/text";
 import type { OldMemberSearch } from "../lifecycle/old-members/find-old-members.ts";
 
 export function formatOldMembers({ running, unidentified, listed }: OldMemberSearch): string[] {
@@ -20,7 +21,7 @@ export function formatOldMembers({ running, unidentified, listed }: OldMemberSea
     "If this is a rehearsal, they are production: leave them running, delete this copy and its context, and use:",
     "  kvorum dev --restore FILE_OR_URL",
     "Otherwise, stop each on its host, save its writes, and then move its data directory aside:",
-    ...[...services].map((service) => `  systemctl disable --now ${service}`),
+    ...[...services].map((service) => `  systemctl disable --now ${shellQuote(service)}`),
     ...(services.has("kvorum") ? ["  kvorumctl snapshot save old.db --data-dir DATA_DIR"] : []),
     ...(services.has("etcd") ? ["  cp DATA_DIR/member/snap/db old.db"] : []),
   ];

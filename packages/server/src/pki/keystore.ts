@@ -1,6 +1,7 @@
 /** Reads a member's certificates, trusted CAs and CA keys, and selects the CA that signs for each side. */
 import type { KeyObject, X509Certificate } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
+import { shellQuote } from "@kvorum/proto/text";
 import { isAgeFile } from "../backup/format/age-armor.ts";
 import type { TlsSettings } from "../config/tls-settings.ts";
 import type { Env } from "../env/env.ts";
@@ -354,5 +355,5 @@ function parseOperatorCas(file: KeyFile, known: KnownCas, env: KeystoreEnv): Sig
 }
 
 export function readableKeyMessage(path: string): string {
-  return `other users can read the CA key ${path}: run chmod 600 ${path}`;
+  return `other users can read the CA key ${path}: run chmod 600 ${shellQuote(path)}`;
 }

@@ -1,3 +1,4 @@
+import { hideEndpointPasswords } from "@kvorum/proto";
 import { CtlError } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -13,7 +14,7 @@ export async function clusterEndpoints({
   if (!flags.bool("cluster")) return endpoints;
   try {
     const { members } = await call((options) => client.cluster.memberList(options));
-    return members.flatMap((member) => member.clientURLs);
+    return members.flatMap((member) => member.clientURLs.map(hideEndpointPasswords));
   } catch (error) {
     const reason = formatError(error);
     throw new CtlError(

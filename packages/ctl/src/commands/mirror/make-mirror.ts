@@ -4,6 +4,7 @@
  */
 import { randomBytes } from "node:crypto";
 import {
+  hideEndpointPasswords,
   DeleteRangeRequest,
   type KeyValue,
   PutRequest,
@@ -274,7 +275,7 @@ async function run(
 
 export const makeMirror: Command = async (context) => {
   const { args, flags, io } = context;
-  const [endpoint] = args;
+  const [endpoint] = args.map(hideEndpointPasswords);
   if (endpoint === undefined || args.length !== 1) {
     throw badArguments("make-mirror takes one destination argument");
   }

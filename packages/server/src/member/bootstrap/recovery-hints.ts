@@ -1,4 +1,5 @@
 /** Recovery hints for a member that has lost its data or holds another cluster's data. */
+import { shellQuote } from "@kvorum/proto/text";
 import { formatId, type Member } from "../../membership/member.ts";
 import type { LostEntriesError } from "../../raft/errors.ts";
 
@@ -14,7 +15,7 @@ export function howToReplace({
 }: Omit<Member, "clientURLs" | "isLearner">): string {
   return (
     `run "kvorumctl member remove ${formatId(id)}" and ` +
-    `"kvorumctl member add ${name === "" ? "NAME" : name} --peer-urls=${peerURLs.join(",")}", ` +
+    `"kvorumctl member add ${name === "" ? "NAME" : shellQuote(name)} --peer-urls=${shellQuote(peerURLs.join(","))}", ` +
     "then move any old data aside, and start it with the printed initial cluster and --initial-cluster-state=existing"
   );
 }
