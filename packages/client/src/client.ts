@@ -94,6 +94,7 @@ export class Client extends Namespace {
 
   /** Sends new calls to these endpoints, of which there must be at least one. In-flight calls continue. */
   setEndpoints(endpoints: readonly string[]): void {
+    checkOptions({ endpoints });
     if (!this.#hasGivenEndpoints) this.#plaintext.addGiven(endpoints);
     this.#invoker.setEndpoints(endpoints.map(hideEndpointPasswords));
   }
