@@ -94,9 +94,9 @@ function keyOf({ address, notAfterMs }: PresentedCertificate): string {
   return `${address} ${notAfterMs}`;
 }
 
-/** A connection routinely outlives a short-lived certificate, whose client has the next one ready. */
+/** A connection routinely outlives a short-lived certificate, so the report of one ends an hour after its expiry. */
 function isExpiring(certificate: PresentedCertificate, nowMs: number): boolean {
   const warningMs = expiryWarningMs(certificate);
   const leftMs = certificate.notAfterMs - nowMs;
-  return leftMs < warningMs && (leftMs > 0 || warningMs === EXPIRY_WARNING_MS_MAX);
+  return leftMs < warningMs && (leftMs > -REMEMBERED_MS || warningMs === EXPIRY_WARNING_MS_MAX);
 }
