@@ -99,6 +99,24 @@ install_ssh() {
   chmod +x "$TMPDIR"/ssh/*
 }
 
+# Stands in for the unpacked archives of these releases on m3. All have this checkout's programs, but their units differ.
+unpack_archives() {
+  on m3 'for dir in opt usr/local/bin; do
+      mkdir -p "$HOST"/{upper,work}/$dir
+      mount -t overlay -o "lowerdir=/$dir,upperdir=$HOST/upper/$dir,workdir=$HOST/work/$dir" overlay /$dir
+    done' || return
+  for release; do
+    on m3 "mkdir /opt/kvorum-$release-linux-x64; cd /opt/kvorum-$release-linux-x64; ln -s '$PROGRAMS' bin
+      cp ~/deploy/kvorum*.{service,timer} .; sed -i '1i # $release' kvorum*" || return
+  done
+}
+
+# Checks that the links and units of the host $1 are those of the release $2.
+has_release() {
+  on $1 "cd /opt/kvorum-$2-linux-x64; test \$(readlink /usr/local/bin/kvorum) = \$PWD/bin/kvorum
+    for unit in kvorum*; do cmp \$unit /etc/systemd/system/\$unit; done"
+}
+
 wait_for_members() { on m1 'for m in m1 m2 m3; do kvorumctl member wait $m; done'; }
 
 # The cluster of configuration.md.
