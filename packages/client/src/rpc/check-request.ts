@@ -36,7 +36,7 @@ const SUBJECTS: readonly (readonly [typeName: RegExp, field: RegExp])[] = [
 
 const schemas = new WeakMap<AnyMessage, Schema>();
 
-/** Checks a request and the options of its call, and that no field of one is in the other. */
+/** Checks a request and the options of its call, and that no field of the request is in the options. */
 export function checkCall(
   { requestType }: { readonly requestType: AnyMessage },
   request: unknown,
@@ -45,9 +45,6 @@ export function checkCall(
   checkRequest(requestType, request);
   checkCallOptions(options);
   const [fields, given] = [request as Fields, (options || undefined) as Fields | undefined];
-  if ((fields["timeoutMs"] && !given?.["timeoutMs"]) || (fields["signal"] && !given?.["signal"])) {
-    throw new TypeError("timeoutMs and signal belong in the options, after the request");
-  }
   const schema = schemaOf(requestType);
   for (const name in given) {
     if (!given[name] || CALL_OPTIONS.includes(name)) continue;

@@ -67,6 +67,7 @@ test("a burst of positions shares one sync of the file and its directory", async
 test("a signal saves the delayed position before it ends the process", async (t) => {
   const { file } = setUp(t);
   const kill = t.mock.method(process, "kill", () => true).mock;
+  t.mock.method(process, "exit", () => undefined);
   file.write(1);
   file.write(2);
   process.listeners("SIGTERM").at(-1)!("SIGTERM");
