@@ -15,4 +15,11 @@ export KVORUM_STARTED_AS="${KVORUM_STARTED_AS:-$0}"
 [ -r /proc/self/status ] && while read -r kvorum_field kvorum_value; do
   [ "$kvorum_field" = SigIgn: ] && export KVORUM_IGNORED_SIGNALS="$kvorum_value" && break
 done </proc/self/status
+# sh drops variables whose names are not identifiers, such as bash's functions, and resets three others. The commands that
+# run a program pass them on, unless they would exceed the size limit of a variable.
+case " $* " in *" -- "* | *" lock "* | *" lead "* | *" rwlock "* | *" semaphore "* | *" shell "*)
+  kvorum_value=$(LC_ALL=C command -p grep -azE '^([0-9]|[^=]*[^A-Za-z0-9_=]|(IFS|OPTIND|PWD)=)' "/proc/$$/environ" 2>/dev/null | command -p base64 2>/dev/null)
+  [ "${#kvorum_value}" -lt 100000 ] && export KVORUM_ORIGINAL_VARIABLES="$kvorum_value"
+  ;;
+esac
 exec "$kvorum_lib/bin/node" @FLAGS@ "$kvorum_lib/bin/@SCRIPT@" "$@"

@@ -6,6 +6,8 @@ import { toBytes } from "@kvorum/proto/go";
 /** At startup, libuv marks the descriptors up to this one close-on-exec, and those that follow it without a gap. */
 const LAST_MARKED_DESCRIPTOR = 15;
 const ACCESS_BITS = 0o600;
+/** The archive's launcher saves here what its shell drops or resets: entries that end with NUL, in base64. */
+const ORIGINAL_VARIABLES = "KVORUM_ORIGINAL_VARIABLES";
 
 interface Descriptor {
   readonly fd: number;
@@ -61,7 +63,13 @@ export function findInheritedDescriptors(): readonly number[] {
 /** Returns `NAME=value` for each variable. One that Node.js could not decode has its original bytes, unless it was changed. */
 export function encodeEnvironment(env: NodeJS.ProcessEnv): Buffer[] {
   const entries = new Map<string, Buffer>();
-  for (const [name, value] of Object.entries(env)) {
+  const { [ORIGINAL_VARIABLES]: saved = "", ...variables } = env;
+  for (const text of Buffer.from(saved, "base64").toString("latin1").split("\0").slice(0, -1)) {
+    const bytes = Buffer.from(text, "latin1");
+    variables[text.slice(0, text.indexOf("="))] = undefined;
+    entries.set(bytes.toString(), bytes);
+  }
+  for (const [name, value] of Object.entries(variables)) {
     if (value !== undefined) entries.set(`${name}=${value}`, toBytes(`${name}=${value}`));
   }
   const originals = orEmpty(() => readFileSync("/proc/self/environ", "latin1").split("\0"));
