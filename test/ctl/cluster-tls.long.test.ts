@@ -1,6 +1,6 @@
 /** `cluster tls` on three members: interruptions, skipped steps, the way back, and the operator's own certificates. */
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { ClusterCertificates } from "../harness/cluster-certificates.ts";
@@ -126,9 +126,51 @@ test("the operator's certificates are checked on all hosts first, and serve a cl
   await updatePeerUrls("https", admin);
   await admin.eventually(REQUIRE);
   await restart();
+  await admin.fails(/peer port of m0, m1, m2 accepts/, "status");
+  assert.match(await admin.out("cluster tls status"), /--peer-cert-allowed-cn/);
+  for (const { flags } of members) flags["peer-cert-allowed-cn"] = "m0,m1,m2";
+  await restart();
   assert.match(await admin.eventually("status"), /All is well/);
   assert.match(await admin.out("cluster tls status"), /(m\d +required +https:\S+\n){3}/);
   for (const { clientUrl } of members) await assert.rejects(fetch(`${clientUrl}/version`));
+});
+
+test("a member with http:// URLs takes the mode from its cluster, or does not start", async (t) => {
+  const { cluster, plain, admin, restart, updatePeerUrls } = await startPlaintextCluster(t, 1);
+  await plain.out(ALLOW);
+  await restart();
+  await updatePeerUrls("https");
+  await admin.eventually(REQUIRE);
+  await restart();
+  const joiner = await cluster.newMember("m1");
+  for (const flag of Object.keys(joiner.flags)) {
+    if (!/^(?:data-dir|listen-.*|advertise-client-urls)$/.test(flag)) delete joiner.flags[flag];
+  }
+  joiner.flags["initial-advertise-peer-urls"] = joiner.peerUrl.replace("http:", "https:");
+  const line = await admin.out("member invite --name=m1");
+  joiner.command = [...joiner.command, ...line.trim().split(" ").slice(1)];
+  await joiner.start();
+  await admin.out("member wait m1");
+  assert.match(await admin.out("cluster tls status"), /m1 +required/);
+  await assert.rejects(fetch(`${joiner.clientUrl}/version`));
+
+  await joiner.stop();
+  rmSync(join(joiner.dataDir, "joined/tls-mode.json"));
+  await joiner.start();
+  assert.ok(hasMode(joiner));
+  await assert.rejects(fetch(`${joiner.clientUrl}/version`));
+
+  const added = await cluster.newMember("m2");
+  await admin.eventually(`member add m2 --learner --peer-urls=${added.peerUrl}`);
+  const peers = [cluster.member(0), joiner].map(
+    ({ name, peerUrl }) => `${name}=${peerUrl.replace("http:", "https:")}`,
+  );
+  added.flags["initial-cluster"] = [...peers, `m2=${added.peerUrl}`].join();
+  added.flags["initial-cluster-state"] = "existing";
+  for (const flag of ["peer-cert-file", "peer-key-file", "peer-trusted-ca-file"]) {
+    added.flags[flag] = join(joiner.dataDir, `joined/${flag}.pem`);
+  }
+  await assert.rejects(added.start(), /the cluster requires TLS/);
 });
 
 test("members behind proxies on slow links are secured", async (t) => {

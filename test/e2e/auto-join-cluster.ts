@@ -9,6 +9,9 @@ import { launcher } from "../harness/server-kind.ts";
 
 type MembersOf<Names extends string[]> = { [Position in keyof Names]: Member };
 
+/** One CA issues all certificates, so this name keeps those of users off the peer port. */
+const PEER_NAME = "member.kvorum.test";
+
 export class AutoJoinCluster {
   readonly directory: string = makeTempDir("auto-join");
   readonly members: Member[] = [];
@@ -41,7 +44,7 @@ export class AutoJoinCluster {
     const host = `127.0.0.${10 + this.members.length}`;
     const files = this.#certificates.ca.issueFiles(this.directory, label, {
       commonName: label,
-      hosts: [host],
+      hosts: [host, PEER_NAME],
     });
     const dataDir = dataDirOf(this.directory, label);
     const flags: Record<string, string> = {
@@ -54,6 +57,7 @@ export class AutoJoinCluster {
       "listen-metrics-urls": `http://127.0.0.1:${metricsPort}`,
       // Connections within the loopback network all come from 127.0.0.1.
       "peer-skip-client-san-verification": "true",
+      "peer-cert-allowed-hostname": PEER_NAME,
       ...this.#flags,
       ...this.#certificates.memberFlags(files),
     };

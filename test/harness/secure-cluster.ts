@@ -30,6 +30,8 @@ export async function createSecureCluster(options: ClusterOptions): Promise<Secu
   const { kind = "kvorum" } = options;
   const flags: Record<string, string> = {
     ...(kind === "kvorum" ? { "authority-key-file": caKey } : {}),
+    // One CA issues all certificates, so `status` would report the peer port without a limit.
+    "peer-cert-allowed-hostname": "localhost",
     ...options.flags,
     ...certificates.memberFlags(root),
   };

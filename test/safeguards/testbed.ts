@@ -97,6 +97,7 @@ export class Testbed {
       member.flags[flag] = value.replace("http://127.0.0.1", `https://${address}`);
     }
     Object.assign(member.flags, this.#certificates.memberFlags(this.rootFiles), {
+      "peer-cert-allowed-hostname": "127.0.0.1",
       "listen-metrics-urls": `http://${address}:${(await freePorts(1))[0]}`,
       "election-timeout": String(ELECTION_TIMEOUT_MS * this.slowdown),
       "heartbeat-interval": String((ELECTION_TIMEOUT_MS * this.slowdown) / 10),

@@ -29,7 +29,7 @@ test("on three members with mTLS and auth", { skip }, () =>
       { "peer-trusted-ca-file": new TestCa("wrong").writeFile(dir) },
       /unknown authority/,
     );
-    await refuse({ "peer-cert-allowed-cn": "nobody" }, /authentication failed/);
+    await refuse({ "peer-cert-allowed-hostname": "nobody" }, /authentication failed/);
     await refuse({ "listen-peer-urls": "https://127.0.0.1:0" }, /check --listen-peer-urls/);
     await refuse({ "listen-metrics-urls": peer.clientUrl }, /address already in use/);
     await refuse({ "force-new-cluster": "true" }, /still responding/);

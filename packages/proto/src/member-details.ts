@@ -81,6 +81,12 @@ export interface MemberDetails {
   readonly security?: SecurityDetails;
   /** Absent before 0.7.0. */
   readonly tls?: TlsModeDetails | undefined;
+  /** True if the cluster was secured in place, and its members must accept only TLS. Absent before 0.8.0. */
+  readonly requiresTls?: boolean;
+  /** Present if the peer port accepts the certificates of applications. Absent before 0.8.0. */
+  readonly openPeerPort?:
+    | { readonly cause: "sharedCa" | "unverified"; readonly hasAuth: boolean }
+    | undefined;
   /** The peers that send Raft messages with this cluster's ID, but are neither listed nor removed. Absent before 0.5.0. */
   readonly unlistedPeers?: readonly UnlistedPeer[];
   /** The connected members that lag behind this leader. Absent if there are none, and before 0.5.0. */

@@ -27,6 +27,7 @@ import { peers, timeouts } from "./checks/latency.ts";
 import { connections, links, reads } from "./checks/network.ts";
 import { compaction, fragmentation, growth, space } from "./checks/storage.ts";
 import { streams } from "./checks/streams.ts";
+import { peerPort } from "./checks/peer-port.ts";
 import { tlsMode } from "./checks/tls-mode.ts";
 import { splitBrain } from "./checks/split-brain.ts";
 import { withoutUnsafeAdvice } from "./unsafe-advice.ts";
@@ -69,6 +70,7 @@ export const CHECKS: readonly Check[] = [
   certificates,
   securitySettings,
   tlsMode,
+  peerPort,
   goClients,
   archive,
   backups,

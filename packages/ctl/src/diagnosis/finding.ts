@@ -22,7 +22,7 @@ export interface Finding {
 
 /** A state that an operator has chosen, and that others may need to know. It does not affect the exit status. */
 export interface Note extends Pick<Finding, "next"> {
-  readonly kind: "block" | "limit" | "backup" | "compaction" | "setting";
+  readonly kind: "block" | "limit" | "backup" | "compaction" | "setting" | "security";
   readonly text: string;
 }
 

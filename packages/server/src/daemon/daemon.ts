@@ -23,7 +23,8 @@ import { createJoinConfig } from "../lifecycle/join/join-config.ts";
 import type { PeerHandler, Transport } from "../member/interfaces.ts";
 import { fitsSecondStore } from "../member/space/memory-reclaimer.ts";
 import { formatId } from "../membership/member.ts";
-import { Mover } from "../lifecycle/move/mover.ts";
+import type { Mover } from "../lifecycle/move/mover.ts";
+import { requiresTls, TlsRequirement } from "../lifecycle/secure/tls-requirement.ts";
 import { Dialer } from "../peer/dialer.ts";
 import { withNeededRelease } from "../peer/peer-builds.ts";
 import { ReachedUrls } from "../membership/reached-urls.ts";
@@ -41,6 +42,7 @@ import { SnapshotThreads } from "../snapshot-file/snapshot-threads.ts";
 import { Bcrypt } from "./bcrypt.ts";
 import { ClientServers } from "./client-servers.ts";
 import { createClientService } from "./client-service.ts";
+import { createMover } from "./create-mover.ts";
 import { getHealthDetails } from "./diagnosis.ts";
 import { openTokenSigner } from "./jwt.ts";
 import { listenAddresses } from "./listen-addresses.ts";
@@ -60,7 +62,6 @@ import { EtcdMigration } from "./etcd-migration.ts";
 import type { ConfigInput } from "../config/parse-config.ts";
 import type { ConversionTarget } from "../lifecycle/migration/adopt/adopt.ts";
 import type { BootstrapState } from "../member/bootstrap/bootstrap.ts";
-import { getMemberName } from "../state/member-names.ts";
 
 export interface DaemonOptions {
   readonly config: Config;
@@ -79,7 +80,7 @@ export interface DaemonOptions {
    */
   readonly onStopped: (failure: Error | undefined) => void;
   /**
-   * With `--auto-join`, called if the member was removed or its saved settings have changed. The caller stops this
+   * Called if the member's saved settings have changed, or with `--auto-join` if it was removed. The caller stops this
    * daemon, reads the configuration again, and starts another with `removedFrom`.
    */
   readonly onRejoin: (removedFrom?: bigint) => void;
@@ -100,6 +101,7 @@ export class Daemon {
   readonly #localAddress: string | undefined;
   readonly #clients: ClientServers;
   readonly #metricsPorts: MetricsPorts;
+  readonly #tlsRequirement: TlsRequirement;
   #member: KvorumMember | undefined;
   #disks: MemberDisks | undefined;
   #tokenKey: string | undefined;
@@ -124,6 +126,7 @@ export class Daemon {
       [this.#disks?.data, this.#disks?.log].some((disk) => disk?.isFull);
     this.#clients = new ClientServers(options, this.#limits, isDiskFull, this.#getWaitReason);
     this.#metricsPorts = new MetricsPorts(options.env.clock);
+    this.#tlsRequirement = new TlsRequirement(options);
     this.#localAddress = getLocalAddress(options.config);
     this.#dialer = new Dialer(
       () => this.#tls?.peers?.dialOptions() ?? {},
@@ -141,6 +144,8 @@ export class Daemon {
     const { config, env, initialState } = this.#options;
     const tls = await loadTlsConfigs(config, env);
     this.#tls = tls;
+    const [requirement, remotes] = [this.#tlsRequirement, initialState?.remotes ?? []];
+    if (await requirement.inheritFromPeers(this.#dialer, remotes)) return this.#options.onRejoin();
     await this.#openAudit(tls);
     await this.#openAutoJoin();
     const limits = this.#limits;
@@ -152,7 +157,11 @@ export class Daemon {
     const member = await (this.#autoJoin?.start((state) => this.#startMember(state)) ??
       this.#startMember(initialState && (() => initialState)));
     this.#member = member;
-    const mover = await this.#startMover(member);
+    const mover = createMover(member, this.#options, (...move) =>
+      this.#transport?.setMoves(...move),
+    );
+    this.#mover = mover;
+    await mover.start();
     await this.#startPki(member, tls, mover);
     if (this.#options.isRehearsal !== true) this.#watchForOldMembers(member, tls);
     const service = await createClientService(member, {
@@ -173,8 +182,7 @@ export class Daemon {
         isForceIgnored: this.#options.isForceIgnored || undefined,
         moves: mover.details,
         autoJoin: config.flags["auto-join"],
-        security: getSecurityDetails(config, tls, this.#tokenKey),
-        tls: config.tlsMode,
+        ...getSecurityDetails(member, config, tls, this.#tokenKey),
         restore: this.#oldMembers?.details,
         unlistedPeers: this.#peers.unlistedPeers,
       }),
@@ -193,13 +201,21 @@ export class Daemon {
     await (this.#autoJoin?.finish(member) ?? member.ready);
     const isHalted = member.divergence.isHalted || member.memory.fault !== undefined;
     if (this.#stopping !== undefined || isHalted) return;
-    const { log } = env;
-    log.info("published local member to cluster through raft", {
+    await this.#serveClients(member, tls);
+  }
+
+  async #serveClients(member: KvorumMember, tls: TlsConfigs): Promise<void> {
+    const { env, isRehearsal, onRejoin } = this.#options;
+    env.log.info("published local member to cluster through raft", {
       "local-member-id": formatId(member.identity.memberId),
       "cluster-id": formatId(member.identity.clusterId),
     });
     // A rehearsal's temporary CA must not replace the records of the original one.
-    if (this.#options.isRehearsal !== true) tls.pki?.recordTrust();
+    if (isRehearsal !== true) {
+      if (await this.#tlsRequirement.inherit(requiresTls(member.core.state))) return onRejoin();
+      void this.#tlsRequirement.record(createTrustStore(member));
+      tls.pki?.recordTrust();
+    }
     this.#clients.serve();
     this.#rootResets = serveRootPasswordResets(member, env, this.#audit);
   }
@@ -231,6 +247,7 @@ export class Daemon {
     const { log } = this.#options.env;
     log.info("closing etcd server");
     this.#autoJoin?.stop();
+    this.#tlsRequirement.close();
     this.#oldMembers?.close();
     await this.#member?.transferLeadership();
     const hasResigned = this.#member?.isLeader === false;
@@ -386,30 +403,6 @@ export class Daemon {
     return startMember(settings, deps);
   }
 
-  async #startMover(member: KvorumMember): Promise<Mover> {
-    const { config, env } = this.#options;
-    const { core } = member;
-    this.#mover = new Mover({
-      env,
-      dataDir: member.dataDirectory,
-      localId: member.identity.memberId,
-      localUrls: config.flags["initial-advertise-peer-urls"].map(({ text }) => text),
-      members: () =>
-        core.state.cluster
-          .members()
-          .map((item) => ({ ...item, name: getMemberName(core.state.invitations, item) })),
-      ready: member.ready,
-      progress: () => ({
-        appliedIndex: core.state.applied.index,
-        durableIndex: core.checkpointer.durableIndex,
-      }),
-      updateMember: (id, peerURLs) => member.membership.memberUpdate(id, peerURLs),
-      onChange: (planned, hasMoved) => this.#transport?.setMoves(planned, hasMoved),
-    });
-    await this.#mover.start();
-    return this.#mover;
-  }
-
   #watchForOldMembers(member: KvorumMember, tls: TlsConfigs): void {
     const [host, transport] = [this.#peerHost, this.#transport];
     if (host === undefined || transport === undefined || this.#stopping !== undefined) return;
@@ -489,6 +482,7 @@ export class Daemon {
       transport,
       log,
       certificates,
+      requiresTls: () => this.#member !== undefined && requiresTls(this.#member.core.state),
       rescues: () => this.#member?.features.rescue.monitor,
       streamIdleTimeoutMs: readTimeoutMs,
     });

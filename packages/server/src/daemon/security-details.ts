@@ -1,8 +1,11 @@
 /** Describes a member's security settings, so that `kvorumctl status` can compare them between members. */
-import { createHash } from "node:crypto";
-import type { SecurityDetails } from "@kvorum/proto";
+import { createHash, type X509Certificate } from "node:crypto";
+import type { MemberDetails, SecurityDetails } from "@kvorum/proto";
 import type { Config } from "../config/config.ts";
 import type { TlsSettings } from "../config/tls-settings.ts";
+import { isSecureUrl } from "../lib/member-url.ts";
+import { requiresTls } from "../lifecycle/secure/tls-requirement.ts";
+import type { Member } from "../member/member.ts";
 import type { TlsConfig } from "../tls/tls-config.ts";
 import type { TlsConfigs } from "./tls-configs.ts";
 
@@ -45,8 +48,56 @@ function describeTokens({ authToken }: Config, publicKey: string | undefined): S
   return { "auth-token": `jwt,sign-method=${authToken.signMethod},ttl=${seconds}s${key}` };
 }
 
+/** A reissued CA counts too, and so does one that a CA of the other port has issued. */
+function sharesCa(clients: TlsConfig, peers: TlsConfig): boolean {
+  const { authorities } = clients.trust();
+  return peers
+    .trust()
+    .authorities.some((peer) =>
+      authorities.some(
+        (client) =>
+          client.publicKey.equals(peer.publicKey) ||
+          isIssuer(peer, client) ||
+          isIssuer(client, peer),
+      ),
+    );
+}
+
+const isIssuer = (ca: X509Certificate, other: X509Certificate): boolean =>
+  other.issuer !== other.subject && other.checkIssued(ca);
+
+/** Returns the reason why the peer port accepts the certificates of applications, if it does. */
+export function findOpenPeerPort(
+  { clientTls, peerTls, flags }: Config,
+  { clients, peers, pki }: TlsConfigs,
+): "sharedCa" | "unverified" | undefined {
+  if (clients === undefined || peers === undefined || clientTls.trustedCaFile === "")
+    return undefined;
+  if (!flags["listen-peer-urls"].some(isSecureUrl)) return undefined;
+  if (peerTls.trustedCaFile === "") return "unverified";
+  if (peerTls.allowedNames.length + peerTls.allowedHostnames.length > 0) return undefined;
+  // The peer port rejects the client certificates that the cluster issues, because they name their purpose.
+  if (pki?.isIssuedByCluster === true && !clients.hasForeignClients) return undefined;
+  return sharesCa(clients, peers) ? "sharedCa" : undefined;
+}
+
 /** `tokenKey` is the public key that verifies JSON Web Tokens. */
 export function getSecurityDetails(
+  { core: { state } }: Pick<Member, "core">,
+  config: Config,
+  tls: TlsConfigs,
+  tokenKey: string | undefined,
+): Pick<MemberDetails, "security" | "tls" | "requiresTls" | "openPeerPort"> {
+  const cause = findOpenPeerPort(config, tls);
+  return {
+    security: describeSettings(config, tls, tokenKey),
+    tls: config.tlsMode,
+    requiresTls: requiresTls(state),
+    openPeerPort: cause && { cause, hasAuth: state.auth.isEnabled },
+  };
+}
+
+function describeSettings(
   config: Config,
   { clients, peers }: Pick<TlsConfigs, "clients" | "peers">,
   tokenKey: string | undefined,

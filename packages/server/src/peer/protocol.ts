@@ -47,6 +47,8 @@ export const HEADERS = {
   missingCapabilities: "x-kvorum-missing-capabilities",
   /** Sent with a rejection: the earliest release that the cluster accepts. */
   neededVersion: "x-kvorum-needed-version",
+  /** Sent with the member list if the cluster requires TLS. Not sent before 0.8.0. */
+  tlsRequired: "x-kvorum-tls-required",
   /** The sender's `--leader-priority`. Not sent by 0.1.0. */
   leaderPriority: "x-leader-priority",
   /** The sender's peer URLs, comma-separated. */

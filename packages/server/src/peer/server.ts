@@ -52,6 +52,7 @@ export interface PeerServerOptions {
   readonly requirements?: LogRequirements;
   readonly transport: PeerTransport;
   readonly rescues?: () => RescueResponder | undefined;
+  readonly requiresTls?: () => boolean;
   readonly log: Log;
   /** Undefined if the member has no certificate from a CA. */
   readonly certificates?: CertificateHandler | undefined;
@@ -232,6 +233,9 @@ async function respond(
   if (status !== undefined) {
     response.writeHead(status).end();
     return;
+  }
+  if (request.url === PATHS.members && options.requiresTls?.() === true) {
+    response.setHeader(HEADERS.tlsRequired, 1);
   }
   if (request.url !== PATHS.callback) return handlePeerRequest(request, response, options);
   if (!options.transport.acceptCallback(getSender(request), getCallbackToken(request), response)) {

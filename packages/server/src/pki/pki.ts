@@ -16,7 +16,11 @@ import { readFile } from "../env/file-io.ts";
 import { FilePoller } from "../env/file-poller.ts";
 import { sharedPermissions } from "../env/private-directory.ts";
 import { assert } from "../lib/assert.ts";
-import { DIRECTORY_NAME_SINCE, RESTORE_TIME_SINCE } from "../lib/certificate-purpose.ts";
+import {
+  DIRECTORY_NAME_SINCE,
+  getPurpose,
+  RESTORE_TIME_SINCE,
+} from "../lib/certificate-purpose.ts";
 import { toError } from "../lib/error-code.ts";
 import { isSocketUrl } from "../lib/member-url.ts";
 import type { MetricFamily } from "../metrics/metric-family.ts";
@@ -254,6 +258,11 @@ export class Pki {
   get neededRelease(): string | undefined {
     if (this.#restoredMs !== undefined) return RESTORE_TIME_SINCE;
     return this.#hasDirectoryName ? DIRECTORY_NAME_SINCE : undefined;
+  }
+
+  /** True if the cluster has issued this member's peer certificate. */
+  get isIssuedByCluster(): boolean {
+    return getPurpose(this.#local.keystore.sides.peer.chain[0]) !== undefined;
   }
 
   get details(): PkiDetails {

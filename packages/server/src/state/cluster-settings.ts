@@ -18,6 +18,8 @@ export const MEMBER_SETTINGS_PREFIX = "member-settings/";
 export const TRUST_RECORD_PREFIX: string = `${MEMBER_SETTINGS_PREFIX}/trust/`;
 /** Holds the archiver's settings, which the same prefix hides. */
 export const BACKUP_SETTINGS_RECORD: string = `${MEMBER_SETTINGS_PREFIX}/backup`;
+/** Present if the cluster was secured in place, and its members accept only TLS. */
+export const TLS_REQUIRED_RECORD: string = `${MEMBER_SETTINGS_PREFIX}/tls-required`;
 /** Followed by a host name or address that every member serves to clients. */
 export const SHARED_NAME_PREFIX = "shared-name/";
 

@@ -87,6 +87,8 @@ export class TlsConfig implements TlsListenerConfig {
   readonly checkClient: TlsListenerConfig["checkClient"];
   onCertificateRejected: ((rejection: CertificateRejection) => void) | undefined;
   observer: RejectionObserver | undefined;
+  /** True once a client was accepted with a certificate that the cluster did not issue. */
+  hasForeignClients = false;
 
   private constructor(
     settings: TlsSettings,
@@ -298,8 +300,10 @@ export class TlsConfig implements TlsListenerConfig {
 
   async #admit(client: SecureClient): Promise<Error | undefined> {
     const reason = await this.#verifyClient(client);
-    if (reason === undefined) this.#policy?.onClient(client);
-    return reason;
+    if (reason !== undefined) return reason;
+    this.hasForeignClients ||= getPurpose(client.certificate) === undefined;
+    this.#policy?.onClient(client);
+    return undefined;
   }
 
   /** Checks a client whose certificate is signed by a trusted CA. Returns the reason to reject it, if any. */

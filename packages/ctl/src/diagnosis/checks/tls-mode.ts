@@ -1,17 +1,37 @@
-/** Reports a cluster that is halfway to mTLS, so that its certificates are not mistaken for protection. */
+/** Reports plaintext ports beside mTLS, so that the cluster's certificates are not mistaken for protection. */
 import { kvorumctl } from "../../advice/suggested-command.ts";
-import { type Check, CLUSTER } from "../finding.ts";
+import { type Check, CLUSTER, type Finding } from "../finding.ts";
+import type { MemberState } from "../observations.ts";
 
 export const tlsMode: Check = {
   name: "tls-mode",
   isQuick: true,
-  examine: ({ members }) => {
-    const names = members.flatMap(({ name, about }) =>
-      about?.tls?.mode === "allowed" ? name : [],
-    );
-    if (names.length === 0) return [];
-    const problem = `TLS is allowed, but not yet required, on ${names.join(", ")}`;
-    const next = [kvorumctl("cluster tls status")];
-    return [{ where: CLUSTER, severity: "warning", isAdvisory: true, problem, next }];
-  },
+  examine: ({ members }) => [...findPlaintextMembers(members), ...findUnfinished(members)],
 };
+
+/** The finding is advisory, because its remedy is a restart. */
+function findPlaintextMembers(members: readonly MemberState[]): Finding[] {
+  if (!members.some(({ about }) => about?.tls?.mode === "required" || about?.requiresTls))
+    return [];
+  return members.flatMap(({ name, about }) => {
+    const urls = (about?.listeners ?? []).flatMap(({ kind, url }) =>
+      kind !== "metrics" && url.startsWith("http:") ? url : [],
+    );
+    if (urls.length === 0 || about?.tls?.mode === "allowed") return [];
+    return {
+      where: name,
+      severity: "critical",
+      isAdvisory: true,
+      problem: `accepts plaintext at ${urls.join(", ")}, although the cluster requires TLS`,
+      next: ["restart it with https:// in the URLs that it listens on and advertises"],
+    };
+  });
+}
+
+function findUnfinished(members: readonly MemberState[]): Finding[] {
+  const names = members.flatMap(({ name, about }) => (about?.tls?.mode === "allowed" ? name : []));
+  if (names.length === 0) return [];
+  const problem = `TLS is allowed, but not yet required, on ${names.join(", ")}`;
+  const next = [kvorumctl("cluster tls status")];
+  return [{ where: CLUSTER, severity: "warning", isAdvisory: true, problem, next }];
+}

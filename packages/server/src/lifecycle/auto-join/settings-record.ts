@@ -9,6 +9,7 @@ import type { Member } from "../../member/member.ts";
 import {
   BACKUP_SETTINGS_RECORD,
   MEMBER_SETTINGS_PREFIX,
+  TLS_REQUIRED_RECORD,
   TRUST_RECORD_PREFIX,
 } from "../../state/cluster-settings.ts";
 import type { SavedSettings } from "./protocol.ts";
@@ -34,6 +35,7 @@ export async function writeSettingsRecord(
   const oldest = [...rawValues.keys()]
     .filter((key) => key.startsWith(MEMBER_SETTINGS_PREFIX) && !current.includes(key))
     .filter((key) => !key.startsWith(TRUST_RECORD_PREFIX) && key !== BACKUP_SETTINGS_RECORD)
+    .filter((key) => key !== TLS_REQUIRED_RECORD)
     .slice(0, -FORMER_MEMBERS_MAX);
   const change =
     value === undefined ? { unset: [flag] } : { set: [{ flag, value }], unset: oldest };

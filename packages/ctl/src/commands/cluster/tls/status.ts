@@ -4,7 +4,9 @@ import { type Step, step } from "../../../advice/step.ts";
 import { kvorumctl } from "../../../advice/suggested-command.ts";
 import type { Command } from "../../../command.ts";
 import { SilentExit } from "../../../ctl-error.ts";
+import { peerPort } from "../../../diagnosis/checks/peer-port.ts";
 import { formatRelative } from "../../../diagnosis/cluster-pki.ts";
+import { diagnose } from "../../../diagnosis/diagnose.ts";
 import { groupBy } from "../../../diagnosis/group-by.ts";
 import type { MemberState } from "../../../diagnosis/observations.ts";
 import { ExitCode } from "../../../exit-codes.ts";
@@ -54,14 +56,16 @@ async function listNextSteps(session: Session, members: readonly MemberState[]):
 export const tlsStatus: Command = async ({ args, session: openSession, print }) => {
   if (args.length > 0) throw badArguments("cluster tls status takes no arguments");
   const session = await openSession();
-  const { members } = await observe(session);
+  const state = await observe(session);
+  const { members } = state;
   const byAddress = groupBy(await readPlaintextClients(session, members), ({ address }) => address);
   const clients = [...byAddress].map(([address, group]) => ({
     address,
     connected: group.some(({ isConnected }) => isConnected),
     lastSeen: new Date(Math.max(...group.map(({ lastSeen }) => lastSeen))).toISOString(),
   }));
-  const next = (await listNextSteps(session, members)).map(String);
+  const peerSteps = diagnose(state, [peerPort]).findings.flatMap((finding) => finding.next);
+  const next = [...(await listNextSteps(session, members)), ...peerSteps].map(String);
   const rows = members.map((member) => [member.name, getMode(member), member.peerUrls.join()]);
   const clientRows = clients.map(({ address, connected, lastSeen }) => [
     address,

@@ -1,0 +1,43 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { MemberDetails, TlsMode } from "@kvorum/proto";
+import { peerPort } from "./checks/peer-port.ts";
+import { tlsMode } from "./checks/tls-mode.ts";
+import { diagnose, listUnsafe } from "./diagnose.ts";
+import { cluster, member } from "./testing/observations.ts";
+
+const inMode = (mode: TlsMode) => ({ tls: { mode, hasOwnTls: false, plaintextFlags: [] } });
+
+function examine(...details: Partial<MemberDetails>[]) {
+  const members = details.map((about, i) =>
+    member(i + 1, { about: { ...member(1).about!, ...about } }),
+  );
+  return diagnose(cluster(members), [tlsMode, peerPort]);
+}
+
+test("a plaintext member is critical only in a cluster that requires TLS", () => {
+  const listening = (kind: "client" | "metrics", mode: TlsMode) => ({
+    ...inMode(mode),
+    listeners: [{ kind, url: "http://10.0.0.2:1", requiresCertificate: false }],
+  });
+  const critical = (...details: Partial<MemberDetails>[]): string[] =>
+    examine(...details).findings.flatMap(({ severity, where }) =>
+      severity === "critical" ? where : [],
+    );
+  assert.deepEqual(critical(inMode("required"), listening("client", "off")), ["m2"]);
+  assert.deepEqual(critical({ requiresTls: true }, listening("client", "off")), ["m2"]);
+  assert.deepEqual(critical(inMode("required"), listening("client", "allowed")), []);
+  assert.deepEqual(critical(inMode("required"), listening("metrics", "off")), []);
+  assert.deepEqual(critical(inMode("off"), listening("client", "off")), []);
+});
+
+test("an open peer port is a warning with auth or after securing in place, and otherwise a note", () => {
+  const open = (hasAuth: boolean) => ({ openPeerPort: { cause: "sharedCa" as const, hasAuth } });
+  for (const details of [open(true), { ...open(false), ...inMode("required") }]) {
+    const diagnosis = examine({}, details);
+    assert.match(diagnosis.findings[0]!.problem, /^the peer port of m2 accepts/);
+    assert.deepEqual([listUnsafe(diagnosis), diagnosis.notes], [[], undefined]);
+  }
+  const { findings, notes } = examine(open(false));
+  assert.deepEqual([findings.length, notes?.length], [0, 1]);
+});

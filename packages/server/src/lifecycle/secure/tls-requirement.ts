@@ -1,0 +1,134 @@
+/**
+ * Makes the TLS mode `required` a property of the cluster. A member needs its mode before it can read any data, so each
+ * has it in a file. The members that have the file keep a replicated record, from which the others get theirs.
+ */
+import { SettingsChangeRequest } from "@kvorum/proto";
+import type { Config } from "../../config/config.ts";
+import { JOINED_DIR } from "../../config/joined-settings.ts";
+import { TLS_MODE_FILE, type TlsModeRecord } from "../../config/tls-mode.ts";
+import type { Env } from "../../env/env.ts";
+import { replaceFile } from "../../env/file-io.ts";
+import { createPrivateDirectory } from "../../env/private-directory.ts";
+import { sleep } from "../../env/sleep.ts";
+import { StartError } from "../../member/bootstrap/bootstrap.ts";
+import type { Member } from "../../membership/member.ts";
+import type { Dialer } from "../../peer/dialer.ts";
+import { callPeer } from "../../peer/peer-client.ts";
+import { HEADERS, PATHS } from "../../peer/protocol.ts";
+import type { TrustStore } from "../../pki/trust-recorder.ts";
+import { TLS_REQUIRED_RECORD } from "../../state/cluster-settings.ts";
+
+const LISTEN_FLAGS = ["listen-client-urls", "listen-client-http-urls", "listen-peer-urls"] as const;
+const PROBE_MARGIN_MS = 2_000;
+const RETRY_MS = 1_000;
+
+interface ClusterView {
+  readonly settings: { readonly rawValues: ReadonlyMap<string, string> };
+  readonly cluster: { members(): readonly Pick<Member, "peerURLs" | "clientURLs">[] };
+}
+
+const isPlaintext = (url: string): boolean => url.startsWith("http:");
+
+/**
+ * The record counts only while a member is listed with nothing but TLS, because it outlives a restore to plaintext URLs,
+ * and a return to plaintext under release 0.7.0.
+ */
+export function requiresTls({ settings, cluster }: ClusterView): boolean {
+  return (
+    settings.rawValues.has(TLS_REQUIRED_RECORD) &&
+    cluster
+      .members()
+      .some(
+        ({ peerURLs, clientURLs }) =>
+          clientURLs.some((url) => url.startsWith("https:")) &&
+          ![...peerURLs, ...clientURLs].some(isPlaintext),
+      )
+  );
+}
+
+export class TlsRequirement {
+  readonly #config: Config;
+  readonly #env: Env;
+  /** True if the member listens in plaintext, and has no mode that permits it. */
+  readonly #isOpen: boolean;
+  #isClosed = false;
+
+  constructor({ config, env }: { readonly config: Config; readonly env: Env }) {
+    this.#config = config;
+    this.#env = env;
+    this.#isOpen =
+      config.tlsMode?.mode === "off" &&
+      LISTEN_FLAGS.some((flag) => config.flags[flag].some(({ text }) => isPlaintext(text)));
+  }
+
+  /** Like `inherit`, for a member that has no data yet, and has not opened its ports. */
+  async inheritFromPeers(dialer: Dialer, peers: readonly Member[]): Promise<boolean> {
+    if (!this.#isOpen) return false;
+    const timeoutMs = PROBE_MARGIN_MS + this.#config.flags["election-timeout"];
+    const call = { dialer, method: "GET", path: PATHS.members, timeoutMs } as const;
+    const urls = peers.flatMap(({ peerURLs }) => peerURLs.filter((url) => !isPlaintext(url)));
+    const replies = await Promise.all(
+      urls.map((url) => callPeer(url, call).catch(() => undefined)),
+    );
+    return this.inherit(replies.some((reply) => HEADERS.tlsRequired in (reply?.headers ?? {})));
+  }
+
+  /**
+   * Resolves to true if it has saved the mode, so that the member must start over. Rejects with StartError if the member
+   * cannot run in that mode.
+   */
+  async inherit(isRequired: boolean): Promise<boolean> {
+    if (!this.#isOpen || !isRequired) return false;
+    const { clientTls, peerTls, flags, dataDir } = this.#config;
+    const missing = Object.entries({
+      "--cert-file": clientTls.certFile,
+      "--trusted-ca-file": clientTls.trustedCaFile,
+      "--peer-cert-file": peerTls.certFile,
+      "--peer-trusted-ca-file": peerTls.trustedCaFile,
+    }).flatMap(([flag, path]) => (path === "" ? flag : []));
+    const remedies = [
+      missing.length > 0 && `set ${missing.join(", ")} and the key of each certificate`,
+      flags["initial-advertise-peer-urls"].some(({ text }) => isPlaintext(text)) &&
+        'use https:// in --initial-advertise-peer-urls, and in the member list ("kvorumctl member update")',
+    ].filter((remedy) => remedy !== false);
+    if (remedies.length > 0) {
+      throw new StartError(
+        `the cluster requires TLS, but this member would serve plaintext: ${remedies.join("; ")}`,
+      );
+    }
+    const { fs, log } = this.#env;
+    const directory = `${dataDir}/${JOINED_DIR}`;
+    const record: TlsModeRecord = { mode: "required" };
+    await createPrivateDirectory(fs, directory);
+    await replaceFile(fs, directory, TLS_MODE_FILE, Buffer.from(`${JSON.stringify(record)}\n`));
+    log.warn("the cluster requires TLS, so this member uses https:// in place of http://");
+    return true;
+  }
+
+  /**
+   * Records the mode once for each start, so that the member that has restarted last decides during a change of mode.
+   * Retries until `close` is called, and never rejects.
+   */
+  async record(store: TrustStore): Promise<void> {
+    const mode = this.#config.tlsMode?.mode ?? "off";
+    if (mode === "off") return;
+    const isRequired = mode === "required";
+    const change = SettingsChangeRequest.create(
+      isRequired
+        ? { set: [{ flag: TLS_REQUIRED_RECORD, value: "true" }] }
+        : { unset: [TLS_REQUIRED_RECORD] },
+    );
+    while (!this.#isClosed && store.settings().has(TLS_REQUIRED_RECORD) !== isRequired) {
+      try {
+        if (store.isWritable()) return await store.change(change);
+      } catch (error) {
+        this.#env.log.debug("failed to record the TLS mode", { error });
+      }
+      await sleep(this.#env.clock, RETRY_MS);
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+  }
+}
