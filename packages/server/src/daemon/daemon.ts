@@ -157,6 +157,11 @@ export class Daemon {
     const member = await (this.#autoJoin?.start((state) => this.#startMember(state)) ??
       this.#startMember(initialState && (() => initialState)));
     this.#member = member;
+    // A member whose peer port lacks TLS would never become ready. One without certificates may have a stale store.
+    const isRequired = tls.peers !== undefined && requiresTls(member.core.state);
+    if (this.#options.isRehearsal !== true && (await requirement.inherit(isRequired))) {
+      return this.#options.onRejoin();
+    }
     const mover = createMover(member, this.#options, (...move) =>
       this.#transport?.setMoves(...move),
     );
