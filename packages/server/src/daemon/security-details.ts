@@ -67,7 +67,7 @@ const isIssuer = (ca: X509Certificate, other: X509Certificate): boolean =>
   other.issuer !== other.subject && other.checkIssued(ca);
 
 /** Returns the reason why the peer port accepts the certificates of applications, if it does. */
-export function findOpenPeerPort(
+function findOpenPeerPort(
   { clientTls, peerTls, flags }: Config,
   { clients, peers, pki }: TlsConfigs,
 ): "sharedCa" | "unverified" | undefined {
