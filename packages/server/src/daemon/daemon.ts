@@ -24,7 +24,7 @@ import type { PeerHandler, Transport } from "../member/interfaces.ts";
 import { fitsSecondStore } from "../member/space/memory-reclaimer.ts";
 import { formatId } from "../membership/member.ts";
 import type { Mover } from "../lifecycle/move/mover.ts";
-import { requiresTls, TlsRequirement } from "../lifecycle/secure/tls-requirement.ts";
+import { requiresTls, TlsRequirement } from "./tls-requirement.ts";
 import { Dialer } from "../peer/dialer.ts";
 import { withNeededRelease } from "../peer/peer-builds.ts";
 import { ReachedUrls } from "../membership/reached-urls.ts";

@@ -4,7 +4,7 @@ import type { MemberDetails, SecurityDetails } from "@kvorum/proto";
 import type { Config } from "../config/config.ts";
 import type { TlsSettings } from "../config/tls-settings.ts";
 import { isSecureUrl } from "../lib/member-url.ts";
-import { requiresTls } from "../lifecycle/secure/tls-requirement.ts";
+import { requiresTls } from "./tls-requirement.ts";
 import type { Member } from "../member/member.ts";
 import type { TlsConfig } from "../tls/tls-config.ts";
 import type { TlsConfigs } from "./tls-configs.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TLS_REQUIRED_RECORD } from "../../state/cluster-settings.ts";
+import { TLS_REQUIRED_RECORD } from "../state/cluster-settings.ts";
 import { requiresTls } from "./tls-requirement.ts";
 
 const member = (peer: string, client: string) => ({

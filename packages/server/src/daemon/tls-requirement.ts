@@ -3,20 +3,20 @@
  * has it in a file. The members that have the file keep a replicated record, from which the others get theirs.
  */
 import { SettingsChangeRequest } from "@kvorum/proto";
-import type { Config } from "../../config/config.ts";
-import { JOINED_DIR } from "../../config/joined-settings.ts";
-import { TLS_MODE_FILE, type TlsModeRecord } from "../../config/tls-mode.ts";
-import type { Env } from "../../env/env.ts";
-import { replaceFile } from "../../env/file-io.ts";
-import { createPrivateDirectory } from "../../env/private-directory.ts";
-import { sleep } from "../../env/sleep.ts";
-import { StartError } from "../../member/bootstrap/bootstrap.ts";
-import type { Member } from "../../membership/member.ts";
-import type { Dialer } from "../../peer/dialer.ts";
-import { callPeer } from "../../peer/peer-client.ts";
-import { HEADERS, PATHS } from "../../peer/protocol.ts";
-import type { TrustStore } from "../../pki/trust-recorder.ts";
-import { TLS_REQUIRED_RECORD } from "../../state/cluster-settings.ts";
+import type { Config } from "../config/config.ts";
+import { JOINED_DIR } from "../config/joined-settings.ts";
+import { TLS_MODE_FILE, type TlsModeRecord } from "../config/tls-mode.ts";
+import type { Env } from "../env/env.ts";
+import { replaceFile } from "../env/file-io.ts";
+import { createPrivateDirectory } from "../env/private-directory.ts";
+import { sleep } from "../env/sleep.ts";
+import { StartError } from "../member/bootstrap/bootstrap.ts";
+import type { Member } from "../membership/member.ts";
+import type { Dialer } from "../peer/dialer.ts";
+import { callPeer } from "../peer/peer-client.ts";
+import { HEADERS, PATHS } from "../peer/protocol.ts";
+import type { TrustStore } from "../pki/trust-recorder.ts";
+import { TLS_REQUIRED_RECORD } from "../state/cluster-settings.ts";
 
 const LISTEN_FLAGS = ["listen-client-urls", "listen-client-http-urls", "listen-peer-urls"] as const;
 const PROBE_MARGIN_MS = 2_000;
