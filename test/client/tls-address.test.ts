@@ -16,6 +16,9 @@ const hasIpv6 = Object.values(networkInterfaces())
   .flat()
   .some((item) => item?.address === "::1");
 
+// An application may set this for another service. It must not affect a client.
+process.env["NODE_TLS_REJECT_UNAUTHORIZED"] = "0";
+
 const CASES = [
   { host: "127.0.0.1", san: "127.0.0.1", isValid: true },
   { host: "::1", san: "::1", isValid: true },

@@ -244,8 +244,8 @@ export class CallPolicy {
   #classify({ path, sentAt, group }: Attempt, failure: Failure): FailureKind {
     const { error, now, isDisconnected } = failure;
     if (isStreamRefused(error)) {
-      // A GOAWAY proves that the call was not processed. HAProxy also refuses a stream that it has forwarded.
-      return isDisconnected || path.isDirect ? "unsent" : "lost";
+      // HAProxy also refuses a stream that it has forwarded, even after a GOAWAY. Only a call without an ID has to rely on that.
+      return path.isDirect || (isDisconnected && group?.id === undefined) ? "unsent" : "lost";
     }
     // A rate limit is a result, unless the caller could take it for proof that nothing was written.
     if (classifyError(error) === "overloaded" && group?.id !== undefined) {

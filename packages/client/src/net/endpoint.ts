@@ -1,4 +1,4 @@
-/** Parses user-supplied endpoints into gRPC targets. */
+/** Parses user-supplied endpoints into addresses. */
 import { canonicalUrl, hideEndpointPasswords } from "@kvorum/proto";
 
 /** gRPC's default for endpoints without a port. */
@@ -8,7 +8,7 @@ const PORT_MAX = 65_535;
 export interface Endpoint {
   /** The endpoint as the user specified it, with any password hidden. */
   readonly text: string;
-  /** The grpc-js target, which is the same for every spelling of an address. */
+  /** A canonical address, which is the same for every spelling of an address. */
   readonly target: string;
   readonly isSecure: boolean;
   /** True if `text` is a plaintext URL that the client dials with TLS to protect its credentials. @internal */
@@ -40,7 +40,6 @@ export function parseEndpoint(endpoint: string, hasTls: boolean): Endpoint {
   return { text, target: tcpTarget(bare), isSecure: hasTls, serverName: undefined };
 }
 
-// Without `dns:`, grpc-js would read "localhost" in "localhost:2379" as the name of a scheme.
 function tcpTarget(hostPort: string): string {
   const host = hostPort.replace(/^.*@/, "");
   return `dns:${host === "" ? "localhost" : canonicalUrl(host.replace(/^:/, "localhost:"))}`;

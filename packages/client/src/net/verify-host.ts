@@ -1,5 +1,5 @@
 /**
- * TLS options and host name verification. Kept apart from the gRPC credentials so that the published types do
+ * TLS options and host name verification. Kept apart from the dialer so that the published types do
  * not need grpc-js.
  */
 import { X509Certificate } from "node:crypto";

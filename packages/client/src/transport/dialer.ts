@@ -128,7 +128,8 @@ export class Dialer {
       ALPNProtocols: ["h2"],
       secureContext: tls.createSecureContext({ ...trust, cert, key }),
       checkServerIdentity: verifyHost,
-      ...(this.#options.tls?.insecureSkipVerify === true && { rejectUnauthorized: false }),
+      // Without this option, NODE_TLS_REJECT_UNAUTHORIZED=0 would turn the verification off.
+      rejectUnauthorized: this.#options.tls?.insecureSkipVerify !== true,
     });
     secured.on("error", () => undefined);
     await once(secured, "secureConnect");

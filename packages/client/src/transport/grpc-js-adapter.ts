@@ -92,6 +92,8 @@ export class GrpcSession {
   }
 
   setKeepsProcessAlive(isNeeded: boolean): void {
+    // On a destroyed socket, each call would add a "connect" listener.
+    if (this.#socket.destroyed) return;
     if (isNeeded) this.#socket.ref();
     else this.#socket.unref();
   }
