@@ -269,7 +269,8 @@ test("--yes skips the prompt, and a confirmation does not cover keys created lat
   child.stdin?.write("y\n");
   assert.deepEqual(await once(child, "close"), [1, null]);
   assert.match(output, /nothing was deleted/);
-  assert.equal((await runCommand("sh", [...del, "--yes"], { pty: true })).stdout.trim(), "102");
+  const { stdout } = await runCommand("sh", [...del, "--yes"], { pty: true });
+  assert.match(stdout, /^102\r\nTo return to the previous state: kvorumctl undo /);
 });
 
 test("an interrupted command reports exactly how far it got", async () => {
