@@ -15,6 +15,7 @@ import type { LogHash } from "../../../state/log-hash.ts";
 import { getMemberName } from "../../../state/member-names.ts";
 import { readSourceCluster, type SourceCluster } from "../../../state/source-cluster.ts";
 import { StartError } from "../../../member/bootstrap/bootstrap.ts";
+import { checkRestoreRecord } from "../../../member/bootstrap/restore-record.ts";
 import { findRecordedArchive, readArchiveFlag, type RecordedArchive } from "../recorded-archive.ts";
 import { cutLog, type EntrySummary, findUndecodable, summarizeEntry } from "../dropped-entries.ts";
 import { readFence } from "../fence.ts";
@@ -127,6 +128,7 @@ async function readLog(
     );
   }
   const { content } = await readWal(env.fs, location.walDir);
+  await checkRestoreRecord(env.fs, location, content);
   checkStoreNotStale(applied, content, { store, walDirectory: location.walDir });
   const { dataDir } = location;
   if (dropFrom !== undefined && dropFrom <= applied.index) {
