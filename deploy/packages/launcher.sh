@@ -17,7 +17,9 @@ export KVORUM_STARTED_AS="${KVORUM_STARTED_AS:-$0}"
 done </proc/self/status
 # sh drops variables whose names are not identifiers, such as bash's functions, and resets three others. The commands that
 # run a program pass them on, unless they would exceed the size limit of a variable.
-case " $* " in *" -- "* | *" lock "* | *" lead "* | *" rwlock "* | *" semaphore "* | *" shell "*)
+case " $* " in *" -- "* | *" lock "* | *" lead "* | *" rwlock "* | *" semaphore "* | *" queue "* | *" barrier "* | *" shell "*)
+  # bash ignores SIGQUIT in its own process, so only a child shows what a program should inherit.
+  kvorum_value=$(command -p grep '^SigIgn:' /proc/self/status 2>/dev/null) && export KVORUM_IGNORED_SIGNALS="${kvorum_value##*[!0-9a-f]}"
   kvorum_value=$(LC_ALL=C command -p grep -azE '^([0-9]|[^=]*[^A-Za-z0-9_=]|(IFS|OPTIND|PWD)=)' "/proc/$$/environ" 2>/dev/null | command -p base64 2>/dev/null)
   [ "${#kvorum_value}" -lt 100000 ] && export KVORUM_ORIGINAL_VARIABLES="$kvorum_value"
   ;;

@@ -112,4 +112,10 @@ END
     assert.match(output, /"h\/large" at revision \d+ is too large .* without \$ETCD_WATCH_VALUE/);
     assert.match(output, /"h\/large" unset\n"h\/small" "1"\n$/);
   });
+
+  test("a program cannot consume the script of kvorumctl shell", async () => {
+    const output = await bash(`
+echo 'rwlock write script -- readlink /proc/self/fd/0' | ./ctl shell`);
+    assert.equal(output, "/dev/null\n");
+  });
 });

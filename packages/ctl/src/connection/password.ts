@@ -1,5 +1,6 @@
 /** Prompts for passwords without echoing them on a terminal. */
 import { SilentExit } from "../ctl-error.ts";
+import { reserveStdin } from "../io/inherited-input.ts";
 import { sharedLines } from "../io/shared-lines.ts";
 import type { Io } from "../io/io.ts";
 
@@ -47,6 +48,7 @@ export async function promptPasswords(
     if (isHidden) io.err(text);
   };
   if (isTerminal) process.stdin.setRawMode(true);
+  else reserveStdin();
   try {
     const passwords: string[] = [];
     for (const prompt of prompts) {

@@ -35,6 +35,15 @@ function orEmpty<T>(read: () => T[]): T[] {
   }
 }
 
+let isReserved = false;
+
+/** Keeps programs from inheriting a stdin that this process reads ahead, because each would get only a part of it. */
+export function reserveStdin(): void {
+  isReserved = true;
+}
+
+export const isStdinReserved = (): boolean => isReserved;
+
 let inherited: readonly number[] | undefined;
 
 /**

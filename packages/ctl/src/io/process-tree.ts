@@ -4,6 +4,7 @@ import { FAST_POLL_MS, FASTEST_POLL_MS } from "./pause.ts";
 import {
   hasProcessTable,
   type ProcessEntry,
+  readProcess,
   readProcessTable,
   selectTrees,
 } from "./process-table.ts";
@@ -35,6 +36,8 @@ export class ProcessTree {
   readonly #watchdog: Watchdog;
   /** The descendants that this process had before the program, such as the reader of a shell's `>(...)`. */
   readonly #unrelated: ReadonlySet<string>;
+  /** A detached program's descendants cannot be in this session, so its orphans are those of unrelated processes. */
+  readonly #unrelatedSession: number | undefined;
   #root: number | undefined;
   #members: readonly ProcessEntry[] | undefined;
   #nextScan: NodeJS.Timeout | undefined;
@@ -46,6 +49,7 @@ export class ProcessTree {
     this.#watchdog = startWatchdog(graceMs, this.#hasTable);
     const earlier = selectTrees(readProcessTable(), ({ parent }) => parent === process.pid);
     this.#unrelated = new Set(earlier.map(({ identity }) => identity));
+    this.#unrelatedSession = detached ? readProcess(process.pid)?.session : undefined;
     this.#adoptsOrphans = adoptsOrphans && this.#hasTable && adoptOrphans(true);
     process.on("SIGCHLD", this.#onChildExit);
   }
@@ -74,7 +78,10 @@ export class ProcessTree {
       ({ pid, identity, parent, session }) =>
         (known?.has(identity) ?? pid === root) ||
         (this.#detached && session === root) ||
-        (this.#adoptsOrphans && parent === process.pid && !this.#unrelated.has(identity)),
+        (this.#adoptsOrphans &&
+          parent === process.pid &&
+          !this.#unrelated.has(identity) &&
+          session !== this.#unrelatedSession),
     );
     for (const { pid, parent, hasExited } of found) {
       if (hasExited && parent === process.pid && pid !== root) reap(pid);

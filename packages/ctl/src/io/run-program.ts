@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { EventEmitter } from "node:events";
 import { quote } from "@kvorum/proto/go";
 import { ExitCode } from "../exit-codes.ts";
-import { findInheritedDescriptors } from "./inherited-input.ts";
+import { findInheritedDescriptors, isStdinReserved } from "./inherited-input.ts";
 import { type Child, startNativeProcess, type StartOptions } from "./native-process.ts";
 
 /** Describes a child process failure, with Go's wording. */
@@ -49,7 +49,9 @@ export function runProgram(
   return waitForExit(program, startProgram(program, options));
 }
 
-export function startProgram(program: readonly string[], options: StartOptions): Child {
+export function startProgram(program: readonly string[], given: StartOptions): Child {
+  const options =
+    given.input === "inherit" && isStdinReserved() ? { ...given, input: undefined } : given;
   try {
     return startNativeProcess(program, options) ?? startWithNode(program, options);
   } catch (error) {

@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 /**
  * Each line of stdin lists the program's processes, and its process group as a negative number. EOF occurs when the parent
  * dies. `extend` adds the members of the group, and the children that have started since the last line. SIGTERM then
- * leaves out the group, so that no process receives it twice.
+ * leaves out the group, so that no process receives it twice. Processes that exit are forgotten, because their IDs may be reused.
  */
 const SCRIPT = `
 extend() {
@@ -19,8 +19,14 @@ extend() {
 while read -r line; do targets=$line; done
 [ "$2" = group ] || extend
 [ "$2" = group ] || case $targets in -*" "*) group=\${targets%% *} targets=\${targets#* } ;; esac
-kill -s TERM -- $targets; sleep "$1"
-targets="$group $targets"
+kill -s TERM -- $targets
+targets="$group $targets" left=$1
+while [ "$left" -gt 0 ]; do
+  sleep 1
+  left=$((left - 1)) running=
+  for each in $targets; do kill -s 0 -- "$each" && running="$running $each"; done
+  targets=$running
+done
 [ "$2" = group ] || extend
 kill -s KILL -- $targets`;
 

@@ -8,7 +8,7 @@ import { isKoffiLoaded, loadKoffi } from "./load-koffi.ts";
 const POLLIN = 1;
 const POLLOUT = 4;
 /** A descriptor that poll(2) reports as writable takes this much without blocking. */
-const PIPE_BUF = 4096;
+const PIPE_BUF = process.platform === "linux" ? 4096 : 512;
 /** A socket's buffer holds this many writes of PIPE_BUF bytes, so a short output does not need koffi. */
 const UNCHECKED_WRITES = 16;
 

@@ -1,6 +1,7 @@
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
+import { reserveStdin } from "../../io/inherited-input.ts";
 import { takeTrappedSignal } from "../../io/signals.ts";
 import { checkOperators } from "./check-operators.ts";
 import { CommandStdin } from "./command-stdin.ts";
@@ -14,6 +15,7 @@ async function runScript(
 ): Promise<void> {
   const source = new Script(io, file);
   const stdin = new CommandStdin(io, file === undefined);
+  if (file === undefined) reserveStdin();
   for (let line = await source.next(); line !== undefined; line = await source.next()) {
     const place = `line ${source.lineNumber} of ${source.name}`;
     let status: number = ExitCode.success;
