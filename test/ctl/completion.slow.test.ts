@@ -21,6 +21,8 @@ const KEYS = [
 const cluster = await startCluster({ after }, { size: 1 });
 const ctl = kvorumctl(cluster.endpoints);
 for (const key of [...KEYS, "/app/bytes\n"]) await ctl.out("put", key, "x");
+// Loading the client's sources can take longer than a completion waits.
+await runInProcess({ args: ["get", "c"], env: { ETCDCTL_ENDPOINTS: ctl.endpoints } });
 
 /** Returns the completion candidates for the last word. */
 async function complete(...words: string[]): Promise<string[]> {
