@@ -134,6 +134,7 @@ export type {
   DivergenceDetails,
   EarlyCompactionDetails,
   EtcdUsage,
+  ExpiringClient,
   FullConnection,
   KeyHolder,
   ListenerDetails,
