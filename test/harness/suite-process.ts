@@ -9,8 +9,8 @@ const root = join(import.meta.dirname, "../..");
 const SUITE_TIMEOUT_MS = 300_000;
 /** How long a timed-out suite gets to print its open handles. */
 const REPORT_MS = 5_000;
-/** Most suites spend half of their time waiting for elections, leases and syncs, so fewer would not fill two cores. */
-const CONCURRENCY = 4;
+/** Most suites wait for half of their time, so fewer would not fill two cores. With more, members miss their startup timeout. */
+const CONCURRENCY = 3;
 
 export interface Suite {
   readonly name: string;
@@ -115,7 +115,7 @@ export async function forEachSuite<T extends Suite>(
   await Promise.all(Array.from({ length: concurrency }, work));
 }
 
-export function configuredConcurrency(): number {
+function configuredConcurrency(): number {
   return Number(process.env["KVORUM_TEST_CONCURRENCY"] ?? CONCURRENCY);
 }
 

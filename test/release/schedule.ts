@@ -1,5 +1,5 @@
 /** Decides which steps run at the same time. */
-import { configuredConcurrency, forEachSuite } from "../harness/suite-process.ts";
+import { forEachSuite } from "../harness/suite-process.ts";
 import type { Part, Step } from "./step.ts";
 
 /**
@@ -13,7 +13,6 @@ export async function forEachStep(
   const sharedSteps = ({ steps }: Part): Step[] => steps.filter(({ isExclusive }) => !isExclusive);
   const pooled = parts.filter(({ isConcurrent }) => isConcurrent).flatMap(sharedSteps);
   const serial = parts.filter(({ isConcurrent }) => !isConcurrent).flatMap(sharedSteps);
-  const poolSize = Math.max(1, configuredConcurrency() - 1);
-  await Promise.all([forEachSuite(pooled, run, poolSize), forEachSuite(serial, run, 1)]);
+  await Promise.all([forEachSuite(pooled, run), forEachSuite(serial, run, 1)]);
   for (const step of parts.flatMap(({ steps }) => steps)) if (step.isExclusive) await run(step);
 }
