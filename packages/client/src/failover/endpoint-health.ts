@@ -58,7 +58,7 @@ const TRANSFER_BYTES_MIN = 4096;
 
 export class EndpointHealth {
   readonly connection: Connection;
-  /** What the endpoint has led to, on any connection. */
+  /** Records the servers that the endpoint has led to, on any connection. */
   readonly backends: EndpointBackends;
   readonly actions: HealthActions;
   readonly calls: Progress = { sentAt: -Infinity, receivedAt: -Infinity };
@@ -68,7 +68,7 @@ export class EndpointHealth {
   isPresumedHealthy = false;
   /** True once a better connection to the endpoint has replaced this one. */
   isRetired = false;
-  /** What a new connection has found since the fault began. */
+  /** Holds the result of a new connection since the fault began. */
   confirmation: Confirmation | undefined;
   /** The ID that was reported on the current connection: undefined if none yet, and 0 if the endpoint reports none. */
   clusterId: bigint | undefined;

@@ -21,7 +21,7 @@ export interface Progress {
   receivedAt: number;
 }
 
-/** What a new connection has found at an endpoint whose probe has failed. */
+/** Describes the result of a new connection to an endpoint whose probe has failed. */
 export type Confirmation = "down" | "idle link" | "full link";
 
 /** The state of the endpoint of an attempt at one moment. */

@@ -3,7 +3,7 @@
  * `docs/reference/write-ids.md`.
  */
 
-/** What the client has found behind an endpoint. Later probes add to it. */
+/** Describes the route from an endpoint to the members. Later probes add to it. */
 export interface Path {
   /** True for a member's own URL. Any other endpoint may be a proxy that has repeated a request. */
   readonly isDirect: boolean;

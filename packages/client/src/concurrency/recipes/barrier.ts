@@ -29,7 +29,7 @@ export interface HoldOptions extends WaitOptions {
   readonly lease?: bigint | undefined;
 }
 
-/** What the sessions of one `hold` share. */
+/** Holds the state that the sessions of one `hold` share. */
 interface Hold {
   readonly ownLeases: Set<bigint>;
   readonly lease: bigint;

@@ -1,4 +1,4 @@
-/** What lies between a client and the members. The statuses are those that grpc-js reports for each proxy's responses. */
+/** Models the proxies between a client and the members. The statuses are those that grpc-js reports for each proxy's responses. */
 import { type EtcdStatus, GrpcCode } from "@kvorum/proto";
 import type { ModelCluster, ModelMember, Reply, Request } from "./model-cluster.ts";
 
