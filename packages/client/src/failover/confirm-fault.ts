@@ -34,11 +34,14 @@ export async function confirmFault(
   fresh: Connection,
   { handshakeMs, roundTripMs, needsToken, closed }: FaultCheck,
 ): Promise<Confirmation> {
-  const scope = new CallScope(TIMEOUT_MS_MIN + 6 * roundTripMs, closed).unref();
+  // The new handshake measures a queue that is only on the path to this endpoint.
+  const createScope = (): CallScope =>
+    new CallScope(TIMEOUT_MS_MIN + 6 * Math.max(roundTripMs, fresh.handshakeMs), closed).unref();
   const lateAt = performance.now() + 3 * handshakeMs + QUEUE_DELAY_MS_MIN;
   const metadata = { hasLeader: true };
   try {
-    await scope.race(connect(fresh));
+    await createScope().race(connect(fresh));
+    const scope = createScope();
     // grpc-proxy answers health checks itself.
     if (needsToken)
       await fresh.unary(Health.check, { service: PROBE_SERVICE }, metadata, { scope });

@@ -71,6 +71,13 @@ const CASES: readonly (readonly [string, Partial<Wait>, Partial<EndpointView>, T
     { ...FAILED, confirmation: "down" },
     "leave",
   ],
+  ["an upload without an ID", { ...NO_ID, ...LARGE }, { ...FAILED, confirmation: "down" }, "wait"],
+  [
+    "a stalled upload without an ID",
+    { ...NO_ID, ...LARGE },
+    { ...FAILED, confirmation: "down", now: 70_000 },
+    "leave",
+  ],
   ["a membership change", { ...NO_ID, isLong: true }, { ...FAILED, confirmation: "down" }, "wait"],
 ];
 

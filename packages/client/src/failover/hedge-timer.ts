@@ -68,7 +68,8 @@ export function checkTimer(wait: Wait, view: EndpointView): TimerAction {
   const isSmall = wait.requestBytes <= SMALL_BYTES_MAX;
   if (view.isSuperseded) {
     if (wait.canRepeat) return isSmall || isUploadStalled(wait, view) ? "leave" : "confirm";
-    if (wait.isLong || !isOverdue(wait, view)) return "wait";
+    // The queue of an upload can delay a new connection too, and giving up would leave the outcome unknown.
+    if (wait.isLong || !isOverdue(wait, view) || mayBeUploading(wait, view)) return "wait";
     return view.confirmation === "down" ? "leave" : "confirm";
   }
   if (wait.canRepeat && isSmall && isHedgeDue(wait, view)) return "leave";
@@ -103,9 +104,13 @@ function isHedgeDue(wait: Wait, view: EndpointView): boolean {
 }
 
 /** An upload that fills the link also fails the probes of its endpoint, so a large write needs more evidence. */
-function isUploadStalled(wait: Wait, { now, confirmation, readAt }: EndpointView): boolean {
-  if (confirmation === "down") return true;
-  if (now - wait.since > wait.requestBytes / UPLOAD_BYTES_PER_MS_MIN) return true;
+function isUploadStalled(wait: Wait, view: EndpointView): boolean {
+  const { now, confirmation, readAt } = view;
+  if (confirmation === "down" || !mayBeUploading(wait, view)) return true;
   const isSilent = now - Math.max(wait.since, readAt) >= wait.halfTimeoutMs;
   return confirmation === "idle link" && isSilent && wait.hedges === 0;
+}
+
+function mayBeUploading({ since, requestBytes }: Wait, { now }: EndpointView): boolean {
+  return now - since <= requestBytes / UPLOAD_BYTES_PER_MS_MIN;
 }
