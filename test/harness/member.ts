@@ -10,6 +10,7 @@ import { createInterface } from "node:readline";
 import { trackChild } from "./cleanup.ts";
 import { minimalEnv } from "./run-command.ts";
 import { launcher, testEngine } from "./server-kind.ts";
+import { stopProcess } from "./stop-process.ts";
 import { PermanentError, waitFor } from "./wait-for.ts";
 
 const READY = "ready to serve client requests";
@@ -187,7 +188,7 @@ export class Member {
   }
 
   pause(): void {
-    this.#signal("SIGSTOP");
+    stopProcess(this.pid);
   }
 
   resume(): void {

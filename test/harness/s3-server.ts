@@ -7,6 +7,7 @@ import { delimiter, join } from "node:path";
 import { makeTempDir } from "./cleanup.ts";
 import { freePorts } from "./free-ports.ts";
 import { minimalEnv, runCommand, startCommand } from "./run-command.ts";
+import { stopProcess } from "./stop-process.ts";
 import { PermanentError, waitFor } from "./wait-for.ts";
 
 export const S3_SERVER_KINDS = ["minio", "rclone"] as const;
@@ -121,7 +122,7 @@ export class S3Server {
 
   /** Makes the server accept connections without responding, until `resume`. */
   pause(): void {
-    this.#child?.kill("SIGSTOP");
+    if (this.#child?.pid !== undefined) stopProcess(this.#child.pid);
   }
 
   resume(): void {
