@@ -31,7 +31,7 @@ const DELAY_MS_MIN = 250;
 const DELAY_MS_MAX = 5000;
 /** A member's own URL rarely leads to another, so an election should not make every client dial it. */
 const DIRECT_DELAY_MS_MIN = 2500;
-/** A connection that has delivered a response within this time is busy, and not broken. */
+/** A connection that has delivered a response, or a part of a large one, within this time is busy, and not broken. */
 const BUSY_MS = 2000;
 
 interface Search {
@@ -144,8 +144,9 @@ export class EndpointSlot {
     // The member has recovered, which the next probe on the current connection will show too.
     const isSameMember = spare.memberId !== undefined && spare.memberId === current.memberId;
     if (isSameMember && current.rank !== Rank.unresponsive) return false;
-    // The probe is queued behind a burst of calls, which a move would send to the same member again.
-    if (isSameMember && now - current.calls.receivedAt < BUSY_MS) return false;
+    // The probe is queued behind a burst of calls or a download, which a move would request from the same member again.
+    const receivedAt = Math.max(current.calls.receivedAt, current.transferAt);
+    if (isSameMember && now - receivedAt < BUSY_MS) return false;
     return spare.rank < Math.min(current.rank, Rank.rejecting);
   }
 

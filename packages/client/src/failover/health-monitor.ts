@@ -100,14 +100,17 @@ export class HealthMonitor {
     const { endpoints } = this;
     const [now, lastTickAt] = [performance.now(), this.#tickedAt];
     this.#tickedAt = activeNow();
+    const activeMs = this.#tickedAt - lastTickAt;
     const isNeeded = endpoints.onTick({
       now,
-      activeMs: this.#tickedAt - lastTickAt,
+      activeMs,
       runningMs: now - this.#startedAt,
       hasAttempts: (health) => this.#attempts.has(health),
     });
     this.#onChange();
     for (const [health, attempts] of this.#attempts) {
+      // A download may continue on a connection that has left its slot.
+      if (health.isRetired) health.onTick(activeMs, now);
       if (attempts.size === 0) this.#attempts.delete(health);
       else tickAttempts(endpoints, health, attempts, now);
     }

@@ -1,6 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { checkTimer, type EndpointView, type TimerAction, type Wait } from "./hedge-timer.ts";
+import {
+  checkTimer,
+  type EndpointView,
+  isOverdue,
+  type TimerAction,
+  type Wait,
+} from "./hedge-timer.ts";
 
 const SILENT = { sentAt: -Infinity, receivedAt: -Infinity };
 const PUT: Wait = {
@@ -19,7 +25,7 @@ const VIEW: EndpointView = {
   isReplaced: false,
   mayReachAnother: true,
   balancesRequests: false,
-  isTransferring: false,
+  transferAt: -Infinity,
   handshakeMs: 1,
   calls: SILENT,
   writes: SILENT,
@@ -58,7 +64,9 @@ const CASES: readonly (readonly [string, Partial<Wait>, Partial<EndpointView>, T
   ],
   ["a slow read", READ, {}, "probe"],
   ["a read at half of its timeout", READ, { now: 4000 }, "leave"],
-  ["a download", READ, { now: 4000, isTransferring: true }, "probe"],
+  ["a download", READ, { now: 4000, transferAt: 4000 }, "probe"],
+  ["a download between two bursts", READ, { now: 4000, transferAt: 2500 }, "probe"],
+  ["a stalled download", READ, { now: 6500, transferAt: 2500 }, "leave"],
   ["a read on a superseded endpoint", READ, FAILED, "leave"],
   ["an upload that fills its link", LARGE, { ...FAILED, confirmation: "full link" }, "confirm"],
   ["an upload over an idle link", LARGE, { ...FAILED, confirmation: "idle link" }, "leave"],
@@ -86,3 +94,12 @@ for (const [name, wait, view, action] of CASES) {
     assert.equal(checkTimer({ ...PUT, ...wait }, { ...VIEW, ...view }), action);
   });
 }
+
+test("a read on a superseded endpoint is given up only if its download has stalled", () => {
+  const [read, view] = [
+    { ...PUT, ...READ },
+    { ...VIEW, ...FAILED },
+  ];
+  assert.equal(isOverdue(read, view), true);
+  assert.equal(isOverdue(read, { ...view, transferAt: 5000 }), false);
+});

@@ -34,8 +34,8 @@ export interface EndpointView {
   /** False if the only endpoint is a member's own URL. */
   readonly mayReachAnother: boolean;
   readonly balancesRequests: boolean;
-  /** True while a large response is arriving, behind which others may be queued. */
-  readonly isTransferring: boolean;
+  /** The last time that a large response was seen arriving, behind which others may be queued. */
+  readonly transferAt: number;
   readonly handshakeMs: number;
   readonly calls: Readonly<Progress>;
   readonly writes: Readonly<Progress>;
@@ -79,8 +79,13 @@ export function checkTimer(wait: Wait, view: EndpointView): TimerAction {
 }
 
 /** Reports whether an attempt that has nowhere else to go should be given up. */
-export function isOverdue({ since }: Wait, { isSuperseded, now }: EndpointView): boolean {
-  return isSuperseded && now - since >= ABANDON_MS;
+export function isOverdue(wait: Wait, view: EndpointView): boolean {
+  return view.isSuperseded && getStalledMs(wait, view) >= ABANDON_MS;
+}
+
+/** A download arrives in bursts on a slow or lossy link, so a read's wait starts again with each of them. */
+function getStalledMs({ since, isWrite }: Wait, { now, transferAt }: EndpointView): number {
+  return now - (isWrite ? since : Math.max(since, transferAt));
 }
 
 /**
@@ -90,14 +95,14 @@ export function isOverdue({ since }: Wait, { isSuperseded, now }: EndpointView):
 function isHedgeDue(wait: Wait, view: EndpointView): boolean {
   const { since, hedges, isWrite } = wait;
   const { now } = view;
-  if (wait.isLong || !view.mayReachAnother || (!isWrite && view.isTransferring)) return false;
+  if (wait.isLong || !view.mayReachAnother) return false;
   const slowMs = Math.max(SLOW_RESPONSE_MS, 4 * view.handshakeMs);
   const patienceMs = isWrite && wait.halfTimeoutMs === Infinity ? ABANDON_MS : wait.halfTimeoutMs;
   const delayMs = Math.min(
     wait.isHarmless ? patienceMs * 2 ** hedges : Infinity,
     view.balancesRequests ? slowMs * 2 ** Math.max(0, hedges - BALANCED_HEDGES) : Infinity,
   );
-  if (delayMs === Infinity || now - since < delayMs) return false;
+  if (delayMs === Infinity || getStalledMs(wait, view) < delayMs) return false;
   // An endpoint that responds to earlier requests only is overloaded, and a hedge would add to its load.
   const { sentAt, receivedAt } = isWrite ? view.writes : view.calls;
   return now - receivedAt >= delayMs || sentAt - since >= delayMs / 2;

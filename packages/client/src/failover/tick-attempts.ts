@@ -29,7 +29,8 @@ export function tickAttempts(
     health.confirm(Math.max(view.handshakeMs, ...probesMs), now);
   }
   if (!actions.has("probe")) return;
-  if (!endpoints.hasChoice && view.mayReachAnother && !view.isTransferring) {
+  const isTransferring = now - view.transferAt < SLOW_RESPONSE_MS;
+  if (!endpoints.hasChoice && view.mayReachAnother && !isTransferring) {
     health.actions.sampleMembers();
   }
   health.probe(SLOW_RESPONSE_MS, now);
@@ -49,7 +50,7 @@ function describe(endpoints: EndpointSet, health: EndpointHealth, now: number): 
     isReplaced: hasBetter && connection.isClosed,
     mayReachAnother: !endpoints.isDirect,
     balancesRequests: health.backends.balancesRequests,
-    isTransferring: now - health.transferAt < SLOW_RESPONSE_MS,
+    transferAt: health.transferAt,
     handshakeMs: connection.handshakeMs,
     calls,
     writes,
