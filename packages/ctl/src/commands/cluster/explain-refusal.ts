@@ -1,6 +1,6 @@
 /** Names the member and the cause when a member change fails. etcd's error stays the last line, for scripts. */
 import { CallError, UnreachableError } from "@kvorum/client";
-import { EtcdError, GrpcCode, isTransient } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, GrpcCode, isTransient } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError, Explanation } from "../../ctl-error.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
@@ -53,7 +53,7 @@ async function explain(context: CommandContext, action: Action, error: unknown):
   // An earlier attempt that was applied can be the reason for a refusal.
   if (isUnknown && CAUSES.has(error.status)) return error;
   const describe = isRejection ? CAUSES.get(error.status) : describeLeader;
-  const isStalled = isRejection && (isTransient(error) || error.code === GrpcCode.DeadlineExceeded);
+  const isStalled = isRejection && isStall(error);
   const members = describe !== undefined || isStalled ? await readMembers(context) : [];
   const change = toChange(context, action, members);
   const subject = `${action} ${change.target ? memberLabel(change.target) : nameSubject(context, action)}`;
@@ -72,6 +72,12 @@ async function explain(context: CommandContext, action: Action, error: unknown):
     `${bad("Error:")} ${isUnknown ? "no response to the request to" : "cannot"} ${subject}: ${cause}\n`,
   );
   return error;
+}
+
+/** etcd has its own error for a leadership transfer, if it notices the deadline before the client does. */
+function isStall(error: EtcdError): boolean {
+  if (error.code === GrpcCode.DeadlineExceeded) return true;
+  return isTransient(error) || error.is(EtcdErrors.timeoutLeaderTransfer);
 }
 
 function describeStall(action: Action, { members, target }: RefusedChange): string | undefined {
