@@ -60,7 +60,11 @@ async function execute(
     );
     // In-flight transactions can commit after their client has died, and then conflict with the second run.
     const rerun = await ctl(withFile);
-    return rerun.stderr.includes("concurrently by another client") ? ctl(withFile) : rerun;
+    const last = rerun.stderr.includes("concurrently by another client")
+      ? await ctl(withFile)
+      : rerun;
+    // If the signal came too late, nothing is left to do, and undo adds a hint that the preview did not have.
+    return { ...last, stderr: last.stderr.replace(/^--to keeps the change of .*\n/m, "") };
   }
   if (!model.oneIn(4)) return ctl(args, input);
   if (input === "") return bash('ctl "$@" | true', ...args);
