@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { createClient, putOp } from "@kvorum/client";
 import { startCluster } from "../client/connect.ts";
 import { kvorumctl } from "../harness/ctl.ts";
+import { waitFor } from "../harness/wait-for.ts";
 
 const QUOTA_BYTES = 16 * 1024 ** 2;
 
@@ -39,7 +40,9 @@ for (const [valueBytes, writers, role] of [
     assert.doesNotMatch(cluster.logs(10_000), /NOSPACE|failed to compact/);
     await ctl.out("config", "set", "quota-backend-bytes", "1GiB");
     const note = /Note: an early compaction.*retention.*the\s+quota/s;
-    assert.match(await kvorumctl(clientUrl).out("status"), note);
+    // The writers can overload the member, which fails `status` until that finding is out of date.
+    const status = () => kvorumctl(clientUrl).out("status");
+    assert.match(await waitFor(status, "a healthy status", { timeoutMs: 120_000 }), note);
     await client.kv.compact({ revision: header!.revision, physical: true });
     assert.doesNotMatch(await ctl.out("status"), note);
   });
