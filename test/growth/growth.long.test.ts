@@ -1,4 +1,4 @@
-/** A short version of `pnpm test growth`, and what clients see of a follower with a small heap. */
+/** Tests what clients see of a follower with a small heap, and of a live restore that exceeds the memory. */
 import assert from "node:assert/strict";
 import { connect } from "node:http2";
 import { join } from "node:path";
@@ -9,9 +9,8 @@ import { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { AgedStore, KINDS } from "./aged-store.ts";
+import { AgedStore } from "./aged-store.ts";
 import { emulateLimit } from "./emulated-limit.ts";
-import { fillAndRecover } from "./fill-and-recover.ts";
 import { openWatchStream, watchFrame } from "./watch-frames.ts";
 
 const skip = process.platform !== "linux" && "measuring members needs /proc";
@@ -84,16 +83,6 @@ test("a follower with a small heap drops leaked watchers before it stops writes"
   for (const lease of leases) await client.lease.revoke(lease);
   await client.kv.compact({ revision: (await cluster.statusOf(large)).revision });
   await waitFor(() => client.kv.put({ key: "a" }), "writes to be accepted", LONG_WAIT);
-});
-
-test("a member fills up, restarts, compacts and serves again", { skip }, async (t) => {
-  const cluster = await Cluster.create({ size: 1 });
-  await fillAndRecover({
-    cluster,
-    store: new AgedStore({ seed: 1, kinds: [...KINDS, "long", "long"], longKeyBytes: 4000 }),
-    limit: emulateLimit(cluster.members, 512),
-    log: (line) => t.diagnostic(line),
-  });
 });
 
 test("a live restore that does not fit into memory fails without a change", { skip }, async (t) => {
