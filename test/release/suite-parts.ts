@@ -13,6 +13,7 @@ export const REPLACED_BY_TASK: Readonly<Record<string, string>> = {
   "test/e2e/kill.slow.test.ts": "kill",
   "test/e2e/undo.slow.test.ts": "undo",
   "test/schema/requests.slow.test.ts": "schema",
+  "test/soak/soak.long.test.ts": "soak",
   simulation: "sim",
   "simulation, more seeds": "sim",
   "simulation, write IDs": "sim --write-ids",
@@ -20,7 +21,7 @@ export const REPLACED_BY_TASK: Readonly<Record<string, string>> = {
   "simulation, self-replacement": "sim-self-replacement",
 };
 
-/** The release tests run one in this many of each directory's long suites. */
+/** The release tests run one in this many of the long suites. */
 export const LONG_PERIOD = 12;
 
 const FAILOVER_MATRIX = "test/failover/matrix.long.test.ts";
@@ -29,7 +30,11 @@ const ROTATED_BY_SEED = [
   "test/failover/earlier-clients.long.test.ts",
 ];
 /** These draw their steps from the seed, and always run. */
-const MODEL_SUITES = ["test/backup/model.long.test.ts", "test/procedures/procedures.long.test.ts"];
+const MODEL_SUITES = [
+  "test/backup/model.long.test.ts",
+  "test/linearizability/write-ids.long.test.ts",
+  "test/procedures/procedures.long.test.ts",
+];
 /** It rebuilds dist/, which the steps of `install` and `deploy` pack. */
 const INSTALL_SUITE = "test/package/install.long.test.ts";
 /** These test the files that a release publishes, so they always run. */
@@ -39,11 +44,9 @@ const FAULT_SUITES =
   /^test\/(failover\/(?!etcd|matrix)|linearizability\/|soak\/soak\.|e2e\/(failover|leader-step-down|paused-member|split-brain)\.)/;
 
 function longSteps(suites: readonly Step[], scope: Scope): Step[] {
-  const directoryOf = ({ name }: Step): string | undefined => name.split("/")[1];
-  const isDrawn = (suite: Step): boolean => {
-    const siblings = suites.filter((other) => directoryOf(other) === directoryOf(suite));
-    return ARTIFACT_SUITES.test(suite.name) || draw(scope, siblings, LONG_PERIOD).includes(suite);
-  };
+  const drawn = draw(scope, suites, LONG_PERIOD);
+  const isDrawn = (suite: Step): boolean =>
+    ARTIFACT_SUITES.test(suite.name) || drawn.includes(suite);
   const matrix = suites.find(({ name }) => name === FAILOVER_MATRIX)!;
   const models = suites.filter(({ name }) => MODEL_SUITES.includes(name));
   return [
