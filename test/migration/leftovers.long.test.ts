@@ -96,17 +96,17 @@ describe("the remedy", { skip: await findSkipReason("3.5") }, () => {
       assert.equal(await mixed.waitUntilHealthy(), "converted");
     }));
 
-  test("for a missing password makes the member healthy", () =>
+  test("for a missing password ends its warning", () =>
     withCluster({ version: "3.5", size: 1 }, async (mixed) => {
       const member = mixed.members[0]!;
       await mixed.ctl().out("user", "add", "alice:secret");
       await mixed.client(member).call(Auth.userChangePassword, { name: "alice" });
       await mixed.adopt(member);
       await member.waitForLog("alice");
-      const { code, stdout } = await mixed.ctl().run(["migrate", "status"]);
-      assert.equal(code, 7);
-      assert.match(stdout, /no password for 1 of its users[^]*user passwd/);
-      await mixed.ctl().run(["user", "passwd", "alice", "--interactive=false"], { input: "new\n" });
       await mixed.waitUntilHealthy();
+      const diagnose = async (): Promise<string> => (await mixed.ctl().run(["doctor"])).stdout;
+      assert.match(await diagnose(), /no password for 1 of its users[^]*user passwd/);
+      await mixed.ctl().run(["user", "passwd", "alice", "--interactive=false"], { input: "new\n" });
+      assert.doesNotMatch(await diagnose(), /no password/);
     }));
 });
