@@ -197,6 +197,8 @@ export class EndpointChoice {
     const { error, confirmedAt } = best.fault;
     // Until a probe confirms a fault, its error is that of another call.
     if (confirmedAt === undefined) return undefined;
+    // A probe of etcd takes several requests, so a proxy can give one of each probe to the member that does not respond.
+    if (best.rank === Rank.unresponsive && best.backends.balancesRequests) return best;
     const isFinal = waitedMs >= waitMs || all.every(rejectsForGood);
     if (!isSettled || !isFinal || error.code === GrpcCode.DeadlineExceeded) return undefined;
     throw best.rank === Rank.noQuorum ? EtcdError.from(EtcdErrors.noLeader) : error;
