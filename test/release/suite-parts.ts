@@ -35,8 +35,12 @@ const MODEL_SUITES = [
   "test/linearizability/write-ids.long.test.ts",
   "test/procedures/procedures.long.test.ts",
 ];
-/** It rebuilds dist/, which the steps of `install` and `deploy` pack. */
-const INSTALL_SUITE = "test/package/install.long.test.ts";
+const EXCLUSIVE_SUITES = [
+  // It is the failover matrix on etcd, with the same timeouts.
+  "test/failover/etcd.long.test.ts",
+  // It rebuilds dist/, which the steps of `install` and `deploy` pack.
+  "test/package/install.long.test.ts",
+];
 /** These test the files that a release publishes, so they always run. */
 const ARTIFACT_SUITES = /^test\/(package\/(archive|publish|system-package)|docs\/site)\./;
 /** These run on RocksDB in addition to the suites that CI repeats on it. */
@@ -62,7 +66,8 @@ function longSteps(suites: readonly Step[], scope: Scope): Step[] {
     ...suites
       .filter((suite) => suite !== matrix && !models.includes(suite) && isDrawn(suite))
       .map(
-        (suite): Step => (suite.name === INSTALL_SUITE ? { ...suite, isExclusive: true } : suite),
+        (suite): Step =>
+          EXCLUSIVE_SUITES.includes(suite.name) ? { ...suite, isExclusive: true } : suite,
       )
       .map((suite) =>
         ROTATED_BY_SEED.includes(suite.name)
