@@ -37,7 +37,9 @@ test("the cluster grows to three members and shrinks back to one using only invi
     for (const member of [second, third]) if (member.running) await member.kill();
   });
   second.spawn();
-  await waitForPromotion(ctl, "m2");
+  // A client that already lists its address must not meet a learner.
+  await second.waitForLog("ready to serve client requests");
+  assert.ok((await client.cluster.memberList()).members.every(({ isLearner }) => !isLearner));
   third.spawn();
   const { clientURLs } = await waitForPromotion(ctl, "third");
   await third.ready();

@@ -205,6 +205,8 @@ export class Daemon {
       this.#clients.suspend(),
     );
     await (this.#autoJoin?.finish(member) ?? member.ready);
+    // etcd's clients end a watch that a learner refuses, and they may already list this address.
+    await member.features.join.awaitPromotion();
     const isHalted = member.divergence.isHalted || member.memory.fault !== undefined;
     if (this.#stopping !== undefined || isHalted) return;
     await this.#serveClients(member, tls);

@@ -1,6 +1,7 @@
 /** The cluster's side of a join: invitations, and admitting and promoting new members. `joiner/` is the other side. */
 import type { MembershipAudit } from "../../base/lib/membership-audit.ts";
 import type { Feature, RunningFeature } from "../../member/feature.ts";
+import { requestTimeoutMs } from "../../member/member-options.ts";
 import { LeaderRoutine } from "../../member/routines/leader-routine.ts";
 import { InvitationService } from "./invitation-service.ts";
 import { JoiningMembers } from "./joining-members.ts";
@@ -16,6 +17,8 @@ export interface RunningJoin extends RunningFeature {
   readonly service: InvitationService;
   readonly joining: JoiningMembers;
   readonly audit: MembershipAudit;
+  /** Waits for a limited time while this member is a learner that the leader is to promote. */
+  readonly awaitPromotion: () => Promise<void>;
 }
 
 const LEARNER_CHECK_INTERVAL_MS = 500;
@@ -49,6 +52,8 @@ export function joinFeature({ joinConfig, auditMembership }: JoinDeps): Feature<
         service,
         joining,
         audit,
+        awaitPromotion: () =>
+          joining.awaitPromotion(identity.memberId, requestTimeoutMs(host.settings)),
         tick: (nowMs) => promotion.tick(nowMs),
         api: (member) => {
           const api = invitationMethods(member, { service, joinConfig, clock: env.clock });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EtcdError, EtcdErrors, type Member as MemberMessage } from "@kvorum/proto";
 import type { Log } from "../../base/env/env.ts";
-import { ManualClock } from "../../base/env/testing/manual-clock.ts";
+import { ManualClock, runEventLoop } from "../../base/env/testing/manual-clock.ts";
 import type { Member } from "../../store/membership/member.ts";
 import { JoiningMembers, type JoiningMembersOptions } from "./joining-members.ts";
 
@@ -64,6 +64,21 @@ test("an invited learner is promoted once it has caught up, and other learners a
   await learners.check();
   assert.deepEqual(actions, ["promote 1"]);
 });
+
+for (const end of ["its promotion", "the timeout"]) {
+  test(`an invited learner waits until ${end}, and other learners do not wait`, async () => {
+    const { clock, learners, members } = fixture("m2");
+    await learners.awaitPromotion(2n, HOUR_MS);
+    let isWaiting = true;
+    const waiting = learners.awaitPromotion(1n, 5000).then(() => (isWaiting = false));
+    clock.advance(1000);
+    await runEventLoop(1);
+    assert.equal(isWaiting, true);
+    if (end === "its promotion") members.set(1n, { ...members.get(1n)!, isLearner: false });
+    clock.advance(end === "its promotion" ? 1000 : 5000);
+    await waiting;
+  });
+}
 
 test("an invited learner that never starts is removed after the timeout", async () => {
   const { clock, done: actions, known: stub, learners } = fixture("");

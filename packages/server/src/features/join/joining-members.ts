@@ -5,6 +5,7 @@
  */
 import { EtcdError, EtcdErrors, sharesUrl } from "@kvorum/proto";
 import type { Clock, Log } from "../../base/env/env.ts";
+import { sleep } from "../../base/env/sleep.ts";
 import type {
   AuditedChange,
   MembershipAudit,
@@ -28,6 +29,7 @@ import { markerId } from "../../store/state/invitation-status.ts";
 const LAG_MAX = 500;
 /** A learner that has been disconnected for this long loses its place to a member that wants to join. */
 const ABANDONED_MS = 30_000;
+const PROMOTION_POLL_MS = 20;
 
 type RemovalReason = NonNullable<AuditedChange["reason"]>;
 
@@ -80,6 +82,16 @@ export class JoiningMembers {
 
   findRecord(id: bigint): Invitation | undefined {
     return this.#options.state.invitations.all.find(({ memberId }) => memberId === id);
+  }
+
+  /** Resolves at once unless the leader is to promote this learner. Gives up after `timeoutMs`, as it may be unable to. */
+  async awaitPromotion(id: bigint, timeoutMs: number): Promise<void> {
+    const { state, clock } = this.#options;
+    const isWaiting = (): boolean =>
+      this.findRecord(id) !== undefined &&
+      state.cluster.members().some((member) => member.id === id && isPlainLearner(member));
+    const deadlineMs = clock.monotonicMs() + timeoutMs;
+    while (isWaiting() && clock.monotonicMs() < deadlineMs) await sleep(clock, PROMOTION_POLL_MS);
   }
 
   /** False for a learner that an operator has added, even if it has used an invitation since. */
