@@ -75,7 +75,7 @@ class Run {
   readonly #logins: Identity[] = [];
   /** The number of logins that precede the last change. */
   #outdatedCount = 0;
-  /** True if only one server may have changed keys or leases. */
+  /** True if only one server may have changed keys or leases, or compacted. */
   #hasDiverged = false;
   readonly #passwords = new Map<string, string>();
   /** The user and key of every read and write that Kvorum permitted after the last change. */
@@ -221,6 +221,8 @@ class Run {
     this.#hasDiverged = false;
     for (const server of [this.#etcd, this.#kvorum]) {
       await server.call(ADMIN, "DeleteRange", { key: "\0", range_end: "\0" });
+      // A drawn compaction names revision 0 or 1, and succeeds only once.
+      await server.call(ADMIN, "Compact", { revision: 1 });
       await Promise.all(
         [...LEASES, ABSENT_LEASE].map((ID) => server.call(ADMIN, "LeaseRevoke", { ID })),
       );
