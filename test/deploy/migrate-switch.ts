@@ -215,7 +215,8 @@ async function checkRoundTrip(
     const readStatus = async () => (await run("kvorumctl migrate status")).output;
     const isSplit = async () => (await readStatus()).includes("exchanges no Raft messages");
     await waitFor(isSplit, "m2 to be ignored", { timeoutMs: 60_000 });
-    assert.ok((await readStatus()).includes(`To go back: ${back.at(-1)}\n`));
+    const suggested = /^To go back: (.*)$/m.exec(await readStatus())?.[1];
+    assert.equal(suggested?.replaceAll(/ --(endpoints=|cert |key |cacert )\S+/g, ""), back.at(-1));
   }
   await must(`ssh 10.0.0.3 "rm ${DROP_IN}; systemctl daemon-reload"`);
   assert.match(await must("ssh 10.0.0.3 kvorumctl migrate switch --dry-run"), /conf is missing/);
@@ -228,7 +229,11 @@ async function checkRoundTrip(
   const late = await run("ssh 10.0.0.2 kvorumctl migrate revert");
   assert.match(late.output, /finalized.*nothing was changed/s);
   await assertProgram(operator, "node");
-  await must("kvorumctl status");
+  await must("kvorumctl migrate status");
+  // One CA for both ports is common with etcd. It must not stop the migration, but is reported afterward.
+  const status = await run("kvorumctl status");
+  assert.match(status.output, /tolerates 1 failure.*accepts the certificates of applications/s);
+  assert.equal(status.code, 7);
 }
 
 /** Each failure must leave etcd running. */
