@@ -85,17 +85,22 @@ export class EndpointProber implements HealthActions {
     );
   }
 
-  /** Before a login, etcd's responses to probes name no member. */
+  /** The probes alone may take seconds to reach two members, since one that gets no response holds up the next. */
   sampleMembers(): void {
     const { tokens, onChange } = this.#options;
-    if (this.#hasSampled || tokens.current || this.#connection.position.epoch) return;
+    if (this.#hasSampled) return;
     this.#hasSampled = true;
     const scope = this.#scope();
+    // Before a login, etcd names its member only in the response to a watch.
+    const needsWatch = tokens.current === undefined && !this.#connection.position.epoch;
     // Three requests reach two members although one has failed.
     for (let count = 0; count < 3; count++) {
-      readHeaderAnonymously(this.#connection, {}, scope).then(
-        (header) => {
-          if (header?.clusterId) this.health.onReport(header, performance.now());
+      const reported = needsWatch
+        ? readHeaderAnonymously(this.#connection, {}, scope)
+        : this.#probe.identify(scope, undefined);
+      reported.then(
+        (report) => {
+          if (report?.clusterId) this.health.onReport(report, performance.now());
           onChange();
         },
         () => undefined,
