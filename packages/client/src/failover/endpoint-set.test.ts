@@ -159,3 +159,14 @@ for (const event of ["names its cluster", "stops responding"]) {
     assert.equal(choice.pick(now()), own);
   });
 }
+
+test("a write waits for a better connection to a balancer whose probes time out, and then takes it", () => {
+  const { endpoints, endProbe } = setUp("proxy:1");
+  const health = endpoints.get("proxy:1");
+  endProbe(health, 1, 1n);
+  endProbe(health, EtcdError.from(EtcdErrors.contextDeadlineExceeded), 2n);
+  const demand = { isWrite: true, canFallBack: false, waitMs: Infinity };
+  const choice = new EndpointChoice(endpoints, demand, 5000, Infinity);
+  assert.equal(choice.pick(10_000), undefined);
+  assert.equal(choice.pick(12_000), health);
+});
