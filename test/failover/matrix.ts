@@ -141,12 +141,14 @@ export function testFailover(
   const server = engine === undefined ? kind : `${kind} on ${engine}`;
   const flags = engine === undefined ? {} : { "storage-engine": engine };
   const isGrpcProxy = topology === "grpc-proxy per member";
-  // grpc-proxy renews leases without the client's credentials.
-  const auth = isGrpcProxy ? "no" : drawnAuth;
   // One proxy keeps giving requests to a member that does not respond, and a write without an ID cannot be resent.
   const keepsLosingCalls =
     ["one nginx", "one HAProxy"].includes(topology) &&
     ["frozen", "black-holed", "lagging"].includes(state);
+  // The JWTs expire every five seconds. With a third of the calls lost, a login and a renewal would miss a lease's TTL now and then.
+  const lastingAuth = keepsLosingCalls && drawnAuth === "JWT" ? "password" : drawnAuth;
+  // grpc-proxy renews leases without the client's credentials.
+  const auth = isGrpcProxy ? "no" : lastingAuth;
   const hasWriteIds = kind === "kvorum" && !isGrpcProxy;
   test(`${server} with ${auth} auth through ${topology}: ${role} ${state}`, { skip }, async (t) => {
     const reason = await findSkipReason(topology);
