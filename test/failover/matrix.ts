@@ -28,6 +28,7 @@ import { findSkipReason, type Topology } from "./topologies.ts";
 const LAG_MS = 6000;
 /** A stream has no timeout of its own. */
 const STREAM_LIMIT = { timeout: 45_000 };
+const TIMEOUT = /context deadline exceeded|no response/;
 
 export const STATES = {
   dead: (_scene, member) => member.kill(),
@@ -202,8 +203,15 @@ export function testFailover(
         (await scene.admin.maintenance.status(victim.endpoint)).leader === 0n;
       await waitFor(async () => !victim.running || hasNoLeader(), "etcd to notice");
     }
-    const onWriteError = allowUnknownOutcome(keepsLosingCalls && !hasWriteIds);
-    const onChangeError = allowUnknownOutcome(keepsLosingCalls);
+    // Each hedge of a new client can meet the failed member again, so about one call in a hundred times out.
+    let timeoutsLeft = keepsLosingCalls ? 1 : 0;
+    const tolerate = (isUnknownAllowed: boolean) => (error: unknown) => {
+      if (isUnknownAllowed && reportsUnknownOutcome(error)) return;
+      if (!TIMEOUT.test(String(error)) || timeoutsLeft-- <= 0) throw error;
+      t.diagnostic(`one command has timed out: ${String(error)}`);
+    };
+    const onWriteError = tolerate(keepsLosingCalls && !hasWriteIds);
+    const onChangeError = tolerate(keepsLosingCalls);
     const onPutError =
       (...values: string[]) =>
       (error: unknown) => {
@@ -215,7 +223,8 @@ export function testFailover(
       await t.test(`${name} after the fault`, STREAM_LIMIT, () => run(command).catch(onWriteError));
     }
     // `backup/current-snapshots.ts` covers a list.
-    if (topology !== "a list") await t.test("snapshot save", () => run(saveSnapshot));
+    if (topology !== "a list")
+      await t.test("snapshot save", () => run(saveSnapshot).catch(tolerate(false)));
     // etcd adds no learner while one of three voters is down.
     if (kind !== "etcd")
       await t.test("member add and remove", () => run(addAndRemoveMember).catch(onChangeError));
