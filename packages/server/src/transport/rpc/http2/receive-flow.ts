@@ -134,11 +134,25 @@ export class ReceiveFlow {
   }
 
   #requestWindow(stream: Http2Stream): void {
+    if (stream.isRemoteClosed) return;
+    if (stream.expectedBytes === 0) return this.#permitHalfClose(stream);
     const missing = stream.expectedBytes - stream.receiveWindow;
-    if (missing <= 0 || stream.expectedBytes === 0 || stream.isRemoteClosed) return;
+    if (missing <= 0) return;
     stream.requestedWindow = missing;
     this.#waiting.add(stream);
     this.#grantExtraWindow();
+  }
+
+  /**
+   * Keeps one byte of window open between messages: without it, nghttp2 does not send even the empty DATA frame that
+   * ends a request. The next replenishment is smaller by the same amount.
+   */
+  #permitHalfClose(stream: Http2Stream): void {
+    const bytes = 1 - stream.receiveWindow;
+    if (bytes <= 0) return;
+    stream.unacknowledged -= bytes;
+    stream.receiveWindow += bytes;
+    this.#writer.sendControl(encodeWindowUpdate(stream.id, bytes));
   }
 
   /** Accounts for buffered request bytes. `bytes` is negative when they are freed. */

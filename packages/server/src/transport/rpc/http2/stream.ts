@@ -49,7 +49,7 @@ export class Http2Stream implements QueueItem {
   revokedWindow = 0;
   /** Bytes that the message being received still needs. */
   expectedBytes = 0;
-  /** Bytes consumed but not yet returned to the client with a WINDOW_UPDATE. */
+  /** Bytes consumed but not yet returned to the client with a WINDOW_UPDATE. Negative after an advance. */
   unacknowledged = 0;
   /** Extra receive window granted for a large message. */
   extraWindow = 0;

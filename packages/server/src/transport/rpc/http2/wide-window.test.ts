@@ -136,6 +136,19 @@ test("a message that began in a wide window may end without waiting, but a later
     await client.close();
   }));
 
+test("a message that ends beyond the restored window gets window for its half-close", () =>
+  withServer(async (server) => {
+    const { client, ids } = await exhaustWideWindow(server);
+    const lastId = ids.at(-1)!;
+    sendData(client, lastId, LARGE.subarray(SENT_BYTES));
+    await client.roundTrip();
+    const granted = client.frames
+      .filter(({ type, streamId }) => type === FrameType.WINDOW_UPDATE && streamId === lastId)
+      .reduce((sum, { payload }) => sum + getUint32(payload, 0), STREAM_WINDOW_BYTES);
+    assert.equal(granted, LARGE.length + 1);
+    await client.close();
+  }));
+
 test("the memory budget limits wide windows, and an idle connection gives up its own", () =>
   withServer(async (server) => {
     const [first, second] = [await connect(server, 400), await connect(server, 400)];
