@@ -12,6 +12,7 @@
 import { parseArgs } from "node:util";
 import { skipWithoutRocks } from "../packages/server/src/store/storage/testing/rocks-available.ts";
 import { bundlePrograms } from "./harness/bundled-programs.ts";
+import { occupyDefaultPeerPort } from "./harness/free-ports.ts";
 import { NODE_MAJORS, fetchNodeRelease, CURRENT_MAJOR } from "./harness/node-releases.ts";
 import { prebuildTools } from "./harness/prebuild-tools.ts";
 import { forEachSuite, type Outcome, runSuite, type Suite } from "./harness/suite-process.ts";
@@ -152,6 +153,7 @@ if (programs !== undefined) process.env["KVORUM_TEST_PROGRAMS"] = programs;
 let suites = options.archive ? onArchive : [...onArchive, ...selection];
 if (options.node !== undefined) suites = await suitesForNode(Number(options.node), suites);
 else if (tiers.includes("extended")) suites.push(...rocksdbSuites(), ...(await nodeMatrix()));
+occupyDefaultPeerPort();
 await forEachSuite(suites, runAndReport);
 
 const sum = (select: (outcome: Outcome) => number): number =>

@@ -11,6 +11,7 @@ import { atExit } from "./cleanup.ts";
 
 const FIRST_PORT = 23_000;
 const PORT_COUNT = 1_000;
+const DEFAULT_PEER_PORT = 2380;
 const claimsDir = join(tmpdir(), "kvorum-test-ports");
 
 function isAlive(pid: number): boolean {
@@ -86,4 +87,15 @@ export async function freePorts(count: number): Promise<number[]> {
     throw new Error(`cannot find ${count} free ports starting at ${FIRST_PORT}`);
   }
   return ports;
+}
+
+/**
+ * Makes members that join on loopback choose ephemeral ports until this process exits. They take the default ports if
+ * those are free, so members of two suites could choose them at once. A port that is already in use has the same effect.
+ */
+export function occupyDefaultPeerPort(): void {
+  createServer((socket) => socket.destroy())
+    .on("error", () => undefined)
+    .listen(DEFAULT_PEER_PORT, "127.0.0.1")
+    .unref();
 }

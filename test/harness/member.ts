@@ -146,8 +146,9 @@ export class Member {
     const seen = (): boolean => {
       if (this.hasLogged(text)) return true;
       if (!this.running) {
+        // The cause comes first, because CI systems may truncate the message.
         throw new PermanentError(
-          `${this.name} exited without logging "${text}":\n${this.logTail()}`,
+          `${this.name} exited without logging "${text}": ${this.logTail(1)}\n${this.logTail()}`,
         );
       }
       return false;

@@ -2,6 +2,7 @@
 import { copyFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { runTool } from "../../scripts/archive/run-tool.ts";
+import { occupyDefaultPeerPort } from "../harness/free-ports.ts";
 import { fetchNodeRelease } from "../harness/node-releases.ts";
 import { prebuildTools } from "../harness/prebuild-tools.ts";
 import { type Outcome, runSuite } from "../harness/suite-process.ts";
@@ -73,5 +74,6 @@ export async function runParts(
     await prebuildTools(steps, ["extended", "long", "differential"].includes(name));
     if (name === "vm") await buildVmArtifacts(archive);
   }
+  occupyDefaultPeerPort();
   await forEachStep(parts, run);
 }
