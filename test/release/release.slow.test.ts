@@ -178,13 +178,14 @@ test("a resumed run repeats a step that was skipped, or that passed with other a
   assert.deepEqual(pending, [LONGER, MANUAL]);
 });
 
-test("every step runs once, serial ones not beside each other, and exclusive ones alone", async () => {
+test("every step runs once, those of a serial part in turn, and exclusive ones alone", async () => {
   const parts = listParts({ seed: 1 });
-  const serial = parts.flatMap(({ steps, isConcurrent }) => (isConcurrent ? [] : steps));
+  const serial = parts.filter(({ isConcurrent }) => !isConcurrent);
   const [running, finished] = [new Set<Step>(), [] as string[]];
   await forEachStep(parts, async (step) => {
     running.add(step);
-    assert.ok(serial.filter((other) => running.has(other)).length <= 1, step.name);
+    const counts = serial.map(({ steps }) => steps.filter((other) => running.has(other)).length);
+    assert.match(counts.filter(Boolean).join(), /^(1(,1)?)?$/, step.name);
     assert.ok(running.size === 1 || [...running].every(({ isExclusive }) => !isExclusive));
     await new Promise((resolve) => setImmediate(resolve));
     running.delete(step);

@@ -3,8 +3,8 @@ import { forEachSuite } from "../harness/suite-process.ts";
 import type { Part, Step } from "./step.ts";
 
 /**
- * The steps of all concurrent parts share one pool. The other steps run beside it, one at a time, because they spend
- * much of their time waiting. The exclusive ones come last.
+ * The steps of all concurrent parts share one pool. The other parts run beside it, one step at a time, because they
+ * spend much of their time waiting. Once the pool is done, two of those parts run at once. The exclusive steps come last.
  */
 export async function forEachStep(
   parts: readonly Part[],
@@ -12,7 +12,10 @@ export async function forEachStep(
 ): Promise<void> {
   const sharedSteps = ({ steps }: Part): Step[] => steps.filter(({ isExclusive }) => !isExclusive);
   const pooled = parts.filter(({ isConcurrent }) => isConcurrent).flatMap(sharedSteps);
-  const serial = parts.filter(({ isConcurrent }) => !isConcurrent).flatMap(sharedSteps);
-  await Promise.all([forEachSuite(pooled, run), forEachSuite(serial, run, 1)]);
+  const serial = parts.filter(({ isConcurrent }) => !isConcurrent).map(sharedSteps);
+  const runSerialParts = async (): Promise<void> => {
+    while (serial.length > 0) await forEachSuite(serial.shift()!, run, 1);
+  };
+  await Promise.all([forEachSuite(pooled, run).then(runSerialParts), runSerialParts()]);
   for (const step of parts.flatMap(({ steps }) => steps)) if (step.isExclusive) await run(step);
 }

@@ -147,6 +147,8 @@ export function taskParts(scope: Scope): Part[] {
   const growth = (mib: number): Step => seeded(scope, `growth --limit-mib ${mib}`);
   const vm = SCENARIOS.map(({ name }) => task(`vm ${name}`, `--artifacts ${VM_ARTIFACTS}`));
   const serial = {
+    // The longest part starts first.
+    deploy: deploy(scope),
     storage: storage(scope),
     hosts: hosts(scope),
     clients: [task("clients", isFull ? "--full" : "")],
@@ -154,7 +156,6 @@ export function taskParts(scope: Scope): Part[] {
     migration: migration(scope),
     etcd: etcd(scope),
     install: isFull ? [task("package"), task("platform")] : [task("package", "tarball")],
-    deploy: deploy(scope),
     soak: soak(scope).map(exclusive),
     growth: onEngines(scope, growth(512), ...(isFull ? [growth(2048)] : [])),
     safeguards: [
