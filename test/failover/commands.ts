@@ -83,7 +83,14 @@ export const COMMANDS: Record<string, Command> = {
 /** The key 2 under the prefix must have been written. */
 export const saveSnapshot: Command = async (ctl, _connect, prefix) => {
   const file = join(makeTempDir("snapshot"), "backup.db");
-  await ctl.out("snapshot", "save", file, "--require-quorum", "--quiet");
+  // A call that a proxy gives to a silent member is repeated only after 30 seconds without data.
+  const { code, stderr } = await ctl.run(
+    ["snapshot", "save", file, "--require-quorum", "--quiet"],
+    {
+      timeoutMs: 120_000,
+    },
+  );
+  assert.equal(code, 0, stderr);
   assert.ok(readFileSync(file).includes(`${prefix}2`), "the snapshot lacks the latest write");
 };
 
