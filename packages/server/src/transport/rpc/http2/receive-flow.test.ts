@@ -10,7 +10,7 @@ import { STREAM_WINDOW_BYTES } from "./limits.ts";
 
 const METHODS = [
   unary(Toy.echo, () => ""),
-  serverStream(Toy.count, (_request, sink) => sink.end()),
+  serverStream(Toy.count, (_request, _call, sink) => sink.end()),
 ];
 
 for (const { path } of [Toy.echo, Toy.count]) {
