@@ -21,6 +21,8 @@ after(async () => {
 
 const SIZES = [300, 3000, 9000, 70_000, 600_000];
 const KEYS = 50;
+/** A member starts no pass for less garbage, and a pass that began during the compaction can leave this much. */
+const TOLERATED_BYTES = 16 * 1024 * 1024;
 const acknowledged = new Map<string, Buffer>();
 
 const endpointOf = (member: Member): string => `https://${member.endpoint}`;
@@ -82,13 +84,18 @@ test("a backup is complete although the files that it reads are rewritten", { sk
 });
 
 test("the space of compacted values is reclaimed without a defragmentation", { skip }, async () => {
-  for (const keptEvery of [2, 3, 4, 6]) await overwrite(keptEvery);
+  for (const keptEvery of [2, 3, 4, 6, 2, 3, 4, 6]) await overwrite(keptEvery);
   await root.kv.compact({ revision: await overwrite(7), physical: true });
   const liveBytes = [...acknowledged.values()].reduce((sum, { length }) => sum + length, 0);
   const blobBytes = (member: Member): number =>
     blobFiles(member).reduce((sum, path) => sum + statSync(path).size, 0);
   for (const member of cluster.members) {
-    await waitFor(() => blobBytes(member) < 1.5 * liveBytes, `${member.name} to reclaim space`);
+    const isReclaimed = (): boolean => {
+      const bytes = blobBytes(member);
+      assert.ok(bytes < 1.25 * liveBytes + TOLERATED_BYTES, `${bytes} bytes for ${liveBytes}`);
+      return true;
+    };
+    await waitFor(isReclaimed, `${member.name} to reclaim space`);
     await assertServed(member);
   }
 });
