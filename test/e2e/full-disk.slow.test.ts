@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { after, test } from "node:test";
+import { after, test, type TestContext } from "node:test";
 import type { Etcd3 } from "etcd3";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
@@ -12,8 +12,7 @@ import { serverKind } from "../harness/server-kind.ts";
 import { ThinDisk } from "../harness/thin-disk.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
-const disk = serverKind() === "kvorum" ? ThinDisk.create() : "etcd does not guarantee this";
-const skip = typeof disk === "string" && disk;
+const skip = serverKind() !== "kvorum" && "etcd does not guarantee this";
 const value = "x".repeat(300_000);
 
 /** Uses a new client, because a client is slow to reconnect after a member has died. */
@@ -31,11 +30,15 @@ async function withClient<T>(cluster: Cluster, query: (client: Etcd3) => Promise
  * was acknowledged or read is still present.
  */
 async function checkDurabilityAfterFullDisk(
+  t: TestContext,
   flags: Readonly<Record<string, string>>,
   write: (put: (key: string) => Promise<void>) => Promise<unknown>,
 ): Promise<void> {
-  assert.ok(disk instanceof ThinDisk);
-  const cluster = await Cluster.start({ size: 1, flags });
+  // A used disk could still report the errors of the previous test.
+  const disk = ThinDisk.create();
+  if (typeof disk === "string") return t.skip(disk);
+  const dataDir = join(disk.dir, "data");
+  const cluster = await Cluster.start({ size: 1, flags: { ...flags, "data-dir": dataDir } });
   after(() => cluster.dispose());
   const member = cluster.member(0);
   const acknowledged: string[] = [];
@@ -70,19 +73,15 @@ async function checkDurabilityAfterFullDisk(
   await member.stop();
 }
 
-const pathOnDisk = (name: string): string => (disk instanceof ThinDisk ? join(disk.dir, name) : "");
-
-test("no acknowledged or read key is lost after a failed WAL write", { skip }, () =>
-  checkDurabilityAfterFullDisk({ "data-dir": pathOnDisk("all") }, (put) =>
-    assert.rejects(put("during")),
-  ),
+test("no acknowledged or read key is lost after a failed WAL write", { skip }, (t) =>
+  checkDurabilityAfterFullDisk(t, {}, (put) => assert.rejects(put("during"))),
 );
 
-test("no acknowledged or read key is lost after a failed checkpoint", { skip }, () => {
-  const flags = { "data-dir": pathOnDisk("store"), "wal-dir": join(makeTempDir("wal"), "wal") };
+test("no acknowledged or read key is lost after a failed checkpoint", { skip }, (t) => {
+  const flags = { "wal-dir": join(makeTempDir("wal"), "wal") };
   // The store may have a little space left. Once a checkpoint has failed, puts are rejected.
   const putMany = async (put: (key: string) => Promise<void>): Promise<void> => {
     for (let number = 0; number < 100; number++) await put(`during ${number}`);
   };
-  return checkDurabilityAfterFullDisk(flags, (put) => putMany(put).catch(() => undefined));
+  return checkDurabilityAfterFullDisk(t, flags, (put) => putMany(put).catch(() => undefined));
 });
