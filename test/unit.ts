@@ -5,7 +5,7 @@
  * `*.slow.test.ts` files take seconds (long property-based searches, simulations, crash injection at every write).
  * `pnpm test extended` runs them with `--slow`. `pnpm test unit` runs them only if a path filter matches them.
  *
- * Usage: `pnpm test unit [--slow] [--shard=1/2] [--seed=N] [path-substring …]`.
+ * Usage: `pnpm test unit [--slow] [--shard=1/2] [--seed=N] [--few-cases] [path-substring …]`.
  */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -22,6 +22,8 @@ const [, seed = 1] = /--seed=(-?\d+)/.exec(args.join(" ")) ?? [];
 const filters = args.filter((arg) => !arg.startsWith("--"));
 /** The longest test takes ten seconds on a busy machine, and a minute with the cases of the long tier. */
 const TEST_TIMEOUT_MS = process.env["KVORUM_TEST_LONG"] === undefined ? 60_000 : 300_000;
+// The release tests keep the long time limit, because they load the host more than CI does.
+if (args.includes("--few-cases")) delete process.env["KVORUM_TEST_LONG"];
 
 function testFiles(dir: string): string[] {
   return readdirSync(join(root, dir), { recursive: true, withFileTypes: true })

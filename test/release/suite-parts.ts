@@ -93,11 +93,12 @@ function runtimeSteps(suites: readonly TieredSuite[], scope: Scope): Step[] {
 }
 
 export function suiteParts(scope: Scope): Part[] {
+  const unitFlags = [`--seed=${scope.seed}`, ...(scope.isFull ? [] : ["--few-cases"])];
   const suites = allSuites()
     .filter(({ name }) => !(name in REPLACED_BY_TASK))
     .map((suite) =>
       suite.script[0] === "test/unit.ts"
-        ? { ...suite, script: [...suite.script, `--seed=${scope.seed}`] }
+        ? { ...suite, script: [...suite.script, ...unitFlags] }
         : suite,
     );
   const inTier = (name: string): Step[] => suites.filter(({ tier }) => tier === name);
