@@ -58,7 +58,7 @@ export class DelayedStream implements StreamOwner, Deliverer {
   }
 
   resumeDelivery(): void {
-    const { clock, load, stream, open } = this.#options;
+    const { clock, flow, load, stream, open } = this.#options;
     if (stream.isClosed) return;
     if (load.hasTooManyAbandoned) {
       this.#timer = this.#wait();
@@ -69,6 +69,8 @@ export class DelayedStream implements StreamOwner, Deliverer {
     stream.delayMs = clock.monotonicMs() - stream.openedMs;
     stream.owner = open();
     this.#replay(stream.owner, body);
+    // A message that is replayed whole requests no window, but it may have left none for the half-close.
+    if (!stream.isClosed && stream.expectedBytes === 0) flow.expect(stream, 0);
     TurnScheduler.of(clock).count(1, body.length);
   }
 
