@@ -24,6 +24,7 @@ const REPLACED_IN_FILES: Readonly<Record<string, readonly Substitute[]>> = {
   "client/src/transport/load-dialer.ts": ["loadDialer"],
   "ctl/src/io/signals.ts": ["trapSignals"],
   "ctl/src/io/work-directory.ts": ["withWorkDirectory"],
+  "proto/src/disk/disk-space.ts": ["measureDisk"],
   "server/src/base/env/node-env.ts": ["createNodeEnv"],
   "server/src/base/object-store/open-store.ts": ["openObjectStore"],
   "server/src/member/peer/remote-cluster.ts": ["queryRemoteCluster"],

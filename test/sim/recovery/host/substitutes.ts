@@ -6,6 +6,7 @@ import { toFailure } from "../../../../packages/client/src/diagnostics/errors.ts
 import type * as probes from "../../../../packages/client/src/diagnostics/probe-endpoint.ts";
 import type * as signals from "../../../../packages/ctl/src/io/signals.ts";
 import type * as workDirectory from "../../../../packages/ctl/src/io/work-directory.ts";
+import type * as diskSpace from "../../../../packages/proto/src/disk/disk-space.ts";
 import type * as nodeEnv from "../../../../packages/server/src/base/env/node-env.ts";
 import { createPrivateDirectory } from "../../../../packages/server/src/base/env/private-directory.ts";
 import type * as stores from "../../../../packages/server/src/base/object-store/open-store.ts";
@@ -45,6 +46,10 @@ export const withWorkDirectory: typeof workDirectory.withWorkDirectory = async (
     await fs.remove(directory);
   }
 };
+
+/** A file system without a size, which `FreeSpaceGuard` does not limit. */
+export const measureDisk: typeof diskSpace.measureDisk = () =>
+  Promise.resolve({ freeBytes: 0, totalBytes: 0 });
 
 export const createNodeEnv: typeof nodeEnv.createNodeEnv = () => getHost();
 
