@@ -158,6 +158,9 @@ export class MaintenanceService {
       // Wait for any live-data scan, which would pin the files.
       await space.live.refresh();
       await timed(clock, measurements.defragment, () => state.backend.defragment());
+      // A scan that started meanwhile pins the replaced files, and LevelDB deletes them only at its next flush.
+      await space.live.refresh();
+      await state.backend.flush();
     } finally {
       this.#defragmentations -= 1;
     }
