@@ -21,7 +21,14 @@ import { createSecureCluster, type SecureCluster } from "../harness/secure-clust
 import { engineFlags } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { connect, readTls } from "../soak/deployment.ts";
-import { assertSame, readData, readStore, type State, waitForAgreement } from "./cluster-state.ts";
+import {
+  assertSame,
+  readData,
+  readStore,
+  type State,
+  waitForAgreement,
+  withoutAlarms,
+} from "./cluster-state.ts";
 import { type Case, listCases, RequestRun, type Target } from "./request-run.ts";
 import { ROOT, settle } from "./upkeep.ts";
 import { REQUEST_BYTES_MAX } from "./variations.ts";
@@ -138,7 +145,11 @@ class SchemaCheck {
     member.flags["initial-cluster-token"] = name;
     await restore([...bootstrapFlags(member), ...engineFlags()]);
     await start(member);
-    assertSame(await readData(this.#clientOf(member)), expected, `the member ${name}`);
+    assertSame(
+      await readData(this.#clientOf(member)),
+      withoutAlarms(expected),
+      `the member ${name}`,
+    );
     await member.kill();
   }
 

@@ -20,7 +20,7 @@ const toText = (value: unknown): string =>
 const brief = (text: string): string =>
   text.length <= 200 ? text : `${text.slice(0, 200)} ${digest(Buffer.from(text))}`;
 
-/** Returns the state that a restore must keep. */
+/** Returns the state that a restart must keep. */
 export async function readData(client: Client): Promise<State> {
   const state: Record<string, string> = {};
   const add = (name: string, value: unknown): void =>
@@ -40,7 +40,7 @@ export async function readData(client: Client): Promise<State> {
     add(`role ${role}`, await client.call(Auth.roleGet, { role }));
   }
   for (const alarm of (await client.call(Maintenance.alarm, {})).alarms)
-    add(toText(alarm), "alarm");
+    add(`alarm ${toText(alarm)}`, "active");
   for (const { name, cluster } of (await client.call(Settings.list, {})).settings) {
     if (!rpc.isBackupSetting(name)) add(`setting ${name}`, cluster);
   }
@@ -48,6 +48,11 @@ export async function readData(client: Client): Promise<State> {
     add(toText(limit), "limit");
   add("protections", await client.call(Traffic.protectionList, {}));
   return state;
+}
+
+/** Returns the state that a restore must produce. It clears the alarms, which name members of the old cluster. */
+export function withoutAlarms(state: State): State {
+  return Object.fromEntries(Object.entries(state).filter(([name]) => !name.startsWith("alarm ")));
 }
 
 /** Returns a hash of every record of a snapshot file, and the state that only members of one cluster share. */
