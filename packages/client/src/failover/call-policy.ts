@@ -167,9 +167,7 @@ export class CallPolicy {
     const kind = checkTimer(wait, view);
     if (kind !== "leave") return { kind };
     if (this.#isRouting || attempt !== this.latest) return WAIT;
-    if (!wait.canRepeat || (this.#isBlocked && isOverdue(wait, view))) {
-      return { kind: "fail", error: EtcdError.from(EtcdErrors.contextDeadlineExceeded) };
-    }
+    if (!wait.canRepeat || (this.#isBlocked && isOverdue(wait, view))) return failWithTimeout();
     this.#hedges++;
     this.#isRouting = true;
     return { kind: "route", delayMs: 0 };
@@ -186,7 +184,10 @@ export class CallPolicy {
     }
     const kind = this.#classify(attempt, failure);
     if (group) this.#record(group, attempt.path, kind, error);
-    if (remainingMs === 0) return { kind: "fail", error };
+    if (remainingMs === 0) {
+      // The member has the call's deadline too, so its report of the timeout races with the client's timer.
+      return lacksQuorum(error) ? failWithTimeout() : { kind: "fail", error };
+    }
     this.#notePersistence(error);
     const isOutOfTime = remainingMs === Infinity && now - this.#firstFailedAt >= RETRY_MS_MAX;
     if (!isOutOfTime && this.#canRetry(attempt, kind, failure)) {
@@ -342,6 +343,10 @@ export class CallPolicy {
     this.#persistentError = isRepeated && isInformative ? error : undefined;
     this.#lastError = error;
   }
+}
+
+function failWithTimeout(): Action {
+  return { kind: "fail", error: EtcdError.from(EtcdErrors.contextDeadlineExceeded) };
 }
 
 /** True for the refusal of a learner or of another cluster, which waiting does not end. */
