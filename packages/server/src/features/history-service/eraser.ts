@@ -73,6 +73,7 @@ export class Eraser {
         "it has not caught up with the cluster",
       );
     }
+    state.store.expediteCompactions();
     await this.#withTimeout(
       state.store.compacted,
       PROGRESS_TIMEOUT_MS,

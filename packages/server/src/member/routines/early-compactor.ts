@@ -10,7 +10,7 @@ import type { StateMachine } from "../../store/state/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
 import { type CompactionGain, measureOldVersions } from "../space/measure-old-versions.ts";
 import type { MemoryPressure, MemoryShortage } from "../memory/memory-guard.ts";
-import type { SpaceGuard } from "../space/space-guard.ts";
+import { NEAR_QUOTA_FRACTION, type SpaceGuard } from "../space/space-guard.ts";
 
 export interface EarlyCompactorOptions {
   readonly state: StateMachine;
@@ -22,8 +22,6 @@ export interface EarlyCompactorOptions {
   readonly log: Log;
 }
 
-/** The leader compacts where the first quota warning would appear. */
-const QUOTA_FRACTION = 0.75;
 /** A compaction must be able to free this fraction of the quota or the memory budget. Once writes depend on it, less is enough. */
 const GAIN_FRACTION = 0.05;
 const GAIN_FRACTION_WHEN_FULL = 0.01;
@@ -99,7 +97,7 @@ export class EarlyCompactor {
 
   get #isAboveThreshold(): boolean {
     const { usedBytes, quotaBytes } = this.#options.space;
-    return quotaBytes > 0 && usedBytes >= quotaBytes * QUOTA_FRACTION;
+    return quotaBytes > 0 && usedBytes >= quotaBytes * NEAR_QUOTA_FRACTION;
   }
 
   get #isQuotaLow(): boolean {

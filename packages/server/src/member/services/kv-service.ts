@@ -215,6 +215,7 @@ export class KvService {
     const { proposals } = this.#options;
     const { header, removed } = await proposals.submit("compaction", request, getCaller());
     if (request.physical) {
+      this.#options.state.store.expediteCompactions();
       await removed;
       await this.#options.space.live.refresh();
     }

@@ -174,6 +174,7 @@ export class MaintenanceService {
   async #waitForCompactions(): Promise<void> {
     const { driver, reads, state } = this.#options;
     if (driver.leader !== NONE) await Promise.resolve(reads.wait()).catch(() => undefined);
+    state.store.expediteCompactions();
     await state.store.compacted;
   }
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { yieldToEventLoop } from "../../base/env/sleep.ts";
+import { ManualClock } from "../../base/env/testing/manual-clock.ts";
 import { TestStore } from "../../store/mvcc/testing/test-store.ts";
 import { buckets } from "../../store/storage/buckets.ts";
 import { createGuardedStore } from "../testing/guarded-store.ts";
@@ -93,6 +94,23 @@ test("space: writes that far outpace a compaction are throttled, and the compact
   guard.tick(0);
   assert.equal(state.scheduler.hasCompactionDebt, false);
   assert.equal(guard.isApplyThrottled, false);
+});
+
+test("space: a lagging reader does not get writes throttled, and yields to the quota", async () => {
+  const clock = new ManualClock();
+  const store = await overwrite(await TestStore.open({ clock }), 6);
+  const { guard } = await createGuardedStore(store, 45_000 * KB);
+  store.store.state.laggingReaders.add({ needsHistoryBelow: () => true });
+  void store.store.compact(store.store.currentRevision);
+  await overwrite(store, 3500);
+  const removed = store.store.compact(store.store.currentRevision);
+  guard.tick(0);
+  store.put("key", "x".repeat(600 * KB));
+  assert.equal(guard.isApplyThrottled, false);
+  clock.advance(2000);
+  assert.equal(store.store.state.graceRevision, undefined);
+  await store.close();
+  await removed;
 });
 
 test("space: after a snapshot, the replaced store no longer counts toward the quota", async () => {

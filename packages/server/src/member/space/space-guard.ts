@@ -15,6 +15,8 @@ const HOURS_MAX = 24;
 /** `HourlyGrowth` needs this many hours of samples for an estimate. */
 const HOURS_MIN = 6;
 
+/** From this fraction of the quota on, the leader compacts early and compactions are expedited. */
+export const NEAR_QUOTA_FRACTION = 0.75;
 /** Warning thresholds, in percent of the quota. */
 const WARNING_PERCENTS = [90, 75];
 /**
@@ -34,7 +36,7 @@ export interface SpaceGuardOptions {
   /** The last log index at startup. */
   readonly replayedIndex: number;
   readonly proposals: Pick<Proposals, "submit">;
-  readonly disk: Pick<LowDiskMonitor, "isFull" | "needsAlarm">;
+  readonly disk: Pick<LowDiskMonitor, "isFull" | "isLow" | "needsAlarm">;
   readonly isLeader: () => boolean;
   readonly isConnected: (id: bigint) => boolean;
   /** Called when `isApplyThrottled` may have become false. */
@@ -161,6 +163,7 @@ export class SpaceGuard {
     this.live.tick(nowMs);
     this.held.release(nowMs, (bytes) => this.#admit(bytes, true));
     this.#updateCompactionDebt();
+    if (this.#needsSpace) this.#options.state.store.expediteCompactions();
     if (this.#options.state.backend.pendingBytes > 0) this.#changedMs = nowMs;
     if (nowMs < this.#nextMeasureMs || this.#isMeasuring) return;
     this.#nextMeasureMs = nowMs + MEASURE_INTERVAL_MS;
@@ -172,6 +175,12 @@ export class SpaceGuard {
       .finally(() => {
         this.#isMeasuring = false;
       });
+  }
+
+  get #needsSpace(): boolean {
+    const { quotaBytes, usedBytes, hasAlarm } = this;
+    const isNearQuota = quotaBytes > 0 && usedBytes >= quotaBytes * NEAR_QUOTA_FRACTION;
+    return isNearQuota || hasAlarm || this.#options.disk.isLow;
   }
 
   async #measureIfDue(nowMs: number): Promise<void> {
@@ -190,7 +199,10 @@ export class SpaceGuard {
 
   #updateCompactionDebt(): void {
     const { backend, scheduler, store } = this.#options.state;
-    if (this.live.isSettled) this.#appendedWhenSettled = backend.appendedBytes;
+    // Writers must not pay for a client that reads slowly.
+    if (this.live.isSettled || store.isCompactionInGrace) {
+      this.#appendedWhenSettled = backend.appendedBytes;
+    }
     const grownBytes = backend.appendedBytes - this.#appendedWhenSettled;
     const backlogBytes = Math.max(BACKLOG_BYTES_MIN, this.sizeInUseBytes * BACKLOG_FRACTION);
     this.#throttle.update(store.compactionsQueued > 1 && grownBytes > backlogBytes);

@@ -18,6 +18,12 @@ export const CACHE_BYTES_MAX: number = 24 * 1024 * 1024;
 /** Fits a record of the default maximum request size. The kernel backs only the part that is used. */
 const RECORD_BUFFER_BYTES = 2 * 1024 * 1024;
 
+/** A reader that may wait for a client, and so must not pin a revision meanwhile. See `CompactionGrace`. */
+export interface LaggingReader {
+  /** Reports whether it can still read, and has yet to read, a version that a compaction to `revision` removes. */
+  needsHistoryBelow(revision: number): boolean;
+}
+
 /**
  * All state that installing a snapshot replaces atomically. An in-flight read continues with the state it started with.
  */
@@ -43,8 +49,9 @@ export class StoreState {
   lastRemoval = 0;
   /** Number of live keys. */
   keysTotal = 0;
-  /** Is called once `compactRevision` has risen, and before anything is removed, so that it can pin the previous one. */
-  onCompaction: ((previousRevision: number) => void) | undefined = undefined;
+  /** An earlier compact revision whose history is still kept for `laggingReaders`. Only `CompactionGrace` sets it. */
+  graceRevision: number | undefined = undefined;
+  readonly laggingReaders: Set<LaggingReader> = new Set();
 
   readonly #recordWriter = new BinaryWriter(RECORD_BUFFER_BYTES);
 
@@ -52,6 +59,11 @@ export class StoreState {
     this.backend = backend;
     this.corruptRecords = new CorruptRecords(log);
     this.cache = new RecordCache(cacheBytesMax);
+  }
+
+  /** A lagging reader that was admitted before the last compactions can still read from this revision on. */
+  get retainedRevision(): number {
+    return this.graceRevision ?? this.compactRevision;
   }
 
   /** Encodes a record in wire format. The result is valid until the next call. */
@@ -111,6 +123,11 @@ export class StoreCounts {
 class ReadPins {
   readonly #counts = new Map<number, number>();
   #waiters: { readonly minRevision: number; readonly done: Deferred<void> }[] = [];
+
+  /** True while a compaction waits for a pin. */
+  get blocksCompaction(): boolean {
+    return this.#waiters.length > 0;
+  }
 
   pin(revision: number): void {
     this.#counts.set(revision, (this.#counts.get(revision) ?? 0) + 1);

@@ -27,6 +27,7 @@ import {
   runCompaction,
   type VersionRecorder,
 } from "./compaction/compaction.ts";
+import { CompactionGrace } from "./compaction/compaction-grace.ts";
 import { compactIndex } from "./compaction/compact-index.ts";
 import type { CorruptRecords } from "./records/corrupt-records.ts";
 import { type IndexImageOptions, saveImage } from "./index/image-policy.ts";
@@ -92,6 +93,7 @@ export class Store {
   readonly #txnOwner: TxnOwner;
   readonly #hashes: CompactionHash[] = [];
   #state: StoreState;
+  #grace: CompactionGrace;
   #onChange: ChangeListener | undefined = undefined;
   #onRestore: (() => void) | undefined = undefined;
   #isClosed = false;
@@ -110,6 +112,7 @@ export class Store {
     this.#options = options;
     this.#scheduler = options.scheduler ?? new Scheduler(options.clock);
     this.#state = state;
+    this.#grace = new CompactionGrace(state, options.clock);
     this.#txnOwner = {
       leases: options.leases,
       counts: this.counts,
@@ -154,7 +157,7 @@ export class Store {
     return this.#state.corruptRecords;
   }
 
-  /** Resolves when all compactions requested so far have finished. */
+  /** Resolves when all compactions requested so far have finished. See also `expediteCompactions`. */
   get compacted(): Promise<void> {
     return this.#compactions;
   }
@@ -162,6 +165,11 @@ export class Store {
   /** Number of requested compactions that have not finished. */
   get compactionsQueued(): number {
     return this.#compactionsQueued;
+  }
+
+  /** True while the oldest queued compaction waits for lagging readers, rather than being slow itself. */
+  get isCompactionInGrace(): boolean {
+    return this.#state.graceRevision !== undefined && this.#state.pins.blocksCompaction;
   }
 
   get isClosed(): boolean {
@@ -251,9 +259,14 @@ export class Store {
     const previousRevision = state.compactRevision;
     writeCompactRevision(state.backend, scheduledCompactKey, revision);
     state.compactRevision = revision;
-    state.onCompaction?.(previousRevision);
+    this.#grace.begin(previousRevision);
     const isHashed = finished === scheduled;
     return this.#enqueueCompaction({ revision, previousRevision, isHashed });
+  }
+
+  /** Limits how long lagging readers delay the compactions so far. Anything that waits for those must call this. */
+  expediteCompactions(): void {
+    this.#grace.expedite();
   }
 
   /** Skips to a higher revision and compacts all earlier ones. Open watches end as compacted. */
@@ -261,6 +274,7 @@ export class Store {
     const state = this.#state;
     const previousRevision = state.compactRevision;
     bumpRevision(state.backend, revision);
+    this.#grace.endAll();
     state.currentRevision = revision;
     state.compactRevision = revision;
     void this.#enqueueCompaction({ revision, previousRevision, isHashed: false });
@@ -305,6 +319,7 @@ export class Store {
   /** Repairs corrupt metadata pages. Call this before scanning all metadata on disk. */
   async repairPages(): Promise<void> {
     if (await needsRepair(this.#compactionContext(this.#state))) {
+      this.expediteCompactions();
       await this.#enqueue((state) => repairPages(state, this.#compactionContext(state)));
     }
   }
@@ -327,6 +342,8 @@ export class Store {
   ): Promise<void> {
     const options = { ...this.#options, ...(leases && { leases }) };
     const restored = await load(options, backend, undefined, preloaded);
+    this.#grace.endAll();
+    this.#grace = new CompactionGrace(restored.state, options.clock);
     this.#state = restored.state;
     this.#hashes.length = 0;
     onSwitch?.();
@@ -340,6 +357,7 @@ export class Store {
    */
   close(): void {
     this.#isClosed = true;
+    this.#grace.endAll();
   }
 
   /**

@@ -20,7 +20,7 @@ import { readRange, readRangeSync } from "../range/range-reader.ts";
 import { planRange, type RangePlan } from "../range/range.ts";
 import { DECODED_KEY_BYTES, STORED_KEY_BYTES } from "../range/selection.ts";
 import { ResponseUnavailableError } from "../records/corrupt-records.ts";
-import type { StoreState } from "../store-state.ts";
+import type { LaggingReader, StoreState } from "../store-state.ts";
 import type { Store } from "../store.ts";
 import { checkRevision, chooseBranch } from "./branch.ts";
 import { type ReadView, RECORD_READ_KEYS } from "./compare.ts";
@@ -123,7 +123,7 @@ function retainedBytes(result: RangeResponse): number {
 }
 
 /** The response of an applied transaction, which still lacks some reads. */
-export class PendingResponse {
+export class PendingResponse implements LaggingReader {
   readonly response: TxnResponse;
   readonly reads: ResponseReads;
   readonly #state: StoreState;
@@ -144,19 +144,35 @@ export class PendingResponse {
     this.#appliedAt = appliedAt;
   }
 
-  /** Call it before the next entry is applied, which may be a compaction. */
+  /**
+   * Call it before the next entry is applied, which may be a compaction. The memory that the reads wait for may be held by
+   * a slow client, so the response pins its revision only while it reads.
+   */
   async complete(context: ReadContext): Promise<TxnResponse> {
     const state = this.#state;
+    state.laggingReaders.add(this);
     try {
-      if (state.compactRevision !== this.#compactRevision) {
-        throw EtcdError.from(EtcdErrors.compacted);
-      }
-      return await state.pins.hold(state.compactRevision, () =>
-        runWithAdmission(() => this.reads.complete(state, this.response, context)),
-      );
+      return await runWithAdmission(() => {
+        const revision = this.#oldestRevision;
+        if (revision < state.retainedRevision) throw EtcdError.from(EtcdErrors.compacted);
+        return state.pins.hold(revision, () => this.reads.complete(state, this.response, context));
+      });
     } catch (error) {
       throw this.#describeFailure(error);
+    } finally {
+      state.laggingReaders.delete(this);
     }
+  }
+
+  needsHistoryBelow(revision: number): boolean {
+    const oldest = this.#oldestRevision;
+    return oldest >= this.#state.retainedRevision && oldest < revision;
+  }
+
+  /** A read within the transaction's own revision needs the versions that the transaction has replaced. */
+  get #oldestRevision(): number {
+    const first = this.reads.plans.reduce((min, plan) => Math.min(min, plan.atRevision), Infinity);
+    return Math.max(first - 1, this.#compactRevision);
   }
 
   /** The client must not take a failed read for a failed write. */

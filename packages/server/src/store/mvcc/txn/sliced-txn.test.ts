@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RangeResponse, RequestOp, TxnRequest, TxnResponse } from "@kvorum/proto";
+import { runEventLoop } from "../../../base/env/testing/manual-clock.ts";
+import { createDeferred } from "../../../base/lib/deferred.ts";
 import { isEncodable, toBytes } from "../../../base/lib/long-message.ts";
 import { Prng } from "../../../base/lib/testing/prng.ts";
 import { ReadQueued } from "../../../base/memory/read-memory.ts";
@@ -164,6 +166,28 @@ test("a crash during a long write with puts changes nothing, even after a checkp
   await Promise.all([atOnce.close(), sliced.close()]);
 });
 
+/** Keeps the event loop alive, which the timer of a grace period does not. */
+async function waitForCompactions({ store }: TestStore): Promise<void> {
+  while (store.compactionsQueued > 0) await runEventLoop(1);
+}
+
+test("a response that never gets its memory does not hold up a compaction", async () => {
+  const { atOnce, sliced } = await setUp(1);
+  const admitted = createDeferred<void>();
+  const reserve = (): void => {
+    throw new ReadQueued(admitted.promise);
+  };
+  const commit = await prepare(sliced, readAndOverwrite());
+  const memory = { readBytesMax: Infinity, reserve };
+  const response = complete(commit(), { ...context(), memory });
+  void sliced.store.compact(sliced.put("later", "v"));
+  sliced.store.expediteCompactions();
+  await waitForCompactions(sliced);
+  admitted.resolve();
+  await assert.rejects(response, /applied.*compacted/);
+  await Promise.all([atOnce.close(), sliced.close()]);
+});
+
 test("a compaction right after a write waits for its response, also while that waits for memory", async () => {
   const { atOnce, sliced, model } = await setUp(1);
   let reservations = 0;
@@ -173,8 +197,9 @@ test("a compaction right after a write waits for its response, also while that w
   const memory = { readBytesMax: Infinity, reserve };
   const commit = await prepare(sliced, readAndOverwrite());
   const response = complete(commit(), { ...context(), memory });
-  await sliced.store.compact(sliced.put("later", "v"));
+  void sliced.store.compact(sliced.put("later", "v"));
   assertResponse(await response, model.txn(readAndOverwrite())!);
+  await waitForCompactions(sliced);
   assert.ok(reservations > 3 && sliced.store.removedTotal > KEYS);
   await Promise.all([atOnce.close(), sliced.close()]);
 });

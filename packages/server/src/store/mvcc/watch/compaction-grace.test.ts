@@ -2,7 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { WatchCreateRequest } from "@kvorum/proto";
 import { ManualClock } from "../../../base/env/testing/manual-clock.ts";
-import { type TestClient, TestWatch, type TestWatchOptions } from "../testing/test-watch.ts";
+import type { LazyMessage } from "../../../base/lib/long-message.ts";
+import {
+  loadAll,
+  type TestClient,
+  TestWatch,
+  type TestWatchOptions,
+} from "../testing/test-watch.ts";
 
 const EVENTS = ["PUT a=1@3<-0", "PUT a=2@4<-1", "PUT a=3@5<-2"];
 
@@ -46,7 +52,7 @@ for (const windowBytesMax of [1, 1 << 20]) {
     removals.push(compact());
     await pass(1000);
     full.drain();
-    await pass(40_000);
+    await pass(500);
     assert.deepEqual([held.responses, heldResuming.responses], [[], []]);
     for (const { stream } of [held, heldResuming]) stream.release(0);
     await pass(100);
@@ -74,40 +80,97 @@ test("only a watcher that had to wait behind a held one may start below the comp
   assert.deepEqual(client.formatEvents(next), EVENTS);
 });
 
-test("the removal waits a limited time, and not for a held watcher without events", async () => {
+test("a removal that nothing waits for is delayed by up to a minute", async () => {
   const { w, write, pass, compact } = await setUp();
   const [stalled, held, idle] = [w.client(1), w.client(), w.client()];
-  stalled.watch("a");
   hold(idle, "b");
   write();
-  const first = compact();
-  await pass(2200);
-  assert.equal(first.isDone, true);
+  const unneeded = compact();
+  await w.settle();
+  assert.equal(unneeded.isDone, true, "a held watcher without events needs no history");
+  stalled.watch("a");
   hold(held, "a");
   write();
-  const second = compact();
+  const removal = compact();
   await pass(59_000);
-  assert.equal(second.isDone, false);
+  assert.equal(removal.isDone, false);
   await pass(1000);
-  assert.equal(second.isDone, true);
+  assert.equal(removal.isDone, true);
   stalled.drain();
   for (const { stream } of [held, idle]) stream.release(0);
   await pass(100);
   assert.deepEqual([stalled, held, idle].map(compactedAt), [[8], [8], []]);
 });
 
-test("a stream that is full at every check keeps its history while its client reads", async () => {
-  const { w, write, pass, compact } = await setUp();
+for (const waiter of ["a caller", "the next compaction"]) {
+  test(`a watcher that keeps reading gets two seconds once ${waiter} waits`, async () => {
+    const { w, write, pass, compact } = await setUp();
+    const client = w.client(1);
+    for (let i = 0; i < 100; i++) client.watch("a");
+    write();
+    const removal = compact();
+    const readSlowly = async (ms: number): Promise<void> => {
+      for (let left = ms; left > 0; left -= 100) {
+        client.drain(1);
+        await w.settle();
+        await pass(100);
+      }
+    };
+    await readSlowly(3000);
+    w.t.put("b", "1");
+    if (waiter === "a caller") w.t.store.expediteCompactions();
+    else compact();
+    await readSlowly(1900);
+    assert.equal(removal.isDone, false);
+    w.t.store.expediteCompactions();
+    await readSlowly(100);
+    assert.equal(removal.isDone, true, "a second waiter must not restart the two seconds");
+    client.drain();
+    await w.settle();
+    assert.ok(compactedAt(client).length > 0);
+  });
+}
+
+test("a watcher that is always behind the latest of many compactions loses nothing", async () => {
+  const { w, pass, compact } = await setUp();
   const client = w.client(1);
-  for (let i = 0; i < 30; i++) client.watch("a");
-  write();
-  compact();
-  for (let i = 0; i < 30; i++) {
+  client.watch("a");
+  for (let round = 0; round < 50; round++) {
     client.drain(1);
     await w.settle();
+    for (const value of ["1", "2", "3"]) w.t.put("a", value);
+    compact();
     await pass(100);
   }
-  assert.deepEqual([client.events().length, compactedAt(client)], [90, []]);
+  client.drain();
+  await w.settle();
+  assert.deepEqual(compactedAt(client), []);
+  assert.equal(client.events().length, 150);
+});
+
+test("a half-sent large revision is kept like the history of a watcher", async () => {
+  const { w, pass, compact } = await setUp({ budgetBytes: 64 * 1024 });
+  const sent: LazyMessage[] = [];
+  for (let i = 0; i < 2; i++) {
+    const stream = w.watchable.openStream({
+      send: (_response, encoded) => sent.push(encoded as LazyMessage) > 0,
+    });
+    const range = { key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
+    stream.create(WatchCreateRequest.create(range), () => undefined);
+  }
+  const txn = w.t.store.beginWrite();
+  for (let i = 0; i < 50; i++) txn.put(Buffer.from(`k${i}`), Buffer.alloc(10_000), 0n);
+  txn.end();
+  await w.settle();
+  w.t.put("b", "1");
+  const removal = compact();
+  await pass(10_000);
+  assert.ok((await loadAll(sent[0]!)).length > 500_000);
+  assert.equal(removal.isDone, false);
+  w.t.store.expediteCompactions();
+  await pass(2000);
+  assert.equal(removal.isDone, true);
+  await assert.rejects(loadAll(sent[1]!), /compacted/);
 });
 
 test("an evicted watcher ends as compacted at a revision from which it misses nothing", async () => {

@@ -80,13 +80,17 @@ test("large values after many small ones are read in small batches", async (t) =
 
 test("a compaction right after a write takes nothing from a watcher that was synced", async () => {
   for (const end of ["", "l"]) {
-    const w = await setUp();
+    const clock = new ManualClock();
+    const w = await setUp({ clock });
     const client = w.client();
     client.watch("k", "l", { prevKv: true });
     w.t.delete(KEYS[0]!, end);
     w.t.put("z", "1");
-    await w.t.store.compact(w.t.store.currentRevision);
+    const compacted = w.t.store.compact(w.t.store.currentRevision);
+    await w.settle();
     await client.loaded;
+    clock.advance(100);
+    await compacted;
     const deleted = end === "" ? KEYS.slice(0, 1) : KEYS;
     assert.deepEqual(
       client.formatEvents(),
@@ -104,7 +108,8 @@ test("a stalled client does not hold up a compaction, and still gets a revision 
     w.t.delete("k", fits ? KEYS[10] : "l");
     await w.settle();
     const compacted = w.t.store.compact(w.t.store.currentRevision);
-    for (let i = 0; i < 5; i++) clock.advance(1000);
+    w.t.store.expediteCompactions();
+    clock.advance(2000);
     await compacted;
     if (fits) assert.equal(WatchResponse.decode(await loadAll(messages[0]!)).events.length, 10);
     else await assert.rejects(loadAll(messages[0]!), /compacted/);

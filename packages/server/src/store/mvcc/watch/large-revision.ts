@@ -3,7 +3,6 @@
  * events and divides them into chunks. Each chunk is read again when a client is ready for it, unless it is cached.
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import type { Clock, Timer } from "../../../base/env/env.ts";
 import { getShare, type Requester } from "../../../base/lib/client-share.ts";
 import type { FairLimiter } from "../../../base/lib/fair-limiter.ts";
 import { runSliced, type Slicer } from "../../../base/lib/steps.ts";
@@ -15,10 +14,6 @@ import type { ChunkCache } from "./chunk-cache.ts";
 import { type IndexedChange, readChanges } from "./read-changes.ts";
 import { encodeEvents, RESPONSE_OVERHEAD_BYTES } from "./watch-response.ts";
 
-/** A compaction waits for clients that read the revision, but not for stalled ones, and not indefinitely. */
-const CHECK_MS = 1000;
-const STALLED_CHECKS = 5;
-const COMPACTED_CHECKS_MAX = 60;
 /** A chunk that starts at a longer key is found from the start of its run, so that it need not retain the key. */
 const RETAINED_KEY_BYTES_MAX = 1024;
 const RUN_BYTES = 80;
@@ -30,7 +25,6 @@ export interface LargeRevisionOptions {
   readonly noPut: boolean;
   readonly noDelete: boolean;
   readonly requester: Requester;
-  readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly cache: ChunkCache;
   readonly loads: FairLimiter;
@@ -62,10 +56,6 @@ export class LargeRevision {
   readonly #options: LargeRevisionOptions;
   #runBytes = 0;
   #readers = 1;
-  /** Set while the revision is pinned. */
-  #timer: Timer | undefined = undefined;
-  #idleChecks = 0;
-  #compactedChecks = 0;
 
   /** The caller has pinned the revision. It counts as a reader until it calls `release(0)`. */
   constructor(options: LargeRevisionOptions) {
@@ -77,9 +67,8 @@ export class LargeRevision {
     return this.#readers > 2 ? 0 : this.#runBytes;
   }
 
-  /** False once a compaction has stopped waiting for the readers. */
-  get isPinned(): boolean {
-    return this.#timer !== undefined;
+  needsHistoryBelow(revision: number): boolean {
+    return this.#isRetained && this.#pinnedRevision < revision;
   }
 
   async measure(runs: readonly ChangeRun[], slicer: Slicer): Promise<void> {
@@ -119,15 +108,12 @@ export class LargeRevision {
   retain(): void {
     this.#readers++;
     for (const chunk of this.chunks) chunk.readers++;
-    if (this.#timer !== undefined) return;
-    this.#options.state.pins.pin(this.#pinnedRevision);
-    this.#scheduleCheck();
   }
 
   /** Removes a reader that has passed the chunks before `next`. */
   release(next: number): void {
     for (const chunk of this.chunks.slice(next)) this.pass(chunk);
-    if (--this.#readers === 0) this.#unpin();
+    this.#readers--;
   }
 
   pass(chunk: Chunk): void {
@@ -137,7 +123,6 @@ export class LargeRevision {
   /** Rejects if the chunk has been compacted or corrupted, or the store replaced, since it was measured. */
   get(chunk: Chunk): Uint8Array | Promise<Uint8Array> {
     const { cache, loads, requester } = this.#options;
-    this.#idleChecks = 0;
     const cached = cache.get(chunk);
     if (cached !== undefined) return cached;
     chunk.loading ??= loads
@@ -148,6 +133,10 @@ export class LargeRevision {
 
   get #pinnedRevision(): number {
     return this.#options.revision - Number(this.#options.withPrevious);
+  }
+
+  get #isRetained(): boolean {
+    return this.#pinnedRevision >= this.#options.state.retainedRevision;
   }
 
   #addChunk(runs: readonly ChangeRun[], changes: readonly Change[]): void {
@@ -172,7 +161,7 @@ export class LargeRevision {
 
   async #load(chunk: Chunk): Promise<Uint8Array> {
     const { state, scheduler, requester, cache } = this.#options;
-    if (this.#timer === undefined) throw EtcdError.from(EtcdErrors.compacted);
+    if (!this.#isRetained) throw EtcdError.from(EtcdErrors.compacted);
     const slicer = scheduler.slicerFor(requester);
     const changes = await state.pins.hold(this.#pinnedRevision, async () => {
       const indexed: IndexedChange[] = [];
@@ -200,24 +189,6 @@ export class LargeRevision {
     const changes = await readChanges(this.#options.state, indexed, { previousAbove, bytesMax });
     for (const change of changes) slicer.count(1, change.retainedBytes);
     return changes;
-  }
-
-  #scheduleCheck(): void {
-    const { clock, state } = this.#options;
-    this.#timer = clock.setTimer(CHECK_MS, () => {
-      const isStalled = ++this.#idleChecks >= STALLED_CHECKS;
-      const isCompacted = state.compactRevision > this.#pinnedRevision;
-      if (isCompacted && (isStalled || ++this.#compactedChecks >= COMPACTED_CHECKS_MAX))
-        this.#unpin();
-      else this.#scheduleCheck();
-    });
-  }
-
-  #unpin(): void {
-    if (this.#timer === undefined) return;
-    this.#timer.cancel();
-    this.#timer = undefined;
-    this.#options.state.pins.unpin(this.#pinnedRevision);
   }
 }
 

@@ -25,8 +25,8 @@ export class RevisionReader {
     if (owner === undefined) revision.retain();
   }
 
-  get isPinned(): boolean {
-    return this.#revision.isPinned;
+  needsHistoryBelow(revision: number): boolean {
+    return this.#revision.needsHistoryBelow(revision);
   }
 
   /** Returns a message of `head` and the next `bytes` of events. The messages must be consumed in order. */

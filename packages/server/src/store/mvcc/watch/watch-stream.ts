@@ -17,7 +17,6 @@ import type { Change } from "../change.ts";
 import type { CorruptRecordError } from "../records/corrupt-records.ts";
 import { type Requester, UNKNOWN_REQUESTER } from "../../../base/lib/client-share.ts";
 import type { StoreState } from "../store-state.ts";
-import type { CompactionGrace, LaggingStream } from "./compaction-grace.ts";
 import type { LargeRevision } from "./large-revision.ts";
 import { RevisionReader } from "./revision-reader.ts";
 import type { Throttled, WatchThrottle } from "./watch-throttle.ts";
@@ -86,11 +85,9 @@ export class WatchCreateError extends Error {
   override readonly name = "WatchCreateError";
 }
 
-export class WatchStream implements WatcherStream, Throttled, LaggingStream {
+export class WatchStream implements WatcherStream, Throttled {
   readonly blocked: FifoQueue<Watcher> = new FifoQueue();
-  readonly graces: Set<CompactionGrace> = new Set();
   unsyncedCount = 0;
-  drains = 0;
   watcherBytes = 0;
   requester: Requester = UNKNOWN_REQUESTER;
   #getRequester: (() => Requester) | undefined;
@@ -144,18 +141,12 @@ export class WatchStream implements WatcherStream, Throttled, LaggingStream {
   }
 
   get compactRevision(): number {
-    if (this.graces.size === 0) return this.#store.state.compactRevision;
-    return this.graces.values().next().value!.previousRevision;
-  }
-
-  /** The member sets the pace of a large revision, which detects a stalled client by itself. */
-  get waitsForClient(): boolean {
-    return this.#isPaused && ![...(this.#readers ?? [])].some(({ isPinned }) => isPinned);
+    return this.#store.state.retainedRevision;
   }
 
   needsHistoryBelow(revision: number): boolean {
-    if (this.#isClosed) return false;
     if (this.#resumeTimer !== undefined) return true;
+    for (const reader of this.#readers ?? []) if (reader.needsHistoryBelow(revision)) return true;
     if (this.unsyncedCount + this.#heldCount === 0) return false;
     for (const watcher of this.watchers) if (watcher.needsHistoryBelow(revision)) return true;
     return false;
@@ -230,7 +221,6 @@ export class WatchStream implements WatcherStream, Throttled, LaggingStream {
   resume(): void {
     if (this.#isPaused) {
       this.#isPaused = false;
-      this.drains++;
       this.#unblockIfReady();
     }
   }
@@ -244,13 +234,15 @@ export class WatchStream implements WatcherStream, Throttled, LaggingStream {
   /**
    * Called by the store. Returns true if changes can be sent as they happen. Throttling starts at most once per
    * revision. It never starts while a progress request is pending, because some of a large stream's watchers would then
-   * always be unsynced and the notification would never be sent.
+   * always be unsynced and the notification would never be sent. Nor does it use up a lagging stream's grace period.
    */
   canSendLive(revision: number): boolean {
     const { throttle } = this.#store;
     if (revision > this.#checkedRevision) {
       this.#checkedRevision = revision;
-      const mayThrottle = !this.#isThrottled && !this.#isProgressRequested;
+      const isRacingCompaction =
+        this.unsyncedCount > 0 && this.#store.state.graceRevision !== undefined;
+      const mayThrottle = !this.#isThrottled && !this.#isProgressRequested && !isRacingCompaction;
       if (mayThrottle && throttle.shouldThrottle(this.#lastSentMs)) {
         this.#isThrottled = true;
         throttle.enqueue(this);
@@ -327,8 +319,6 @@ export class WatchStream implements WatcherStream, Throttled, LaggingStream {
   }
 
   onSynced(): void {
-    if (this.unsyncedCount > 0) return;
-    for (const grace of this.graces) grace.review(this);
     this.trySendProgress();
   }
 

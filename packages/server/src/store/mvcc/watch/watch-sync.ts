@@ -284,7 +284,7 @@ export class WatchSync {
     isServed: (watcher: Watcher) => boolean,
     { slicer, previousAbove }: HistoryOptions,
   ): Promise<void> {
-    const { store, throttle, clock, scheduler, fragmentBytes, limits } = this.#options;
+    const { store, throttle, scheduler, fragmentBytes, limits } = this.#options;
     const bytes = changes.reduce((sum, change) => sum + change.retainedBytes, 0);
     /** Watchers that get the same events share a large revision. */
     const measured = new Map<string, LargeRevision>();
@@ -308,7 +308,6 @@ export class WatchSync {
               state: store.state,
               revision,
               requester: watcher.stream.requester,
-              clock,
               scheduler,
               cache: this.cache,
               loads: this.#chunkLoads,

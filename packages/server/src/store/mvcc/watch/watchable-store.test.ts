@@ -234,7 +234,8 @@ test("a watcher below the compact revision is canceled as soon as its stream has
   w.t.put("a", "2");
   w.t.put("a", "3");
   const compacted = w.t.store.compact(4);
-  for (let i = 0; i < 30; i++) clock.advance(100);
+  w.t.store.expediteCompactions();
+  clock.advance(2000);
   await compacted;
   await w.settle();
   assert.equal(client.responses.length, 1);

@@ -4,7 +4,7 @@
  * A synced watcher receives changes synchronously with the write. The cost of finding the watchers of a change depends
  * on the number of matches, not on the total number of watchers. A watcher whose stream is full retains only its next
  * revision and catches up from history when the stream resumes, like a watcher that starts at an old revision. If that
- * history is gone (`compaction-grace.ts`), the watcher is canceled as compacted. Events are never skipped.
+ * history is gone (`CompactionGrace`), the watcher is canceled as compacted. Events are never skipped.
  */
 import type { Clock, Log, Random, Timer } from "../../../base/env/env.ts";
 import { assert } from "../../../base/lib/assert.ts";
@@ -14,12 +14,11 @@ import type { Change } from "../change.ts";
 import type { Requester } from "../../../base/lib/client-share.ts";
 import { Scheduler } from "../../../base/scheduler/scheduler.ts";
 import type { Store } from "../store.ts";
-import type { StoreState } from "../store-state.ts";
+import type { LaggingReader, StoreState } from "../store-state.ts";
 import { TimeSlicer } from "../../../base/scheduler/time-slicer.ts";
 import type { ChangeSet } from "../txn/change-set.ts";
 import { getWatchLimits, type WatchLimits } from "./watch-limits.ts";
 import { ChangeWindow } from "./change-window.ts";
-import { CompactionGrace } from "./compaction-grace.ts";
 import type { ChangeSource } from "./find-changes.ts";
 import { type HeaderFields, ResponseEncoder } from "./watch-response.ts";
 import { type StreamOwner, type WatchSink, WatchStream } from "./watch-stream.ts";
@@ -69,7 +68,7 @@ export interface WatchCounts {
   readonly slowWatchers: number;
 }
 
-export class WatchableStore implements StreamOwner {
+export class WatchableStore implements StreamOwner, LaggingReader {
   readonly encoder: ResponseEncoder;
   readonly fragmentBytes: number;
   readonly throttle: WatchThrottle;
@@ -122,7 +121,7 @@ export class WatchableStore implements StreamOwner {
     this.#store.setRestoreListener(() => {
       this.#onRestore();
     });
-    this.#followCompactions();
+    this.state.laggingReaders.add(this);
   }
 
   get state(): StoreState {
@@ -156,6 +155,11 @@ export class WatchableStore implements StreamOwner {
     let bytes = 0;
     for (const { watcherBytes } of this.#streams) bytes += WATCH_STREAM_BYTES + watcherBytes;
     return bytes;
+  }
+
+  needsHistoryBelow(revision: number): boolean {
+    for (const stream of this.#streams) if (stream.needsHistoryBelow(revision)) return true;
+    return false;
   }
 
   openStream(sink: WatchSink, getRequester?: () => Requester): WatchStream {
@@ -326,22 +330,13 @@ export class WatchableStore implements StreamOwner {
     watcher.stream.onSynced();
   }
 
-  #followCompactions(): void {
-    const { state } = this;
-    state.onCompaction = (previousRevision) => {
-      const grace = new CompactionGrace(state, previousRevision, this.#options.clock);
-      for (const stream of this.#streams) grace.offer(stream);
-    };
-  }
-
   /**
    * Every watcher keeps its position across a restore. Synced watchers become unsynced, because the new store may be
    * ahead of the old one.
    */
   #onRestore(): void {
-    this.#followCompactions();
+    this.state.laggingReaders.add(this);
     for (const stream of this.#streams) {
-      for (const grace of stream.graces) grace.remove(stream);
       for (const watcher of stream.watchers) {
         if (watcher.state === "synced") {
           this.#leaveSynced(watcher, this.#notifiedRevision + 1);

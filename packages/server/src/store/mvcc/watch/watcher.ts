@@ -40,7 +40,7 @@ export interface WatcherStream {
   /** True if the sink is full. */
   readonly isPaused: boolean;
   readonly isClosed: boolean;
-  /** The store's compact revision, or an earlier one whose history is kept for this stream. */
+  /** The store's compact revision, or an earlier one whose history is still kept. */
   readonly compactRevision: number;
   canSendLive(revision: number): boolean;
   /** Sends changes at or above the watcher's next revision. */
