@@ -10,13 +10,13 @@ const MIB = 1024 * 1024;
 const newClient = (): CallClient => ({ address: "client:1", certificateName: undefined });
 
 /** The lane for large reads has 120 MiB, of which one connection may use 60 MiB. */
-function setUp() {
+function setUp(readBytesMax = 1024 * MIB) {
   const clock = new ManualClock();
   const rejections: string[] = [];
   const onRejection = (reason: string): void => void rejections.push(reason);
   const admission = new ReadAdmission({
     bytesMax: 192 * MIB,
-    readBytesMax: 1024 * MIB,
+    readBytesMax,
     clock,
     onRejection,
   });
@@ -95,7 +95,7 @@ test("one connection cannot take the whole budget", async () => {
 });
 
 test("a stalled response is canceled only when a read waits for its memory", async () => {
-  const { start, clock, rejections } = setUp();
+  const { start, clock, rejections } = setUp(192 * MIB);
   const [stalled, slow] = [await start(50, newClient(), 1), await start(50, newClient(), MIB / 16)];
   clock.advance(100 * STALL_MS);
   const next = await start(50);
@@ -103,6 +103,20 @@ test("a stalled response is canceled only when a read waits for its memory", asy
   clock.advance(STALL_MS);
   assert.equal(await getStates(stalled, slow, next), "canceled,sending,sending");
   assert.deepEqual(rejections, ["unread_response"]);
+});
+
+test("reads pass the responses of slow clients while the member has memory to spare", async () => {
+  const { start, clock, rejections } = setUp();
+  const slow = await start(200, newClient(), MIB);
+  const first = await start(200, newClient(), MIB);
+  assert.equal(await getStates(slow, first), "sending,queued");
+  clock.advance(2000);
+  assert.equal(await getStates(slow, first), "sending,sending");
+  clock.advance(2000);
+  const [small, tooLarge] = [await start(50, newClient(), MIB), await start(200)];
+  clock.advance(2000);
+  assert.equal(await getStates(small, tooLarge), "sending,queued");
+  assert.deepEqual(rejections, []);
 });
 
 test("a call that ends while queued is reported and leaks nothing", async () => {
@@ -123,7 +137,7 @@ test("a read is rejected based on its measured size, never on an estimate", () =
 });
 
 test("a long-running call keeps its reservation across messages, and is canceled only if its client stalls", async () => {
-  const { admission, clock, start } = setUp();
+  const { admission, clock, start } = setUp(192 * MIB);
   const delivery = idleDelivery();
   const running = admission.open(newClient(), delivery);
   running.hold("snapshot", 40 * MIB);

@@ -2,6 +2,9 @@
  * Admits reads against a memory budget and queues those that do not fit (see `base/memory/read-memory.ts`). A
  * reservation is held until the response is sent. The budget is partitioned into lanes, so that single
  * values, pages and stream chunks wait neither for large range reads nor for each other.
+ *
+ * A response that waits for a slow client would block its lane for as long as that client likes. Canceling it would fail a
+ * healthy client on a thin link. Instead, it stops counting toward its lane for as long as the member has memory to spare.
  */
 import { GrpcCode } from "@kvorum/proto";
 import type { CallClient, LongCallKind } from "../service.ts";
@@ -21,6 +24,8 @@ const MEDIUM_READ_BYTES = 4 * 1024 * 1024;
 /** The fraction of a lane that one connection may reserve. */
 const CLIENT_FRACTION = 1 / 2;
 const CHECK_INTERVAL_MS = 1_000;
+/** Reads pass slow responses until all lanes hold this fraction of what a single read may take. */
+const SPARE_FRACTION = 1 / 2;
 
 const CANCELED = new RpcError(GrpcCode.Canceled, "context canceled");
 
@@ -65,8 +70,16 @@ export class ReadAdmission {
   readonly #lanes: readonly Lane[];
 
   constructor(options: ReadAdmissionOptions) {
+    const spareBytes = (): number =>
+      this.#lanes.reduce(
+        (spare, each) => spare - each.reservedBytes,
+        options.readBytesMax * SPARE_FRACTION,
+      );
     const lane = (fraction: number, bytesMin = 0): Lane =>
-      new Lane({ ...options, bytesMax: Math.max(options.bytesMax * fraction, bytesMin) });
+      new Lane(
+        { ...options, bytesMax: Math.max(options.bytesMax * fraction, bytesMin) },
+        spareBytes,
+      );
     const longLane = (): Lane => lane(LONG_LANE_FRACTION, LONG_LANE_BYTES_MIN);
     this.#options = options;
     this.#readLanes = LANES.map(({ fraction }) => lane(fraction));
@@ -124,6 +137,8 @@ export class Reservation implements Holder {
   /** Time elapsed and bytes transferred since the client last transferred `STALL_BYTES`. */
   #slowMs = 0;
   #slowBytes = 0;
+  /** The consecutive checks at which the call was waiting for its client. */
+  #waitingChecks = 0;
 
   constructor(client: CallClient, delivery: Delivery, lanes: Lanes) {
     this.client = client;
@@ -133,6 +148,11 @@ export class Reservation implements Holder {
 
   get isSending(): boolean {
     return this.#isSending;
+  }
+
+  /** True once the call has waited for its client for a whole check interval. */
+  get isSlow(): boolean {
+    return this.#waitingChecks > 1;
   }
 
   get isStalled(): boolean {
@@ -175,6 +195,7 @@ export class Reservation implements Holder {
     this.#lane = undefined;
     this.#isSending = false;
     this.#slowMs = 0;
+    this.#waitingChecks = 0;
   }
 
   cancel(): void {
@@ -185,6 +206,7 @@ export class Reservation implements Holder {
   /** Counts checks rather than elapsed time, so that a blocked event loop is not blamed on the client. */
   checkProgress(): void {
     const waitsForClient = this.#isHeld ? this.#delivery.waitsForClient() : this.#isSending;
+    this.#waitingChecks = waitsForClient ? this.#waitingChecks + 1 : 0;
     this.#slowMs += CHECK_INTERVAL_MS;
     this.#slowBytes += this.#delivery.progress();
     if (waitsForClient && this.#slowBytes < STALL_BYTES) return;
@@ -212,6 +234,7 @@ export class Reservation implements Holder {
 /** A call that holds or is waiting for memory in a lane. */
 interface Holder {
   readonly client: CallClient;
+  readonly isSlow: boolean;
   readonly isStalled: boolean;
   /** Called every `CHECK_INTERVAL_MS`. */
   checkProgress(): void;
@@ -230,13 +253,15 @@ interface Waiter extends Deferred<void> {
   readonly bytes: number;
 }
 
-/** Shares the bytes that it admits fairly between clients, and admits the reads of each connection in FIFO order. */
-/** One partition of the budget, with its own queue. */
+/** One partition of the budget. It is shared fairly between clients, and admits the reads of each connection in FIFO order. */
 class Lane {
   reservedBytes = 0;
   queued = 0;
   readonly #options: LaneOptions;
+  readonly #spareBytes: () => number;
   readonly #holders = new Map<Holder, number>();
+  /** The holders that were slow at the last check. */
+  #slow: readonly Holder[] = [];
   readonly #clientBytes = new Map<CallClient, number>();
   readonly #queues = new Map<CallClient, Map<Holder, Waiter>>();
   /** The connections whose first waiter fits their quota, and the same as a set. */
@@ -250,8 +275,9 @@ class Lane {
   #isAdmissionScheduled = false;
   #isCheckScheduled = false;
 
-  constructor(options: LaneOptions) {
+  constructor(options: LaneOptions, spareBytes: () => number) {
     this.#options = options;
+    this.#spareBytes = spareBytes;
   }
 
   heldBy(holder: Holder): number {
@@ -299,10 +325,15 @@ class Lane {
     this.set(holder, 0);
   }
 
-  /** A read larger than the whole lane is admitted only when no other read holds memory. */
+  /** A read larger than the whole lane is admitted only when no other read counts toward it. */
   #fitsLane(holder: Holder, bytes: number): boolean {
-    const others = this.reservedBytes - this.heldBy(holder);
-    return others === 0 || others + bytes <= this.#options.bytesMax;
+    const held = this.heldBy(holder);
+    let others = this.reservedBytes - held;
+    if (this.#slow.length > 0 && bytes - held <= this.#spareBytes()) {
+      for (const each of this.#slow)
+        if (each.isSlow && each !== holder) others -= this.heldBy(each);
+    }
+    return others < 1 || others + bytes <= this.#options.bytesMax;
   }
 
   #fitsClientQuota(holder: Holder, bytes: number): boolean {
@@ -376,7 +407,11 @@ class Lane {
     this.#options.clock.setTimer(CHECK_INTERVAL_MS, () => {
       this.#isCheckScheduled = false;
       for (const holder of this.#holders.keys()) holder.checkProgress();
-      if (this.queued > 0) this.#cancelStalled();
+      this.#slow = [...this.#holders.keys()].filter(({ isSlow }) => isSlow);
+      if (this.queued > 0) {
+        this.#cancelStalled();
+        this.#scheduleAdmission();
+      }
       this.#scheduleCheck();
     });
   }
