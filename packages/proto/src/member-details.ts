@@ -226,6 +226,8 @@ export interface MemoryUsage {
 }
 
 export interface MemoryDetails extends MemoryUsage {
+  /** The memory that is reserved for clients, or 0 if it does not lower the budget. Absent before 0.9.0. */
+  readonly reservedBytes?: number;
   /** An estimate. */
   readonly watcherBytes: number;
   /** True if the whole cluster rejects puts and lease grants because of this member. */

@@ -358,8 +358,6 @@ export interface MemoryReport {
   readonly error?: string;
   /** True if an exhausted member still has room for updates of existing keys. This and the fields below are new in 0.7.0. */
   readonly acceptsUpdates?: boolean;
-  /** True if an exhausted member keeps memory for its clients. This field is new in 0.8.0. */
-  readonly isForClients?: boolean;
   /** The memory that a voter's replicated data needs, and its tighter budget. */
   readonly data?: MemorySizes;
   readonly budgetBytes?: number;

@@ -25,7 +25,6 @@ import { bumpRestoredRevision } from "./routines/bump-restored-revision.ts";
 import { Publisher } from "./routines/publisher.ts";
 import { ReleaseTracker } from "./routines/release-tracker.ts";
 import { measureData } from "./memory/measure-data.ts";
-import { ClientReservation } from "./memory/client-reservation.ts";
 import { MemoryGuard } from "./memory/memory-guard.ts";
 import { MemoryReclaimer } from "./memory/memory-reclaimer.ts";
 import { LOG_BYTES_MAX } from "./snapshots/checkpointer.ts";
@@ -186,12 +185,12 @@ export function createMemoryGuard(
     memberId,
     name: settings.name,
     local: deps.memory,
-    reservation: new ClientReservation(deps.env, `${opened.store.dataDirectory}/member`),
     reclaimer,
     isLearner: () => state.cluster.member(memberId)?.isLearner,
     measureData: () => measureData(state),
     indexBytes: () => state.store.state.index.memory.allocatedBytes,
     watcherBytes: () => watches.watcherBytes,
+    expediteCompactions: () => state.store.expediteCompactions(),
     halt: (message) => halt({ code: GrpcCode.Unavailable, message: MEMORY_REFUSAL + message }),
     peers: () =>
       state.cluster.member(memberId) === undefined

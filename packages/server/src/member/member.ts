@@ -130,7 +130,7 @@ export class Member<F extends Features = Features> {
     opened.state.startHistory();
     // Measure the size before serving any Status request, because etcdctl divides by it.
     await member.#space.measure();
-    await Promise.all([member.lastBackup.load(), member.memory.reservation.load()]);
+    await member.lastBackup.load();
     member.core.connect();
     for (const feature of member.#features) feature.start?.();
     if (settings.initialCorruptCheck === true) await member.#corruptionCheck.checkAtStart();

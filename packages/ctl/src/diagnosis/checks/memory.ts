@@ -74,9 +74,10 @@ type Shortage = Pick<Finding, "severity" | "problem" | "next">;
 
 const FIND_WATCHERS_STEP = step`find the client that leaks watchers, and restart it: ${kvorumctl("client list")}`;
 
-function describeUsage({ kind, neededBytes, limitBytes }: MemoryDetails): string {
+function describeUsage({ kind, neededBytes, limitBytes, reservedBytes }: MemoryDetails): string {
   const limit = `${humanizeBytes(limitBytes)} of ${kind === "heap" ? "heap" : "memory"}`;
-  return `needs ${humanizeBytes(neededBytes)} of its ${limit}`;
+  const clients = reservedBytes ? `, besides ${humanizeBytes(reservedBytes)} for its clients` : "";
+  return `needs ${humanizeBytes(neededBytes)} of its ${limit}${clients}`;
 }
 
 function restartStep({ kind }: MemoryDetails): string {

@@ -7,8 +7,8 @@
  *
  * - Data (`measure-data.ts`) is the same on every member, so members exchange reports (`peer-memory.ts`), and a write that
  *   does not fit on some voter is rejected before it is proposed (`memory-guard.ts`).
- * - Clients hold connections, streams and watchers. `client-reservation.ts` keeps the data from displacing steady clients,
- *   and `ClientMemory` restrains those that grow.
+ * - Clients hold connections, streams and watchers. The data must leave room for what they hold now, except for the clients
+ *   that `ClientMemory` restrains (`MemoryBudget.reserve`).
  * - Caches shrink, and garbage is collected, as the process nears its limit (`memory-reclaimer.ts`).
  * - Requests and responses in flight have fixed shares (`fixed-budgets.ts`). `ReadAdmission` queues the large reads that do
  *   not fit, and `BufferBudget` bounds what all connections buffer.
@@ -43,6 +43,8 @@ const BUDGET_FRACTION: MemorySizes = { heap: 0.7, process: 0.65 };
  */
 const STEADY_FRACTION = 0.7;
 const CLIENT_FRACTION_MIN: MemorySizes = { heap: 0.07, process: 0.1 };
+/** Clients fill this fraction of their reservation, which is below the one from which they are restrained. */
+const RESERVED_FRACTION_USED = 0.85;
 /** One entry or read may briefly raise the usage to this fraction, and may always take the smaller one. */
 const PEAK_FRACTION = 0.8;
 const SPARE_FRACTION_MIN = 0.1;
@@ -55,10 +57,6 @@ export class MemoryBudget {
   readonly budgets: MemorySizes;
   readonly reserved: MemorySizes;
 
-  /**
-   * `reserved` is for the clients (`client-reservation.ts`). They can only reserve up to `STEADY_FRACTION`, and the data
-   * may go on to a higher sum, so that the growth of clients alone never exhausts its budget.
-   */
   constructor(limits: MemorySizes, data: MemorySizes, reserved: MemorySizes = NO_MEMORY) {
     this.reserved = reserved;
     this.limits = limits;
@@ -67,13 +65,37 @@ export class MemoryBudget {
       (kind) => data[kind] + Math.min(RUNTIME_BYTES[kind], limits[kind] * RUNTIME_FRACTION_MAX),
     );
     this.budgets = bothKinds((kind) =>
-      Math.max(1, limits[kind] * BUDGET_FRACTION[kind] - this.#aboveMinimum(reserved, kind)),
+      Math.max(1, limits[kind] * BUDGET_FRACTION[kind] - this.#aboveMinimum(kind)),
     );
   }
 
-  /** Reports whether a reservation takes anything from the data's budget. */
-  isReducedBy(reserved: MemorySizes): boolean {
-    return MEMORY_KINDS.some((kind) => this.#aboveMinimum(reserved, kind) >= 1);
+  /**
+   * Returns this budget with a reservation for clients that hold `held` now.
+   *
+   * The reservation follows the clients down at once, but grows only into memory that is free below `STEADY_FRACTION`. The
+   * data may go on until it and the reservation take `BUDGET_FRACTION` plus `CLIENT_FRACTION_MIN`, which is more. So clients
+   * that grow never exhaust the data's budget, and data that grows never takes what clients hold. Nothing has to tell a leak
+   * from steady clients: a leak outgrows its reservation, is restrained, and from then on is not part of `held`.
+   */
+  reserve(held: MemorySizes): MemoryBudget {
+    const reserved = bothKinds((kind) => {
+      const available = Math.max(this.reserved[kind], this.#steadyBytes(kind));
+      return Math.min(held[kind] / RESERVED_FRACTION_USED, available);
+    });
+    return new MemoryBudget(this.limits, this.data, reserved);
+  }
+
+  /** The reservation in the tighter budget, or 0 if it takes nothing from the data. */
+  get bindingReservedBytes(): number {
+    const { kind } = this.tightest;
+    return this.#aboveMinimum(kind) > 0 ? this.reserved[kind] : 0;
+  }
+
+  /** True if the data has grown into the memory that clients have reserved, which their own growth cannot cause. */
+  get hasReachedClients(): boolean {
+    return MEMORY_KINDS.some(
+      (kind) => this.#aboveMinimum(kind) > 0 && this.reserved[kind] > this.#steadyBytes(kind),
+    );
   }
 
   /** The used fraction of the tighter budget. */
@@ -109,8 +131,8 @@ export class MemoryBudget {
     });
   }
 
-  #aboveMinimum(reserved: MemorySizes, kind: MemoryKind): number {
-    return Math.max(0, reserved[kind] - this.limits[kind] * CLIENT_FRACTION_MIN[kind]);
+  #aboveMinimum(kind: MemoryKind): number {
+    return Math.max(0, this.reserved[kind] - this.limits[kind] * CLIENT_FRACTION_MIN[kind]);
   }
 
   #steadyBytes(kind: MemoryKind): number {

@@ -10,11 +10,8 @@ import {
 } from "@kvorum/proto";
 import type { MemorySample, ProcessMemory } from "../../base/env/process-memory.ts";
 import { silentLog } from "../../base/env/silent-log.ts";
-import { ManualClock } from "../../base/env/testing/manual-clock.ts";
-import { MemoryFileSystem } from "../../base/env/testing/memory-file-system.ts";
 import { type MemorySizes, NO_MEMORY, usedFraction } from "../../base/memory/memory-sizes.ts";
 import type { MemoryReport, PeerRequests } from "../interfaces.ts";
-import { ClientReservation } from "./client-reservation.ts";
 import { MemoryGuard } from "./memory-guard.ts";
 import { fitsSecondStore, MemoryReclaimer } from "./memory-reclaimer.ts";
 
@@ -28,7 +25,6 @@ const sizes = (heap: number, process: number): MemorySizes => ({
 class TestMember implements ProcessMemory {
   readonly heapBytesMax = 500 * MIB;
   readonly guard: MemoryGuard;
-  readonly fs: MemoryFileSystem;
   readonly trim = (): void => undefined;
   readonly clients = {
     used: NO_MEMORY,
@@ -48,6 +44,7 @@ class TestMember implements ProcessMemory {
   isLearner = false;
   knowsRole = true;
   isHalted = false;
+  isExpediting = false;
   leases = 0;
   index = 0;
   secondIndex = 0;
@@ -56,7 +53,6 @@ class TestMember implements ProcessMemory {
   resident: number | undefined;
 
   constructor(id: number, members: readonly TestMember[], limit = 1000) {
-    this.fs = members[id]?.fs ?? new MemoryFileSystem({ clock: new ManualClock() });
     const other = (): TestMember | undefined => members[1 - id];
     const exchangeMemory = async (report: MemoryReport): Promise<MemoryReport> => {
       this.exchanges++;
@@ -67,7 +63,6 @@ class TestMember implements ProcessMemory {
       memberId: BigInt(id),
       name: `m${id}`,
       local: { process: this, limits, clients: this.clients, onSpare: () => undefined },
-      reservation: new ClientReservation({ fs: this.fs, log: silentLog }, ""),
       reclaimer: new MemoryReclaimer({
         process: this,
         cachedBytesMax: 150 * MIB,
@@ -78,6 +73,7 @@ class TestMember implements ProcessMemory {
       measureData: () => sizes(this.leases, this.leases + this.index),
       indexBytes: () => this.index * MIB,
       watcherBytes: () => 0,
+      expediteCompactions: () => (this.isExpediting = true),
       halt: () => (this.isHalted = true),
       peers: () => [{ id: BigInt(1 - id), name: `m${1 - id}`, isLearner: !!other()?.isLearner }],
       transport: {
@@ -173,36 +169,37 @@ test("data that grows through another member is refused before it restricts stea
     await run(growData(b, members, field));
     assert.match(b.guard.writeError!, /"m0" is near .*, of which its clients need \d+ MiB/);
     assert.ok(usage(a) < 0.9);
-    // Further clients are restrained, which does not open the memory of the earlier ones to the data.
-    const { budget } = a.clients;
-    Object.assign(a.clients, { used: budget, unrestrained: NO_MEMORY });
+    assert.ok(a.guard.details!.reservedBytes! > 0, "the status must explain the lower budget");
+    // A leak beside them is restrained, which does not open their memory to the data.
+    const { budget, used } = a.clients;
+    Object.assign(a.clients, { used: budget, unrestrained: used });
     await run(growData(b, members, field));
     assert.deepEqual(a.clients.budget, budget);
     Object.assign(a.clients, { used: NO_MEMORY, unrestrained: undefined });
     await run();
-    assert.throws(() => b.guard.checkWrite());
-    for (let i = 0; i < 3; i++) await run();
     b.guard.checkWrite();
   }
 });
 
-test("steady clients find their memory again after a restart", async () => {
+test("a leak that the data has reached stops writes only until it is restrained", async () => {
   const { a, b, members, run } = createPair();
-  const used = (a.clients.used = sizes(150, 340));
+  a.clients.used = sizes(150, 340);
+  await run(growData(b, members));
+  assert.throws(() => b.guard.checkWrite());
+  a.clients.unrestrained = NO_MEMORY;
   await run();
-  await run(growData(b, members));
-  await a.guard.stop();
-  a.isUp = false;
-  await run(growData(b, members));
-  const restarted = Object.assign(new TestMember(0, members), { index: a.index });
-  await restarted.guard.reservation.load();
-  members[0] = restarted;
-  await run(growData(b, members));
-  restarted.clients.used = used;
-  assert.ok(usage(restarted) < 0.9);
-  restarted.isUp = false;
-  for (let i = 0; i < 4; i++) await run();
   b.guard.checkWrite();
+});
+
+test("a member keeps no memory for clients while it is down, or after its restart", async () => {
+  const { a, b, members, run } = createPair();
+  a.clients.used = sizes(150, 340);
+  await run(growData(b, members));
+  assert.throws(() => b.guard.checkWrite());
+  a.isUp = false;
+  await run(() => b.guard.checkWrite());
+  members[0] = Object.assign(new TestMember(0, members, 800), { index: a.index });
+  await run(() => b.guard.checkWrite());
 });
 
 test("clients that grow into their limit stop no writes, and the data displaces them", async () => {
@@ -274,6 +271,8 @@ test("peers learn of low memory before anything is rejected", async () => {
     isHeapOnly: true,
     isExhausted: false,
   });
+  assert.ok(a.isExpediting, "the member that is short must not keep history for watchers");
+  assert.ok(!b.isExpediting);
 });
 
 test("the shortage of a member ends when it stops or restarts", async () => {

@@ -1,6 +1,6 @@
 /**
  * Rejects the writes that would make a voter's replicated data outgrow its memory. It does so before they are proposed,
- * because apply must not depend on local state. The data must leave room for steady clients (`client-reservation.ts`).
+ * because apply must not depend on local state. The data must leave room for steady clients (`MemoryBudget.reserve`).
  * Nothing else stops the cluster's writes: a member restrains clients that grow (`transport/rpc/memory/client-memory.ts`), and
  * a non-voter that is too small stops serving.
  */
@@ -28,7 +28,6 @@ import { formatId } from "../../store/membership/member.ts";
 import { counter, gauge, labels, type MetricFamily } from "../../base/metrics/metric-family.ts";
 import type { DeletionSize } from "../../store/mvcc/txn/deletion-size.ts";
 import type { MemoryReport } from "../interfaces.ts";
-import type { ClientReservation, ClientUsage } from "./client-reservation.ts";
 import { MemoryBudget } from "./memory-budget.ts";
 import type { MemoryReclaimer } from "./memory-reclaimer.ts";
 import { PeerMemory, type PeerMemoryOptions } from "./peer-memory.ts";
@@ -71,7 +70,10 @@ const REWRITE_COPIES = 3;
 export interface LocalMemory {
   readonly process: ProcessMemory;
   readonly limits: MemorySizes;
-  readonly clients: ClientUsage & {
+  readonly clients: {
+    readonly used: MemorySizes;
+    /** Defined while some clients are restrained: what the others hold. */
+    readonly unrestrained: MemorySizes | undefined;
     readonly pressure: ClientPressure | undefined;
     readonly refusedWatchers: number;
     setBudget(budget: MemorySizes): void;
@@ -85,7 +87,6 @@ export interface MemoryGuardOptions extends PeerMemoryOptions {
   readonly name: string;
   /** Without it, the member heeds only its peers. */
   readonly local: LocalMemory | undefined;
-  readonly reservation: ClientReservation;
   readonly reclaimer: Pick<MemoryReclaimer, "tick"> | undefined;
   /** Undefined until the member has applied its own addition. */
   readonly isLearner: () => boolean | undefined;
@@ -93,6 +94,8 @@ export interface MemoryGuardOptions extends PeerMemoryOptions {
   /** The buffers that the current index holds. */
   readonly indexBytes: () => number;
   readonly watcherBytes: () => number;
+  /** Runs on every tick while this member's memory is low. */
+  readonly expediteCompactions: () => void;
   /** Takes the member out of Raft. It runs on the tick after `outgrown` resolves. */
   readonly halt: (message: string) => void;
   readonly log: Log;
@@ -101,11 +104,11 @@ export interface MemoryGuardOptions extends PeerMemoryOptions {
 export class MemoryGuard implements MemoryPressure {
   /** Set once this non-voter has stopped, which only a restart undoes. */
   fault: MemberFault | undefined = undefined;
-  readonly reservation: ClientReservation;
   readonly #options: MemoryGuardOptions;
   readonly #peers: PeerMemory;
   readonly #outgrown = createDeferred<void>();
   #budget: MemoryBudget | undefined;
+  #reserved = NO_MEMORY;
   #level: MemoryReport["level"] = "ok";
   #own: MemoryReport;
   /** The reports of the connected voters that are short of memory, including this member. */
@@ -118,7 +121,6 @@ export class MemoryGuard implements MemoryPressure {
 
   constructor(options: MemoryGuardOptions) {
     this.#options = options;
-    this.reservation = options.reservation;
     this.#peers = new PeerMemory(options);
     this.#own = { id: formatId(options.memberId), level: "ok" };
     this.#update();
@@ -149,10 +151,13 @@ export class MemoryGuard implements MemoryPressure {
   /** Present only while this member is short of memory. */
   get details(): MemoryDetails | undefined {
     const { local, watcherBytes } = this.#options;
-    const [clients, isDataLarge] = [local?.clients.pressure, this.#level !== "ok"];
-    if (this.#budget === undefined || (!isDataLarge && clients === undefined)) return undefined;
+    const [budget, clients] = [this.#budget, local?.clients.pressure];
+    if (budget === undefined) return undefined;
+    const isDataLarge = this.#level !== "ok" || budget.ratio >= WARNING_RATIO;
+    if (!isDataLarge && clients === undefined) return undefined;
     return {
-      ...this.#budget.tightest,
+      ...budget.tightest,
+      reservedBytes: Math.round(budget.bindingReservedBytes),
       watcherBytes: watcherBytes(),
       rejectsWrites: this.#own.level === "exhausted",
       rejectsWatchers: clients?.cause === "streams",
@@ -227,7 +232,7 @@ export class MemoryGuard implements MemoryPressure {
   }
 
   tick(nowMs: number): void {
-    const { local, reclaimer, halt } = this.#options;
+    const { local, reclaimer, halt, expediteCompactions } = this.#options;
     if (this.fault !== undefined && !this.#isHalted) {
       this.#isHalted = true;
       halt(this.fault.message);
@@ -235,13 +240,8 @@ export class MemoryGuard implements MemoryPressure {
     this.#update();
     this.#peers.tick(nowMs, this.#own);
     if (local === undefined) return;
-    const unreserved = new MemoryBudget(local.limits, this.#budget!.data);
-    this.reservation.update(nowMs, unreserved, local.clients);
-    reclaimer?.tick(nowMs, unreserved, local.clients.used);
-  }
-
-  stop(): Promise<void> {
-    return this.reservation.stop();
+    if (this.#level !== "ok") expediteCompactions();
+    reclaimer?.tick(nowMs, new MemoryBudget(local.limits, this.#budget!.data), local.clients.used);
   }
 
   metrics(): MetricFamily[] {
@@ -281,7 +281,7 @@ export class MemoryGuard implements MemoryPressure {
     const { local, log } = this.#options;
     const voters = this.#peers
       .list()
-      .flatMap(({ peer, report, isCurrent }) => (isCurrent && !peer.isLearner ? [report] : []));
+      .flatMap(({ peer, report, isConnected }) => (isConnected && !peer.isLearner ? [report] : []));
     if (local !== undefined) this.#measure(local, voters);
     this.#shortVoters = [this.#own, ...voters].filter(({ level }) => level !== "ok");
     const error = this.#shortVoters.find(({ level }) => level === "exhausted")?.error;
@@ -297,7 +297,9 @@ export class MemoryGuard implements MemoryPressure {
     const isNonVoter =
       (isLearner() ?? lists.length > 0) && !lists.some((ids) => ids.includes(this.#own.id));
     const unreserved = new MemoryBudget(limits, measureData());
-    const reserved = new MemoryBudget(limits, unreserved.data, this.reservation.bytes);
+    const held = clients.unrestrained ?? clients.used;
+    const reserved = new MemoryBudget(limits, unreserved.data, this.#reserved).reserve(held);
+    this.#reserved = reserved.reserved;
     const budget = isNonVoter ? unreserved : reserved;
     this.#budget = budget;
     this.#setLevel(budget, unreserved);
@@ -308,10 +310,10 @@ export class MemoryGuard implements MemoryPressure {
     if (differs(report, this.#own)) this.#own = report;
   }
 
-  #setLevel({ ratio, tightest }: MemoryBudget, unreserved: MemoryBudget): void {
+  #setLevel({ ratio, tightest, hasReachedClients }: MemoryBudget, unreserved: MemoryBudget): void {
     const before = this.#level;
     // Low memory starts early compactions, which the growth of clients must not cause.
-    const isForData = before !== "ok" || this.reservation.isDataGrowing;
+    const isForData = before !== "ok" || hasReachedClients;
     const isLow = reaches(isForData ? ratio : unreserved.ratio, WARNING_RATIO, before !== "ok");
     this.#level = reaches(ratio, 1, before === "exhausted") ? "exhausted" : isLow ? "low" : "ok";
     if (this.#level !== "low" || before !== "ok") return;
@@ -338,8 +340,7 @@ export class MemoryGuard implements MemoryPressure {
     };
     if (this.#level !== "exhausted") return report;
     const acceptsUpdates = ratio < UPDATE_RATIO_MAX;
-    const isForClients = this.#reservedBytes > 0;
-    return { ...report, error: this.#describe(tightest), acceptsUpdates, isForClients };
+    return { ...report, error: this.#describe(tightest), acceptsUpdates };
   }
 
   #judgeNonVoter(budget: MemoryBudget, voters: readonly MemoryReport[]): MemoryReport {
@@ -373,15 +374,9 @@ export class MemoryGuard implements MemoryPressure {
   }
 
   #describe(usage: MemoryUsage, remedy = "delete keys or revoke leases, then compact"): string {
-    const mib = Math.ceil(this.#reservedBytes / MIB);
+    const mib = Math.ceil((this.#budget?.bindingReservedBytes ?? 0) / MIB);
     const clients = mib > 0 ? `, of which its clients need ${mib} MiB` : "";
     return `${MEMORY_REFUSAL}member ${quote(this.#options.name)} is near its ${describeLimit(usage)}${clients}; ${remedy}, or ${describeRestart(usage)}`;
-  }
-
-  /** Is 0 unless the clients have lowered the data's budget. */
-  get #reservedBytes(): number {
-    const budget = this.#budget;
-    return budget?.isReducedBy(budget.reserved) ? budget.reserved[budget.tightest.kind] : 0;
   }
 }
 

@@ -8,8 +8,6 @@ import { formatId, type Member } from "../../store/membership/member.ts";
 import type { MemoryReport, Transport } from "../interfaces.ts";
 
 const INTERVAL_MS = 1_000;
-/** A member that keeps memory for its clients gets this long to restart, or the data would take that memory meanwhile. */
-const RESTART_MS = 30_000;
 
 export type Peer = Pick<Member, "id" | "name" | "isLearner">;
 
@@ -21,8 +19,7 @@ export interface PeerMemoryOptions {
 export interface PeerReport {
   readonly peer: Peer;
   readonly report: MemoryReport;
-  /** True if the peer is connected, or may be restarting. */
-  readonly isCurrent: boolean;
+  readonly isConnected: boolean;
 }
 
 export class PeerMemory {
@@ -30,12 +27,10 @@ export class PeerMemory {
   readonly #reports = new Map<string, MemoryReport>();
   /** The report that each peer has, and the connection during which it was sent. */
   readonly #sent = new Map<string, { report: MemoryReport; activeSince: number }>();
-  readonly #receivedMs = new Map<string, number>();
   readonly #inFlight = new Set<bigint>();
   #own: MemoryReport | undefined;
   #connected = 0;
   #nextMs = 0;
-  #nowMs = 0;
 
   constructor(options: PeerMemoryOptions) {
     this.#options = options;
@@ -47,20 +42,17 @@ export class PeerMemory {
     return peers().flatMap((peer) => {
       const report = this.#reports.get(formatId(peer.id));
       if (report === undefined) return [];
-      const isCurrent = transport.activeSince(peer.id) !== undefined || this.#isAwaited(report);
-      return [{ peer, report, isCurrent }];
+      return [{ peer, report, isConnected: transport.activeSince(peer.id) !== undefined }];
     });
   }
 
   receive(report: MemoryReport): void {
     this.#reports.set(report.id, report);
-    this.#receivedMs.set(report.id, this.#nowMs);
   }
 
   /** `own` is the same object for as long as it does not change. */
   tick(nowMs: number, own: MemoryReport): void {
     const { transport } = this.#options;
-    this.#nowMs = nowMs;
     const all = this.#options.peers();
     // A new non-voter must have a report before it has a snapshot.
     const connected = all.filter(({ id }) => transport.activeSince(id) !== undefined).length;
@@ -69,7 +61,7 @@ export class PeerMemory {
     this.#own = own;
     this.#nextMs = nowMs + INTERVAL_MS;
     const peers = new Map(all.map(({ id }) => [formatId(id), id]));
-    for (const map of [this.#reports, this.#sent, this.#receivedMs]) {
+    for (const map of [this.#reports, this.#sent]) {
       for (const key of map.keys()) if (!peers.has(key)) map.delete(key);
     }
     for (const [key, id] of peers) {
@@ -78,17 +70,13 @@ export class PeerMemory {
       const isShort = report !== undefined && report.level !== "ok";
       if (activeSince === undefined) {
         // It may return with more memory, so its shortage must not stop writes again before it has reported.
-        if (isShort && !this.#isAwaited(report)) this.#reports.set(key, { ...report, level: "ok" });
+        if (isShort) this.#reports.set(key, { ...report, level: "ok" });
         continue;
       }
       const isCurrent = sent?.report === own && sent.activeSince === activeSince;
       const hasNews = own.level !== "ok" || (own.spare !== undefined && !isCurrent);
       if (hasNews || isShort) void this.#exchange(id, own, activeSince);
     }
-  }
-
-  #isAwaited({ id, isForClients }: MemoryReport): boolean {
-    return isForClients === true && this.#nowMs - this.#receivedMs.get(id)! < RESTART_MS;
   }
 
   async #exchange(id: bigint, report: MemoryReport, activeSince: number): Promise<void> {

@@ -9,7 +9,12 @@
 import type { Socket } from "node:net";
 import type { ClientPressure } from "@kvorum/proto";
 import type { Clock } from "../../../base/env/env.ts";
-import { bothKinds, type MemorySizes, usedFraction } from "../../../base/memory/memory-sizes.ts";
+import {
+  bothKinds,
+  type MemoryKind,
+  type MemorySizes,
+  usedFraction,
+} from "../../../base/memory/memory-sizes.ts";
 import { type AccountTotals, ClientAccount, dominantClass, sizeClass } from "./client-account.ts";
 import { clientAddress, clientHost } from "../client-address.ts";
 import { getConnectionUsage, orderForEviction } from "../connection-usage.ts";
@@ -64,7 +69,7 @@ interface WaitingConnection {
 export class ClientMemory {
   /** Defined while the budget is nearly exhausted. */
   pressure: ClientPressure | undefined = undefined;
-  /** Defined from the first refusal or eviction until the pressure ends: what the other clients hold. */
+  /** Defined with `pressure`: what the connections that are not restrained held at the last survey. */
   unrestrained: MemorySizes | undefined = undefined;
   refusedWatchers = 0;
   readonly #clock: Clock;
@@ -79,17 +84,20 @@ export class ClientMemory {
     add: (bytes) => this.#add(bytes, bytes * RESIDENT_PER_HEAP_BYTE),
     onWatcherRefused: (isRepeated) => {
       this.refusedWatchers += Number(!isRepeated);
-      if (this.unrestrained !== undefined) return;
-      this.#growth!.isLarge = true;
-      this.#excludeFromUnrestrained(this.#restricted);
+      if (!this.#hasRejected) this.#growth!.isLarge = true;
+      this.#hasRejected = true;
     },
   };
   #budget: MemorySizes = { heap: Infinity, process: Infinity };
   #restricted: ConnectionAccount[] = [];
+  /** The connections that have been restricted, or among the source of a shedding, since the pressure began. */
+  readonly #restrained = new Set<ConnectionAccount>();
   /** The memory of the large and the small connections when either last grew under pressure, and which did. */
   #growth: { large: number; small: number; isLarge: boolean } | undefined = undefined;
   /** The usage that starts a survey without waiting for the timer. */
   #surveyRatio = RESTRICT_RATIO;
+  /** True from the first refusal or eviction until the pressure ends. */
+  #hasRejected = false;
   #hasTimer = false;
 
   constructor(clock: Clock, onRejection: OnRejection) {
@@ -141,6 +149,7 @@ export class ClientMemory {
     const account = this.#accounts.get(socket);
     if (account === undefined) return;
     this.#accounts.delete(socket);
+    this.#restrained.delete(account);
     account.close();
     this.#add(-account.overhead.heap, -account.overhead.process);
   }
@@ -167,6 +176,8 @@ export class ClientMemory {
       this.#restrainSource();
     } else {
       this.pressure = this.unrestrained = this.#growth = undefined;
+      this.#hasRejected = false;
+      this.#restrained.clear();
       this.#pacedHosts.clear();
     }
     const ratio = this.#ratio;
@@ -204,12 +215,19 @@ export class ClientMemory {
     const ratio = this.#ratio;
     const excessBytes = ratio > 1 ? this.#used.process * (1 - SHED_TO_RATIO / ratio) : 0;
     const bytes = Math.min(excessBytes, SHED_BYTES_MAX);
-    if (bytes > 0) this.#excludeFromUnrestrained(source);
+    if (bytes > 0) {
+      this.#hasRejected = true;
+      for (const account of source) this.#restrained.add(account);
+    }
     this.pressure =
       dominant >= LARGE_BYTES
         ? this.#shedCalls(source, bytes)
         : this.#shedConnections(source, bytes);
-    for (const account of this.#restricted) account.setRestricted(true);
+    for (const account of this.#restricted) {
+      account.setRestricted(true);
+      this.#restrained.add(account);
+    }
+    this.unrestrained = bothKinds((kind) => this.#used[kind] - this.#restrainedBytes(kind));
   }
 
   /** A leak of watchers stays the source while it is shed, or the steady connections beside it would be next. */
@@ -223,12 +241,11 @@ export class ClientMemory {
     return large > small || (this.#growth.isLarge && large > step);
   }
 
-  #excludeFromUnrestrained(source: readonly ConnectionAccount[]): void {
-    this.unrestrained = bothKinds((kind) => {
-      const factor = kind === "heap" ? 1 : RESIDENT_PER_HEAP_BYTE;
-      const held = source.reduce((sum, each) => sum + each.bytes * factor + each.overhead[kind], 0);
-      return Math.min(this.unrestrained?.[kind] ?? Infinity, this.#used[kind] - held);
-    });
+  #restrainedBytes(kind: MemoryKind): number {
+    const factor = kind === "heap" ? 1 : RESIDENT_PER_HEAP_BYTE;
+    let total = 0;
+    for (const { bytes, overhead } of this.#restrained) total += bytes * factor + overhead[kind];
+    return total;
   }
 
   #shedCalls(source: ConnectionAccount[], bytes: number): ClientPressure {
