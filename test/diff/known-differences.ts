@@ -135,7 +135,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     name: "downgrades",
     reason:
-      "`downgrade` prepares a cluster for an older minor release of etcd. All Kvorum releases implement the 3.7 API, so a [rollback](../guides/upgrade.md#rollback) does not use it, and works in place only until the last member is upgraded. A downgrade that etcd would accept fails with Unimplemented. Invalid requests get etcd's errors, and canceling a downgrade always succeeds.",
+      "`downgrade` prepares a cluster for an older minor release of etcd. All Kvorum releases implement the 3.7 API, so a [rollback](../guides/upgrade.md#rollback) does not use it. A downgrade that etcd would accept fails with Unimplemented. Invalid requests get etcd's errors, and canceling a downgrade always succeeds.",
     matches: (context) =>
       isCallTo(context, /Maintenance\/Downgrade$/) &&
       codes(context)[0] === 0 &&
