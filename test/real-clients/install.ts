@@ -8,6 +8,13 @@ import type { Program } from "./driver.ts";
 
 export const CLIENTS_DIR: string = join(import.meta.dirname, "../clients");
 const COPY_JARS = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies";
+const JAVA_CLASS_PATH = `--class-path=${CLIENTS_DIR}/java/bin:${CLIENTS_DIR}/java/bin/*`;
+export const JAVA_COMMAND: readonly string[] = [
+  "java",
+  "-XX:TieredStopAtLevel=1",
+  "-XX:+UseSerialGC",
+  JAVA_CLASS_PATH,
+];
 
 /** The driver, or the reason why it is unavailable on this host. A driver that does not compile is an error instead. */
 export type Installed = Program | { readonly skip: string };
@@ -29,7 +36,7 @@ async function findFailure(
   return code === 0 ? undefined : stdout + stderr;
 }
 
-async function compile(cwd: string, file: string, ...args: string[]): Promise<void> {
+export async function compile(cwd: string, file: string, ...args: string[]): Promise<void> {
   const failure = await findFailure(cwd, file, ...args);
   if (failure !== undefined) throw new Error(`${file} failed in ${cwd}:\n${failure}`);
 }
@@ -90,7 +97,6 @@ export async function installJava(): Promise<Installed> {
     }
     writeFileSync(installedPom, pom);
   }
-  const classPath = `--class-path=${dir}/bin:${dir}/bin/*`;
-  await compile(dir, "javac", classPath, "-d", "bin", "Driver.java");
-  return { command: ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", classPath, "Driver"] };
+  await compile(dir, "javac", JAVA_CLASS_PATH, "-d", "bin", "Driver.java");
+  return { command: [...JAVA_COMMAND, "Driver"] };
 }

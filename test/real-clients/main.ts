@@ -1,6 +1,6 @@
 /**
  * Runs one scenario with real client libraries on etcd and on Kvorum, in plaintext and with TLS. It fails if the scenario
- * fails on either server, or if a client sees any difference.
+ * fails on either server, or if a client sees any difference. It then runs the manual's programs in those languages.
  *
  * Usage: `pnpm test clients [--full] [--release VERSION] [--install] [CLIENT …]`
  *
@@ -15,6 +15,7 @@ import { serverCommand } from "../harness/server-kind.ts";
 import { releaseCommand } from "../upgrade/released-build.ts";
 import { type Client, CLIENTS, pinnedVersion } from "./clients.ts";
 import { Driver, type Program } from "./driver.ts";
+import { runPagePrograms } from "./page-programs.ts";
 import { PING_SECONDS, REVISION_KEYS, runScenario } from "./scenario.ts";
 import { findProblems, type Run } from "./transcript.ts";
 
@@ -102,13 +103,21 @@ async function runCases(command: readonly string[]): Promise<Run[]> {
 }
 
 const [etcd, kvorum] = await Promise.all([runCases(etcdCommand), runCases(kvorumCommand)]);
-let failed = 0;
-for (const [i, { client, transport }] of cases.entries()) {
-  const problems = findProblems(etcd[i]!, kvorum[i]!);
-  if (problems.length > 0) failed++;
-  const verdict = `${problems.length > 0 ? "not ok" : "ok    "} ${title(client)}, ${transport}`;
+const results = cases.map(({ client, transport }, i) => ({
+  title: `${title(client)}, ${transport}`,
+  problems: findProblems(etcd[i]!, kvorum[i]!),
+}));
+// The manual describes the checkout.
+if (values.release === undefined) {
+  results.push(
+    ...(await runPagePrograms(new Set([...programs.keys()].map(({ language }) => language)))),
+  );
+}
+for (const { title: name, problems } of results) {
+  const verdict = `${problems.length > 0 ? "not ok" : "ok    "} ${name}`;
   console.log([verdict, ...problems].join("\n         "));
 }
+const failed = results.filter(({ problems }) => problems.length > 0).length;
 const skipped = selected.length - programs.size;
-console.log(`${cases.length - failed} passed, ${failed} failed, ${skipped} skipped`);
+console.log(`${results.length - failed} passed, ${failed} failed, ${skipped} skipped`);
 process.exit(failed > 0 ? 1 : 0);
