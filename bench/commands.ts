@@ -1,6 +1,6 @@
 /**
  * CPU time of short commands as whole processes, and the size of the installed package: `pnpm bench commands`.
- * Installs the package as users do, interleaves the commands, and prints a table for docs/reference/benchmarks.md.
+ * Installs the package as users do, interleaves the commands, and prints a table.
  */
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";

@@ -1,6 +1,7 @@
 /**
  * Maintains the published results. bench/published.json holds the latest summary of every benchmark, and the tables and
- * the chart in docs/ are rendered from it. Rerunning some benchmarks therefore preserves the results of the others.
+ * the chart in docs/ are rendered from it. Rerunning some benchmarks therefore preserves the results of the others. The pages
+ * show only the benchmarks that their markers name.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -56,11 +57,10 @@ function renderOverview(published: Published): string {
 }
 
 /**
- * Returns the contents of the pages and the chart, by path. Throws if a benchmark is missing from the data or the pages.
+ * Returns the contents of the pages and the chart, by path. Throws if a page names a benchmark that the data lacks.
  */
 export function renderPublished(): ReadonlyMap<string, string> {
   const published = readPublished();
-  const unused = new Set(Object.keys(published));
   const getResult = (name: string): PublishedResult => {
     const row = published[name];
     if (row === undefined) throw new Error(`no published result for the row ${name}`);
@@ -69,7 +69,6 @@ export function renderPublished(): ReadonlyMap<string, string> {
   const renderTable = (_: string, open: string, names: string, close: string): string => {
     // The marker of a new benchmark must be in the page before its first results can be published.
     if (!names.includes(" ") && !(names in published)) return [open, close].join("\n");
-    for (const name of names.split(" ")) unused.delete(name);
     const rows = names.split(" ").map(getResult);
     const table = markdownTable(rows.flatMap(({ metrics }) => metrics));
     return [open, table, formatSetups(rows), close].join("\n\n");
@@ -82,11 +81,6 @@ export function renderPublished(): ReadonlyMap<string, string> {
         readFileSync(path, "utf8").replace(TABLE, renderTable).replace(OVERVIEW, overview),
       ] as const,
   );
-  if (unused.size > 0) {
-    throw new Error(
-      `add these rows to a marker in ${PAGES.join(" or ")}: ${[...unused].join(", ")}`,
-    );
-  }
   return new Map([...pages, [CHART_PATH, renderChart((name) => published[name]?.metrics)]]);
 }
 

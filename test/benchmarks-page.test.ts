@@ -28,8 +28,8 @@ test("a row must share its release with its table, and with the overview and the
     listComparedRows()
       .filter((names) => names.includes(name))
       .flat();
-  assert.deepEqual(comparedWith("client-failover"), ["client-failover"]);
-  assert(comparedWith("idle").includes("moderate"));
+  assert.deepEqual(comparedWith("client-failover"), []);
+  assert(comparedWith("steady-random").includes("kube-apiserver"));
   assert(comparedWith("failover").includes("secure-put-4k"));
 });
 

@@ -1,4 +1,4 @@
-/** One or more bugs for each rule in `docs/internals/deduplication.md`. */
+/** One or more bugs for each rule in the server's `member/log/duplicate-filter.ts`. */
 import type { Edit, Mutation } from "./mutations.ts";
 
 const inFile =

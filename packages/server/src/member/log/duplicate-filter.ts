@@ -1,6 +1,6 @@
 /**
  * Keeps a second attempt of a write out of the log. Every proposal with a write mark passes through here, on the member
- * that forwards it and on the leader. `docs/internals/deduplication.md` has the rules.
+ * that forwards it and on the leader.
  */
 import { supports } from "../../base/lib/capabilities.ts";
 import { mix32 } from "../../base/lib/write-id.ts";
@@ -40,6 +40,39 @@ function toShortKey(data: Uint8Array): number {
   return mix32(readKeyWord(data, 0), readKeyWord(data, 2)) >> 2;
 }
 
+/**
+ * A write ID is a nonce plus a position that the client has received: an epoch and an applied index. Every attempt
+ * therefore lies after that position in the log.
+ *
+ * 1. The receiving member hashes the ID and the request into a key, and marks the entry with the key and the position.
+ * 2. The leader appends the entry, or declines it and appends a no-op with the same request ID.
+ * 3. Every member records the result of a marked entry in its result table, which holds all results after its floor.
+ * 4. When the receiving member applies a no-op, it has also applied any earlier attempt. It responds from its table, or
+ *    reports that the ID has expired.
+ *
+ * The log thus never holds a duplicate, so a replay needs no table, and a difference between two tables cannot make
+ * members diverge. These rules make that true, and none of them depends on time:
+ *
+ * - The leader declines a key that is in its table or in its unapplied entries, so a resend is not applied again.
+ * - It declines a position below the floor or beyond its log, because it could not see an earlier attempt there. This
+ *   stops a late copy whose record was evicted.
+ * - It declines a position of another epoch, so a resend crosses no restore, rescue or rollback.
+ * - It holds marked proposals until it has applied the entries of earlier terms, and any entry that can end the epoch,
+ *   because its table is incomplete until then.
+ * - A member forwards a marked proposal only to a leader that advertises `write-ids`, and only for that leader's term,
+ *   because an older leader would append a duplicate.
+ * - The table is checkpointed with the applied index, and discarded if that index is not the store's, because an older
+ *   release has then applied entries without recording them.
+ *
+ * A result goes only to the user that made the write, and only if that user may still make it. The user is not part of
+ * the key, because a proxy can make two attempts arrive as different users; the second is then declined. A record holds
+ * no key-value pair, so it cannot return a purged value.
+ *
+ * The key includes a CRC-32C of the request, but not a lease's ID or a password, for which the receiving member may
+ * choose the ID and does choose the salt. When a key matches, an independent fingerprint or the password's bcrypt hash
+ * therefore tells a resend from a reused ID. The key and the fingerprint are not cryptographic: a client that constructs
+ * a collision deceives only itself, because it needs the ID and the user of the first write.
+ */
 export class DuplicateFilter {
   /** The number of attempts that this member has declined as the leader. */
   readonly declined = { duplicate: 0, expired: 0 };

@@ -2,6 +2,10 @@
  * Tells whether the objects in a timeline hold this cluster's history. An index does not: a member whose disk was
  * reverted or copied writes other entries at the same indexes. Objects that the cluster has not reported as archived
  * therefore need proof, by their stamp or their entries.
+ *
+ * An object without proof makes the archiver start a new timeline. If it has written the same indexes, it first writes a
+ * conflict object, which makes the other copy leave too, and keeps readers from mixing the two histories. Two copies
+ * that start writing at once notice each other at their next pass.
  */
 import { BadObjectError } from "../../../store/archive/archive-error.ts";
 import type { Timeline } from "../../../store/archive/catalog.ts";

@@ -2,6 +2,9 @@
  * Performs this member's part of a live restore. Once the file is staged, it builds a second store in the background
  * and reports the result through the log. Applying the commit switches to that store. A crash before the switch is
  * durable leaves the old store, from which the commit is applied again.
+ *
+ * The staged file is replicated state, so a member that was down, restarts or joins later has it too. A member that
+ * reaches the commit without the second store builds it then.
  */
 import { EtcdError, EtcdErrors, type RestoreRecord, RestoreRequest } from "@kvorum/proto";
 import { MEMBER } from "../../../store/auth/caller.ts";

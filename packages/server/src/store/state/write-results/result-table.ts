@@ -1,6 +1,6 @@
 /**
  * The results of the latest writes that had an ID: every one after the floor, up to the applied index. See
- * `docs/internals/deduplication.md`.
+ * `member/log/duplicate-filter.ts`.
  *
  * Records are appended to pages, and cost the garbage collector nothing. Each links to the previous record of its hash
  * bucket, so evicting the oldest page only cuts off the ends of the chains.
