@@ -61,7 +61,12 @@ async function renumber(terminal: Terminal): Promise<void> {
 async function replaceEach(terminal: Terminal): Promise<void> {
   for (const n of [1, 2]) {
     const host = { m4: `m${n}`, "10.0.0.4": `10.0.1.${n}` };
-    await followSteps(terminal, readSection("guides/members.md", "Reuse the host", host));
+    const steps = readSection("guides/members.md", "Reuse the host", host);
+    // These members keep their log in the data directory.
+    await followSteps(
+      terminal,
+      steps.filter(({ command }) => !command.includes("wal-dir")),
+    );
   }
   await terminal.output("on m3 'systemctl stop kvorum'; retry on m1 'kvorumctl put ready 1'");
   await followSteps(terminal, readSection("guides/members.md", "Replace a member\n"));
