@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EtcdErrors } from "@kvorum/proto";
-import { checkNotCanceled } from "../../base/lib/call-state.ts";
+import { CALL_CANCELED, checkNotCanceled } from "../../base/lib/call-state.ts";
 import { createDeferred } from "../../base/lib/deferred.ts";
 import { type LocalMember, openLocalMember, ASSIGNED_LEASE } from "../testing/local-member.ts";
 import { type HeldKey, WaitQueue } from "./wait-queue.ts";
@@ -114,6 +114,27 @@ test("a call that shares its key with an aborted call keeps waiting", async () =
   local.watch.t.delete("q/1");
   await repeated.held;
 });
+
+for (const isShareDropped of [false, true]) {
+  test(`a canceled call that arrives after its repetition ${isShareDropped ? "cannot rewrite" : "rewrites"} the key, and the repetition keeps waiting`, async () => {
+    const local = await openLocalMember(1n, 2n);
+    await new Contender(local, 1n).held;
+    const repeated = new Contender(local, 2n);
+    await local.watch.settle();
+    let calls = 0;
+    const member = { ...local.member };
+    member.txn = (request) =>
+      isShareDropped && ++calls > 1 ? Promise.reject(CALL_CANCELED) : local.member.txn(request);
+    const late = new Contender({ ...local, member }, 2n);
+    await local.watch.settle();
+    late.abort();
+    await assert.rejects(late.held);
+    await local.watch.settle();
+    assert.ok(repeated.isWaiting);
+    local.watch.t.delete("q/1");
+    assert.equal((await repeated.held).lease, 2n);
+  });
+}
 
 test("a compaction does not interrupt the wait", async () => {
   const local = await openLocalMember(1n, 2n);

@@ -60,6 +60,8 @@ interface Waiter {
   readonly prefix: Uint8Array;
   readonly key: Uint8Array;
   readonly lease: bigint;
+  /** True once another call is known to have used the key, whose cleanup may delete it. */
+  isShared: boolean;
 }
 
 export class WaitQueue {
@@ -105,20 +107,23 @@ export class WaitQueue {
     const { name, lease, value } = params;
     const prefix = queuePrefix(name);
     const key = queueKey(prefix, lease);
-    const waiter = { prefix, key, lease };
     const request = enterQueue(prefix, key, { value: value ?? "", lease });
     const entry = toQueueEntry(await this.#member.txn(request));
+    const waiter = { prefix, key, lease, isShared: entry.existing !== undefined };
+    let isWaiting = false;
     try {
       await this.#shareKey(waiter, entry, value);
+      isWaiting = true;
       const header = await this.#waitForHead(waiter, entry, signal);
       if (this.#acquired.size >= ACQUIRED_MAX) this.#acquired.clear();
       this.#acquired.add(entry.createRevision);
       return { name, key, lease, entry, header };
     } catch (error) {
-      await ignoreFailure(this.#leave(waiter, entry));
-      // The key already existed, so an earlier call with the same lease may have deleted it while cleaning up. That
-      // happens when a client retries right after canceling. Enqueue this call again.
-      const wasSharedKey = entry.existing !== undefined && this.#isLostError(error);
+      // A call that could not mark the key as shared leaves it to its creator, which would take its deletion for an expiry.
+      if (isWaiting) await ignoreFailure(this.#leave(waiter, entry));
+      // A client that cancels a call and repeats it has two calls with one key. A stalled member can deliver the canceled
+      // one last, so either may have created the key. Its cleanup has deleted the key, so enqueue this call again.
+      const wasSharedKey = waiter.isShared && this.#isLostError(error);
       if (wasSharedKey && !signal.aborted) return this.#acquire(params, signal);
       throw error;
     }
@@ -189,10 +194,11 @@ export class WaitQueue {
    * after the rest of the cluster had deleted it.
    */
   async #watchForHead(
-    { prefix, key }: Waiter,
+    waiter: Waiter,
     { createRevision }: QueueEntry,
     signal: AbortSignal,
   ): Promise<ResponseHeader | undefined> {
+    const { prefix, key } = waiter;
     const ranges = [RangeRequest.create({ key }), queueBefore(prefix, createRevision)];
     const success = ranges.map((requestRange) => RequestOp.create({ requestRange }));
     while (!signal.aborted) {
@@ -200,22 +206,28 @@ export class WaitQueue {
       const [current, before] = responses.map(({ responseRange }) => responseRange?.kvs[0]);
       if (current?.createRevision !== createRevision) throw EtcdError.from(this.#lostError);
       if (before === undefined) return header;
-      await this.#waitForDeletion([key, before.key], (header?.revision ?? 0) + 1, signal);
+      waiter.isShared ||= current.version > 1;
+      await this.#waitForDeletion(waiter, before.key, (header?.revision ?? 0) + 1, signal);
     }
     return undefined;
   }
 
-  /** Resolves when one of the keys is deleted, `startRevision` is compacted, or the call is aborted. */
+  /** Resolves when the waiter's key or its predecessor is deleted, `startRevision` is compacted, or the call is aborted. */
   async #waitForDeletion(
-    keys: readonly Uint8Array[],
+    waiter: Waiter,
+    predecessor: Uint8Array,
     startRevision: number,
     signal: AbortSignal,
   ): Promise<void> {
     const filters = [WatchCreateRequest_FilterType.NOPUT];
-    const watchers = keys.map((key) => ({ key, startRevision, filters }));
-    const events = watchKeys(this.#member, watchers, signal);
-    await events.next();
-    await events.return();
+    const watchers = [
+      { key: waiter.key, startRevision, filters, prevKv: true },
+      { key: predecessor, startRevision, filters },
+    ];
+    for await (const { events } of watchKeys(this.#member, watchers, signal)) {
+      waiter.isShared ||= events.some(({ prevKv }) => (prevKv?.version ?? 0) > 1);
+      return;
+    }
   }
 }
 
