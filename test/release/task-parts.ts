@@ -159,7 +159,8 @@ export function taskParts(scope: Scope): Part[] {
     soak: soak(scope).map(exclusive),
     growth: onEngines(scope, growth(512), ...(isFull ? [growth(2048)] : [])),
     safeguards: [
-      task("safeguards", `--seed ${scope.seed}`, ...draw(scope, Object.keys(DISTURBANCES), 2)),
+      task("safeguards", `--seed ${scope.seed}`, ...draw(scope, Object.keys(DISTURBANCES), 6)),
+      seeded(scope, "safeguards", isFull ? "--combinations 22 --compare-all" : "--combinations 3"),
       ...(isFull ? [seeded(scope, "safeguards --filled")] : []),
     ].map(exclusive),
     ...(isFull && { vm: vm.map(exclusive) }),

@@ -15,6 +15,19 @@ interface Report {
   readonly failures: readonly Failure[];
 }
 
+/** The transactions of a writer. */
+export interface WriteLoad {
+  readonly prefix: string;
+  /** Keys are padded to this length after the prefix. */
+  readonly keyBytes: number;
+  readonly valueBytes: number;
+  readonly putsPerTxn: number;
+  readonly intervalMs: number;
+  readonly keys: number;
+  /** Overwrites the keys at a fixed rate until it is stopped, instead of writing each once. */
+  readonly isEndless: boolean;
+}
+
 export class Applications {
   readonly #bed: Testbed;
   readonly #failures: Failure[] = [];
@@ -37,6 +50,22 @@ export class Applications {
       `--slowdown=${slowdown}`,
     ]);
     await this.waitForProgress();
+  }
+
+  /** Starts one more application. Resolves to a function that lets it finish, and resolves to its committed transactions. */
+  async addWriter(load: WriteLoad): Promise<() => Promise<number>> {
+    const { endpoints, tlsFlags, patienceMs } = this.#bed;
+    const args = [
+      ...tlsFlags,
+      `--endpoints=${endpoints.join()}`,
+      `--write=${JSON.stringify(load)}`,
+    ];
+    const writer = new GoProgram<[Report]>((await findPrograms()).workload, args);
+    return async () => {
+      const [{ failures, progress }] = await writer.report(patienceMs).finally(() => writer.kill());
+      this.#failures.push(...failures);
+      return progress["writes"]!;
+    };
   }
 
   /**

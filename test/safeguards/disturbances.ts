@@ -17,7 +17,7 @@ interface Context {
   readonly target: Member;
 }
 
-type Disturbance = (context: Context) => Promise<string>;
+export type Disturbance = (context: Context) => Promise<string>;
 
 const KIB = 1024;
 /** A disturbance lasts this long at its full size, so that a member's periodic checks see it. */

@@ -1,9 +1,9 @@
-/** Every failure that Kvorum may cause in a run in which etcd does not. */
-import type { DisturbanceName } from "./disturbances.ts";
+/** Every failure that Kvorum may cause in a run in which its references do not. */
 import type { Failure } from "./failure.ts";
 
 interface Exception {
-  readonly disturbances: readonly DisturbanceName[];
+  /** The names of disturbances, or of the factors of a combination. */
+  readonly disturbances: readonly string[];
   readonly kind: Failure["kind"];
   readonly detail?: RegExp;
   readonly reason: string;
@@ -14,6 +14,7 @@ const OUTAGES = [
   "paused-process",
   "scan-after-restart",
   "rolling-restart",
+  "restart-with-other-limits",
 ] as const;
 
 export const EXCEPTIONS: readonly Exception[] = [

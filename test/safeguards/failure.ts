@@ -1,3 +1,5 @@
+import type { CallKind } from "./evidence.ts";
+
 /** Something that an application or a member has suffered. `../clients/go/cmd/workload` prints the same kinds. */
 export interface Failure {
   readonly kind:
@@ -8,11 +10,18 @@ export interface Failure {
     /** A request has timed out or failed with the code Unavailable. */
     | "unavailable"
     | "retry loop"
+    /** The detail begins with the name of the operator's command and a colon. */
+    | "failed command"
     | "exceeded memory"
     | "member exited"
     /** The disturbance has not taken effect, or the applications have stopped making progress. */
     | "incomplete";
   readonly detail: string;
+}
+
+export function findCallKind({ kind, detail }: Failure): CallKind {
+  if (kind === "ended watch") return "watch";
+  return /^(put|txn|lease grant): /.test(detail) ? "write" : "other";
 }
 
 /** Returns a line for each distinct failure. */

@@ -2,12 +2,16 @@
 import { Prng } from "../../packages/server/src/base/lib/testing/prng.ts";
 import type { Member } from "../harness/member.ts";
 import { Applications } from "./applications.ts";
-import { type DisturbanceName, DISTURBANCES } from "./disturbances.ts";
-import { type Failure, formatFailures } from "./failure.ts";
+import { type Disturbance, type DisturbanceName, DISTURBANCES } from "./disturbances.ts";
+import { type Failure, findCallKind, formatFailures } from "./failure.ts";
 import { MIB, type Testbed } from "./testbed.ts";
 
+/** Gauges are sampled, because they show a safeguard only while it acts. */
+const EVIDENCE_INTERVAL_MS = 2000;
+
 export interface Step {
-  readonly name: DisturbanceName;
+  readonly name: string;
+  readonly disturb: Disturbance;
   /** As a number, the leader is 0, and the followers are 1 and 2. */
   readonly target: number | Member;
 }
@@ -17,7 +21,11 @@ export function drawPlan(seed: number): Step[] {
   const prng = new Prng(seed);
   const plan: Step[] = [];
   for (const name of Object.keys(DISTURBANCES) as DisturbanceName[]) {
-    plan.splice(prng.nextInt(plan.length + 1), 0, { name, target: prng.nextInt(3) });
+    plan.splice(prng.nextInt(plan.length + 1), 0, {
+      name,
+      disturb: DISTURBANCES[name],
+      target: prng.nextInt(3),
+    });
   }
   return plan;
 }
@@ -28,7 +36,7 @@ async function runStep(bed: Testbed, applications: Applications, step: Step): Pr
   const target = typeof step.target === "number" ? voters[step.target]! : step.target;
   let evidence = "incomplete";
   try {
-    evidence = await DISTURBANCES[step.name]({ bed, applications, target });
+    evidence = await step.disturb({ bed, applications, target });
     await applications.waitForProgress();
   } catch (error) {
     applications.record({ kind: "incomplete", detail: (error as Error).message });
@@ -46,10 +54,12 @@ async function runStep(bed: Testbed, applications: Applications, step: Step): Pr
   const peak = `${Math.round(peakBytes / MIB)} of ${bed.limitBytes / MIB} MiB`;
   if (peakBytes >= bed.limitBytes) applications.record({ kind: "exceeded memory", detail: peak });
   const failures = await applications.takeFailures();
+  for (const failure of failures) bed.evidence.addError(failure.detail, findCallKind(failure));
+  await bed.collectEvidence();
   const role = target === voters[0] ? "leader" : "follower";
   const seconds = Math.round((performance.now() - startMs) / 1000);
   console.log(
-    `${bed.cluster.kind}, ${step.name}, ${role} ${target.name}: ${evidence}; ${peak}; ${seconds} s`,
+    `${bed.label}, ${step.name}, ${role} ${target.name}: ${evidence}; ${peak}; ${seconds} s`,
   );
   for (const line of formatFailures(failures)) console.log(line);
   return failures;
@@ -58,12 +68,17 @@ async function runStep(bed: Testbed, applications: Applications, step: Step): Pr
 /** Resolves to the failures of each step. Those of the fill and of the applications' start count toward the first. */
 export async function runPlan(bed: Testbed, plan: readonly Step[]): Promise<Failure[][]> {
   const applications = new Applications(bed);
+  const sampler = setInterval(
+    () => void bed.collectEvidence(),
+    EVIDENCE_INTERVAL_MS * bed.slowdown,
+  );
   try {
     await applications.start();
     const failures: Failure[][] = [];
     for (const step of plan) failures.push(await runStep(bed, applications, step));
     return failures;
   } finally {
+    clearInterval(sampler);
     applications.stop();
   }
 }

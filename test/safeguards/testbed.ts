@@ -1,5 +1,6 @@
 /** Three members of etcd or Kvorum with mTLS, auth and a memory limit. All clients are root, as kube-apiserver must be. */
 import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
 import { type Client, createClient } from "@kvorum/client";
 import type { IssuedFiles } from "../../packages/server/src/transport/tls/testing/test-ca.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
@@ -9,11 +10,13 @@ import { freePorts } from "../harness/free-ports.ts";
 import type { Member } from "../harness/member.ts";
 import type { ServerKind } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
+import { Evidence } from "./evidence.ts";
 import { createLocalHost, type Host } from "./host.ts";
 
 export const MIB: number = 1024 * 1024;
 const ELECTION_TIMEOUT_MS = 2000;
 const PATIENCE_MS = 90_000;
+const SCRAPE_TIMEOUT_MS = 2000;
 
 export interface TestbedOptions {
   readonly kind: ServerKind;
@@ -25,13 +28,25 @@ export interface TestbedOptions {
   readonly patienceMs?: number;
   /** Lists the addresses of the three voters and of a replica. The default is loopback. */
   readonly addresses?: readonly string[];
+  /** Names the server in the output. The default is its kind. */
+  readonly label?: string;
+  readonly evidence?: Evidence;
+  /** Changes the flags of each voter before its first start. */
+  readonly configure?: (voter: Member) => void;
 }
 
 export const clientUrlOf = ({ flags }: Member): string => flags["advertise-client-urls"]!;
 export const peerUrlOf = ({ flags }: Member): string => flags["initial-advertise-peer-urls"]!;
 
+async function scrape({ flags }: Member, signal: AbortSignal | null = null): Promise<string> {
+  const headers = { connection: "close" };
+  return (await fetch(`${flags["listen-metrics-urls"]}/metrics`, { headers, signal })).text();
+}
+
 export class Testbed {
   readonly cluster: Cluster;
+  readonly label: string;
+  readonly evidence: Evidence;
   readonly voters: Member[] = [];
   readonly limitBytes: number;
   readonly slowdown: number;
@@ -43,11 +58,11 @@ export class Testbed {
   readonly #addresses: readonly string[];
   readonly #certificates: ClusterCertificates;
 
-  private constructor(
-    cluster: Cluster,
-    { limitMib, slowdown = 1, patienceMs = PATIENCE_MS, addresses = [] }: TestbedOptions,
-  ) {
+  private constructor(cluster: Cluster, options: TestbedOptions) {
+    const { limitMib, slowdown = 1, patienceMs = PATIENCE_MS, addresses = [] } = options;
     this.cluster = cluster;
+    this.label = options.label ?? options.kind;
+    this.evidence = options.evidence ?? new Evidence();
     this.limitBytes = limitMib * MIB;
     this.slowdown = slowdown;
     this.patienceMs = patienceMs;
@@ -63,6 +78,7 @@ export class Testbed {
     const { kind, command, limitMib } = options;
     const bed = new Testbed(await Cluster.create({ size: 0, kind, command }), options);
     for (const name of ["m0", "m1", "m2"]) bed.voters.push(await bed.newMember(name));
+    for (const voter of bed.voters) options.configure?.(voter);
     bed.host = createLocalHost(bed.voters, limitMib);
     await bed.startVoters();
     const { endpoints, patienceMs } = bed;
@@ -85,7 +101,16 @@ export class Testbed {
 
   /** The TLS flags of the Go clients. */
   get tlsFlags(): string[] {
-    const { certFile, keyFile } = this.rootFiles;
+    return this.#toTlsFlags(this.rootFiles);
+  }
+
+  /** Issues a certificate for another user. */
+  tlsFlagsOf(user: string): string[] {
+    const { ca } = this.#certificates;
+    return this.#toTlsFlags(ca.issueFiles(this.cluster.dir, user, { commonName: user }));
+  }
+
+  #toTlsFlags({ certFile, keyFile }: IssuedFiles): string[] {
     return [`--cacert=${this.caFile}`, `--cert=${certFile}`, `--key=${keyFile}`];
   }
 
@@ -136,13 +161,11 @@ export class Testbed {
   }
 
   /** Resolves to the values of the series in one scrape. */
-  async metrics({ name, flags }: Member, ...series: string[]): Promise<number[]> {
-    const headers = { connection: "close" };
-    const response = await fetch(`${flags["listen-metrics-urls"]}/metrics`, { headers });
-    const lines = (await response.text()).split("\n");
+  async metrics(member: Member, ...series: string[]): Promise<number[]> {
+    const lines = (await scrape(member)).split("\n");
     return series.map((each) => {
       const line = lines.find((text) => text.startsWith(`${each} `));
-      assert.ok(line, `${name} has no metric ${each}`);
+      assert.ok(line, `${member.name} has no metric ${each}`);
       return Number(line.slice(each.length));
     });
   }
@@ -151,8 +174,23 @@ export class Testbed {
     return (await this.metrics(member, series))[0]!;
   }
 
-  dispose(): Promise<void> {
+  /** Adds the members' logs and metrics to the evidence. A member that is down or paused has only its log. */
+  async collectEvidence(): Promise<void> {
+    const collect = async (member: Member): Promise<void> => {
+      for (const [, message] of member.log.join("\n").matchAll(/"msg":"((?:[^"\\]|\\.)*)"/g)) {
+        this.evidence.addLog(message!);
+      }
+      const signal = AbortSignal.timeout(SCRAPE_TIMEOUT_MS * this.slowdown);
+      this.evidence.addMetrics(await scrape(member, signal).catch(() => ""));
+    };
+    await Promise.all(this.cluster.members.map(collect));
+  }
+
+  async dispose(): Promise<void> {
     this.client.close();
-    return this.cluster.dispose();
+    await this.cluster.dispose();
+    // A voter's data may be on a tmpfs, which stays mounted until the process exits.
+    for (const { flags } of this.voters)
+      rmSync(flags["data-dir"]!, { recursive: true, force: true });
   }
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Failure } from "./failure.ts";
-import { findViolations } from "./verdict.ts";
+import { findRegressions, findViolations } from "./verdict.ts";
 
 const ended: Failure = { kind: "ended watch", detail: "existing watch: etcdserver: no leader" };
 const refused: Failure = { kind: "ended watch", detail: "new connection: etcdserver: no leader" };
@@ -25,4 +25,17 @@ test("an incomplete run of etcd is no reference", () => {
   assert.deepEqual(findViolations("stalled-disk", [], [{ kind: "incomplete", detail: "x" }]), [
     { kind: "incomplete", detail: "on etcd: x" },
   ]);
+});
+
+test("a combination's failure is excused only if every reference had one like it", () => {
+  assert.deepEqual(findRegressions(["slow-watch"], [ended], [[ended], [ended]]), []);
+  assert.deepEqual(findRegressions(["slow-watch"], [ended], [[ended], []]), [ended]);
+  assert.deepEqual(findRegressions(["slow-watch"], [ended], []), [ended]);
+  assert.deepEqual(findRegressions(["slow-watch"], [exceeded], [[exceeded]]), [exceeded]);
+});
+
+test("a failed command excuses only the same command", () => {
+  const defrag: Failure = { kind: "failed command", detail: "defrag: deadline exceeded" };
+  const compact: Failure = { kind: "failed command", detail: "compact: deadline exceeded" };
+  assert.deepEqual(findRegressions(["slow-watch"], [defrag, compact], [[compact]]), [defrag]);
 });

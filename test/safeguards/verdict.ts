@@ -1,4 +1,3 @@
-import type { DisturbanceName } from "./disturbances.ts";
 import { EXCEPTIONS } from "./exceptions.ts";
 import type { Failure } from "./failure.ts";
 
@@ -13,19 +12,22 @@ const NEVER_EXCUSED: readonly Failure["kind"][] = [
   "incomplete",
 ];
 
+function isException(names: readonly string[], { kind, detail }: Failure): boolean {
+  return EXCEPTIONS.some(
+    (each) =>
+      names.some((name) => each.disturbances.includes(name)) &&
+      each.kind === kind &&
+      (each.detail?.test(detail) ?? true),
+  );
+}
+
 /** Returns what fails the test: Kvorum's failures of a kind that etcd did not have, and an incomplete run of etcd. */
 export function findViolations(
-  name: DisturbanceName,
+  name: string,
   kvorum: readonly Failure[],
   etcd: readonly Failure[],
 ): Failure[] {
-  const isUnlisted = ({ kind, detail }: Failure): boolean =>
-    !EXCEPTIONS.some(
-      (each) =>
-        each.disturbances.includes(name) &&
-        each.kind === kind &&
-        (each.detail?.test(detail) ?? true),
-    );
+  const isUnlisted = (failure: Failure): boolean => !isException([name], failure);
   const excused = new Set(etcd.filter(isUnlisted).map(({ kind }) => kind));
   for (const kind of NEVER_EXCUSED) excused.delete(kind);
   return [
@@ -34,4 +36,26 @@ export function findViolations(
       .filter(({ kind }) => kind === "incomplete")
       .map(({ kind, detail }) => ({ kind, detail: `on etcd: ${detail}` })),
   ];
+}
+
+/** One command's failure does not excuse another's. */
+const classify = ({ kind, detail }: Failure): string =>
+  kind === "failed command" ? detail.split(":")[0]! : kind;
+
+/**
+ * Returns what fails a combination with these factors. Bystanders must fare as well as on the better reference, so a failure
+ * is excused only if every reference had one like it.
+ */
+export function findRegressions(
+  names: readonly string[],
+  failures: readonly Failure[],
+  references: readonly (readonly Failure[])[],
+): Failure[] {
+  const isUnlisted = (failure: Failure): boolean => !isException(names, failure);
+  const classes = references.map((each) => new Set(each.filter(isUnlisted).map(classify)));
+  const isExcused = (failure: Failure): boolean =>
+    !NEVER_EXCUSED.includes(failure.kind) &&
+    classes.length > 0 &&
+    classes.every((each) => each.has(classify(failure)));
+  return failures.filter((failure) => isUnlisted(failure) && !isExcused(failure));
 }

@@ -72,7 +72,7 @@ sync; echo 1 >/proc/sys/vm/drop_caches; ${SAMPLER}`);
     await step("start", () => bed.startVoters());
     assert.equal(await bed.metric(limited, "kvorum_memory_limit_bytes"), bed.limitBytes);
     console.log(`${Math.round(100 * (await measureDataShare(bed)))}% of the data budget is in use`);
-    const plan = drawPlan(SEED).map(({ name }) => ({ name, target: limited }));
+    const plan = drawPlan(SEED).map((each) => ({ ...each, target: limited }));
     const failures = await runPlan(bed, plan);
     await assertNoOomKill(guest);
     await store.verify(bed.client);

@@ -1,6 +1,7 @@
-// Command leak opens connections or watchers on one member, and closes none until its stdin closes.
+// Command leak is a client that misbehaves on one member until its stdin closes. It repeats one of the calls in loops.go,
+// or opens connections, watchers or leases and closes none.
 //
-// It prints one line of JSON once it holds the requested number, or the member has refused or closed many. In the latter
+// A leak prints one line of JSON once it holds the requested number, or the member has refused or closed many. In the latter
 // case it keeps trying, as a leaking application would, so that it competes with other clients for what becomes free.
 package main
 
@@ -31,6 +32,7 @@ const (
 	pipelineDepth = 256
 	retryDelay    = 250 * time.Millisecond
 	keyBytes      = 512
+	leaseTTL      = 86400
 	// A member holds the watchers that it has no memory for, so a response that takes this long counts as a refusal.
 	heldDelay = 5 * time.Second
 	// A little above this, Kvorum makes further streams wait, which would end the leak.
@@ -41,17 +43,22 @@ type leaker struct {
 	endpoint    string
 	credentials credentials.TransportCredentials
 	count       int64
+	// perSecond paces the leak once it has opened burst items, unless it is zero.
+	perSecond, burst int64
+	startTime        time.Time
 	// lost counts what the member has refused, canceled or closed.
 	opened, lost, keys atomic.Int64
 	reported           sync.Once
 }
 
 func main() {
-	var l leaker
+	l := leaker{startTime: time.Now()}
 	var files transport.TLSInfo
 	flag.StringVar(&l.endpoint, "endpoint", "", "host and port of the member")
 	flag.StringVar(&files.TrustedCAFile, "cacert", "", "CA file")
-	flag.Int64Var(&l.count, "count", 0, "of connections or watchers")
+	flag.Int64Var(&l.count, "count", 0, "of connections, watchers or leases")
+	flag.Int64Var(&l.burst, "burst", 0, "the number that a leak opens before its rate applies")
+	flag.Int64Var(&l.perSecond, "per-second", 0, "the rate of a leak, or the bytes that a slow reader reads")
 	flag.StringVar(&files.CertFile, "cert", "", "client certificate")
 	flag.StringVar(&files.KeyFile, "key", "", "key of the client certificate")
 	flag.Parse()
@@ -60,6 +67,10 @@ func main() {
 		log.Fatal(err)
 	}
 	l.credentials = credentials.NewTLS(tls)
+	if loop, ok := loops[flag.Arg(0)]; ok {
+		loop.run(l.endpoint, l.credentials, l.perSecond)
+		return
+	}
 	switch flag.Arg(0) {
 	case "connections":
 		l.start(workers, func() error { return l.leakConnection(l.readOnce) })
@@ -74,6 +85,9 @@ func main() {
 	case "watchers":
 		conn := l.dial()
 		l.start(1, func() error { return l.leakWatchers(conn) })
+	case "leases":
+		conn := l.dial()
+		l.start(workers, func() error { return l.leakLease(conn) })
 	default:
 		log.Fatalf("cannot leak %q", flag.Arg(0))
 	}
@@ -84,6 +98,7 @@ func (l *leaker) start(concurrency int, leak func() error) {
 	for range concurrency {
 		go func() {
 			for l.opened.Load() < l.count {
+				l.pace()
 				err := leak()
 				if err != nil {
 					l.add(&l.lost, 1)
@@ -93,6 +108,13 @@ func (l *leaker) start(concurrency int, leak func() error) {
 				}
 			}
 		}()
+	}
+}
+
+func (l *leaker) pace() {
+	if l.perSecond > 0 {
+		due := time.Duration(l.opened.Load()-l.burst) * time.Second / time.Duration(l.perSecond)
+		time.Sleep(time.Until(l.startTime.Add(due)))
 	}
 }
 
@@ -132,6 +154,14 @@ func (l *leaker) readOnce(conn *grpc.ClientConn) error {
 	return nil
 }
 
+func (l *leaker) leakLease(conn *grpc.ClientConn) error {
+	_, err := pb.NewLeaseClient(conn).LeaseGrant(context.Background(), &pb.LeaseGrantRequest{TTL: leaseTTL})
+	if err == nil {
+		l.add(&l.opened, 1)
+	}
+	return err
+}
+
 func (l *leaker) createRequest() *pb.WatchRequest {
 	key := fmt.Appendf(nil, "/leak/%-*d", keyBytes, l.keys.Add(1))
 	return &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{Key: key}}}
@@ -168,6 +198,7 @@ func (l *leaker) leakWatchers(conn *grpc.ClientConn) error {
 		return err
 	}
 	for held, pending := int64(0), int64(0); ; {
+		l.pace()
 		for ; pending < pipelineDepth && l.opened.Load()+pending < l.count; pending++ {
 			// Recv reports the error.
 			_ = stream.Send(l.createRequest())
