@@ -88,7 +88,8 @@ const test: Tasks = {
     programs: [["test/unit.ts"]],
   },
   sim: {
-    usage: "[--seeds N] [--from N] [--seed N] [--backup] [--links] [--write-ids] [--plant]",
+    usage:
+      "[--seeds N] [--from N] [--seed N] [--backup] [--links] [--write-ids] [--bystanders] [--plant]",
     summary: "deterministic cluster simulation",
     programs: [["test/sim/main.ts"]],
   },
@@ -100,7 +101,7 @@ const test: Tasks = {
   "sim-mutations": {
     usage: "[PART-OF-A-NAME ...]",
     summary:
-      "bugs planted in reads, renewals, catch-up and deduplication, which the simulations must find",
+      "bugs planted in reads, renewals, catch-up, deduplication and safeguards, which the simulations must find",
     needs: "compile",
     programs: [["test/sim/mutations/main.ts"]],
   },

@@ -58,6 +58,12 @@ const simulations = (): TieredSuite[] => [
     isScript: true,
   },
   {
+    name: "simulation, bystanders",
+    tier: "extended",
+    script: ["test/sim/main.ts", "--bystanders", "--seeds", String(caseCount(8, 40))],
+    isScript: true,
+  },
+  {
     name: "simulation, recovery",
     tier: "extended",
     script: ["test/sim/recovery.ts", "--seeds", "1"],

@@ -47,6 +47,7 @@ function simulators(scope: Scope): Step[] {
   return [
     simulate("sim", 20, 100),
     simulate("sim --write-ids", 20, 400),
+    simulate("sim --bystanders", 100, 2000),
     simulate("sim-failover", 500, 5000),
     simulate("sim-recovery", 2, 10),
     simulate("sim-self-replacement", 6, 20),

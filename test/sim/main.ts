@@ -8,6 +8,7 @@
  *   pnpm test sim --links         give every seed slow links, and check progress under load
  *   pnpm test sim --old           start every seed with its counters just below their limits
  *   pnpm test sim --write-ids     send only writes with IDs, and add authentication and rescues
+ *   pnpm test sim --bystanders    let one client misbehave, bound the waits of the others, and list the safeguards not reached
  *
  * The last line is `N passed, N failed`.
  */
@@ -19,6 +20,7 @@ import {
   type SeedResult,
 } from "../../packages/server/src/testing/sim/run-seed.ts";
 import { runWriteIdSeed } from "../../packages/server/src/testing/sim/write-ids/run-write-id-seed.ts";
+import { BystanderRuns } from "./bystander-runs.ts";
 
 const { values } = parseArgs({
   options: {
@@ -29,12 +31,14 @@ const { values } = parseArgs({
     links: { type: "boolean", default: false },
     old: { type: "boolean", default: false },
     "write-ids": { type: "boolean", default: false },
+    bystanders: { type: "boolean", default: false },
     backup: { type: "boolean", default: false },
   },
 });
 
 const forced = { forcesBackup: values.backup, forcesLinks: values.links, forcesAge: values.old };
-const simulate = values["write-ids"] ? runWriteIdSeed : runSeed;
+const bystanders = values.bystanders ? new BystanderRuns() : undefined;
+const simulate = bystanders?.run ?? (values["write-ids"] ? runWriteIdSeed : runSeed);
 const totals = new Map<string, number>();
 
 /** Every twentieth seed runs twice, and both runs must be identical. */
@@ -101,5 +105,6 @@ if (values.seed !== undefined) failed = (await runOne(Number(values.seed))) ? 0 
 else if (values.plant) {
   for (const plant of PLANTED_BUGS) failed += await detectInjectedFault(plant, first, count);
 } else failed = await runMany(first, count);
+if (bystanders !== undefined) console.log(bystanders.formatSummary());
 console.log(`${count - failed} passed, ${failed} failed`);
 process.exitCode = failed === 0 ? 0 : 1;

@@ -1,4 +1,5 @@
 /** Bugs that the simulations must find. Each is an edit of the source, so that the product needs no hook for it. */
+import { BYSTANDER_MUTATIONS } from "./bystander-mutations.ts";
 import { WRITE_ID_MUTATIONS } from "./write-id-mutations.ts";
 
 export interface Edit {
@@ -12,10 +13,10 @@ export interface Mutation {
   readonly name: string;
   /**
    * `raft` runs the core alone, including joint configurations. `links` runs whole members on slow links, `old` with
-   * counters near their limits, and `write-ids` under resent writes. `client` runs the client library against a real
-   * member, behind an unreliable proxy.
+   * counters near their limits, `write-ids` under resent writes, and `bystanders` beside a client that misbehaves. `client`
+   * runs the client library against a real member, behind an unreliable proxy.
    */
-  readonly simulation: "raft" | "links" | "old" | "write-ids" | "client";
+  readonly simulation: "raft" | "links" | "old" | "write-ids" | "bystanders" | "client";
   readonly edits: readonly Edit[];
   /** Matches the violation that the simulation must report. */
   readonly symptom: RegExp;
@@ -159,4 +160,5 @@ export const MUTATIONS: readonly Mutation[] = [
     firstSeed: 19,
   },
   ...WRITE_ID_MUTATIONS,
+  ...BYSTANDER_MUTATIONS,
 ];

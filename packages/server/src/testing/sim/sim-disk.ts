@@ -17,10 +17,12 @@ import {
 import type { SimClock } from "./sim-clock.ts";
 
 const TOTAL_BYTES = 64 * 1024 * 1024;
+const EMPTY_DISK: DiskSpace = { totalBytes: TOTAL_BYTES, freeBytes: TOTAL_BYTES };
 const dataKinds: ReadonlySet<OperationKind> = new Set<OperationKind>(["write", "datasync", "sync"]);
 
 export class SimDisk extends FaultFileSystem {
   readonly #clock: SimClock;
+  readonly #measure: () => DiskSpace;
   #pendingFailure:
     | { readonly code: string; readonly onFailed: (operation: Operation) => void }
     | undefined;
@@ -29,8 +31,9 @@ export class SimDisk extends FaultFileSystem {
   /** While true, every operation that needs free space fails with ENOSPC. */
   isFull = false;
 
-  constructor(inner: FileSystem, clock: SimClock) {
+  constructor(inner: FileSystem, clock: SimClock, measure = (): DiskSpace => EMPTY_DISK) {
     super(inner);
+    this.#measure = measure;
     this.#clock = clock;
     this.decide = (operation) => this.#decide(operation);
   }
@@ -41,7 +44,8 @@ export class SimDisk extends FaultFileSystem {
 
   async space(): Promise<DiskSpace> {
     await this.#clock.whenIdle();
-    return { totalBytes: TOTAL_BYTES, freeBytes: this.isFull ? 0 : TOTAL_BYTES };
+    const space = this.#measure();
+    return this.isFull ? { ...space, freeBytes: 0 } : space;
   }
 
   /** Makes the next mutating operation fail with this code. `onFailed` receives that operation. */

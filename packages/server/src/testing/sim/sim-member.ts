@@ -5,6 +5,7 @@
 import type { PasswordHasher } from "../../store/auth/passwords.ts";
 import { DiskSpaceMonitor } from "../../base/env/disk-space-monitor.ts";
 import type { Env, Log, LogFields, LogLevel } from "../../base/env/env.ts";
+import type { DiskSpace } from "../../base/env/file-system.ts";
 import { MemoryFileSystem } from "../../base/env/testing/memory-file-system.ts";
 import { silentLog } from "../../base/env/testing/silent-log.ts";
 import { Prng } from "../../base/lib/testing/prng.ts";
@@ -16,7 +17,7 @@ import type { MemberInterface } from "../../member/interfaces.ts";
 import { RestartForSnapshotError } from "../../member/snapshots/snapshot-transfer.ts";
 import type { Store } from "../../store/mvcc/store.ts";
 import type { Engines } from "../../store/storage/engine.ts";
-import { withBlobFiles } from "../../store/storage/blobs/blob-engine.ts";
+import { type BlobOptions, withBlobFiles } from "../../store/storage/blobs/blob-engine.ts";
 import { MemoryEngines } from "../../store/storage/testing/memory-engine.ts";
 import { openStoreDir } from "../../store/storage/store-dir.ts";
 import { type ClusterAge, writeOldDisk } from "./cluster-age.ts";
@@ -53,6 +54,10 @@ export interface SimMemberOptions {
   readonly keepsStagedStores?: boolean;
   /** The disk of an earlier member on the same machine. By default the member gets an empty one. */
   readonly files?: MemoryFileSystem;
+  /** Replaces the defaults, which suit small values. */
+  readonly blobFiles?: Pick<BlobOptions, "fileBytes" | "holdsAllBlocks">;
+  /** By default the disk is empty unless `fillDisk` has filled it. */
+  readonly measureDisk?: () => DiskSpace;
   /** Sets the counters that a process starts with. Those on the disk need `writeOldDisk`. */
   readonly age?: ClusterAge | undefined;
   /** Called at each start, to replace some of the dependencies of the new process. */
@@ -64,6 +69,8 @@ export interface SimMemberOptions {
   /** Called when the member retires by itself: it was removed, or refuses to start with this error. */
   readonly onRetired?: (refusal: StartError | undefined) => void;
   readonly report: (event: string) => void;
+  /** Receives every log message above the debug level. */
+  readonly onLog?: (message: string) => void;
   /** Called for a violation, which ends the run. */
   readonly onViolation: (error: Error) => void;
 }
@@ -175,7 +182,7 @@ export class SimMember {
     const { time, report, onViolation, skipsWalSync, clockReadMs } = this.#options;
     const clock = time.createClock(clockReadMs);
     const inner = skipsWalSync ? new NoWalSyncFileSystem(this.#disk) : this.#disk;
-    const disk = new SimDisk(inner, clock);
+    const disk = new SimDisk(inner, clock, this.#options.measureDisk);
     const incarnation: Incarnation = { clock, disk, member: undefined, isStopping: false };
     this.#incarnation = incarnation;
     report(`${this.name} starts`);
@@ -332,18 +339,19 @@ export class SimMember {
     // Every second member keeps all of its blocks in blob files, as members on RocksDB do.
     const holdsAllBlocks = /[02468]$/.test(this.name);
     // The limits are low, so that the simulation's small values fill blob files.
-    return withBlobFiles(inner, { clock, fs, fileBytes: 2048, batchBytesMin: 256, holdsAllBlocks });
+    const defaults = { fileBytes: 2048, batchBytesMin: 256, holdsAllBlocks };
+    return withBlobFiles(inner, { clock, fs, ...defaults, ...this.#options.blobFiles });
   }
 
   #createDeps(incarnation: Incarnation): KvorumDeps {
-    const { network, record, prng, bootstrap, onViolation, report, time, applyMs } = this.#options;
+    const { network, record, prng, bootstrap, onViolation, time, applyMs } = this.#options;
     const fs = incarnation.disk;
     const random = new Prng(prng.nextUint64());
     const env: Env = {
       clock: incarnation.clock,
       random,
       fs,
-      log: new SimLog(this.name, report, onViolation),
+      log: new SimLog(this.#options),
     };
     const { readLatencyMs = 0 } = this.#options;
     const inner = withReadDelay(new MemoryEngines(fs), async () => {
@@ -427,20 +435,17 @@ function keepStagedStores(store: MemberStore): void {
 
 /** Warnings, errors and a few notable messages become events of the run. */
 class SimLog implements Log {
-  readonly #name: string;
-  readonly #report: (event: string) => void;
-  readonly #onViolation: (error: Error) => void;
+  readonly #options: SimMemberOptions;
 
-  constructor(name: string, report: (event: string) => void, onViolation: (error: Error) => void) {
-    this.#name = name;
-    this.#report = report;
-    this.#onViolation = onViolation;
+  constructor(options: SimMemberOptions) {
+    this.#options = options;
   }
 
   debug(): void {}
 
   info(msg: string): void {
     if (/snapshot|became leader|from its image|archiving/.test(msg)) this.#emit("info", msg);
+    else this.#options.onLog?.(msg);
   }
 
   warn(msg: string, fields?: LogFields): void {
@@ -450,7 +455,8 @@ class SimLog implements Log {
   error(msg: string, fields?: LogFields): void {
     this.#emit("error", msg, fields);
     // Simulated disks never corrupt synced data, so the store must have lost the record.
-    if (msg.includes("record is corrupt")) this.#onViolation(new Error(`${this.#name}: ${msg}`));
+    const { name, onViolation } = this.#options;
+    if (msg.includes("record is corrupt")) onViolation(new Error(`${name}: ${msg}`));
   }
 
   fatal(msg: string, fields?: LogFields): void {
@@ -464,6 +470,8 @@ class SimLog implements Log {
   #emit(level: LogLevel, msg: string, fields?: LogFields): void {
     const error = fields?.["error"];
     const reason = error instanceof Error ? ` (${error.message})` : "";
-    this.#report(`${this.#name} ${level}: ${msg}${reason}`);
+    const { name, report, onLog } = this.#options;
+    report(`${name} ${level}: ${msg}${reason}`);
+    onLog?.(msg);
   }
 }
