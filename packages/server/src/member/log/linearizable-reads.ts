@@ -132,6 +132,7 @@ export class LinearizableReads {
   #slowTotal = 0;
   #lostTotal = 0;
   #stopReason: EtcdStatus | undefined;
+  #refusal: EtcdError | undefined;
 
   constructor(options: LinearizableReadsOptions) {
     this.#options = options;
@@ -143,6 +144,11 @@ export class LinearizableReads {
 
   get isStopped(): boolean {
     return this.#stopReason !== undefined;
+  }
+
+  /** Set while reads that would wait for apply are refused. */
+  get refusal(): EtcdError | undefined {
+    return this.#refusal;
   }
 
   /** The number of rounds retried because the response timed out. */
@@ -165,6 +171,8 @@ export class LinearizableReads {
    * timeout. `read` must not call into Raft. With `getCaller`, the read may wait longer, for that client's share.
    */
   runLinearizable<T>(read: () => T | AsyncResult<T>, getCaller?: GetCaller): Reply<T> {
+    if (this.#refusal !== undefined && getCaller !== undefined)
+      return Reply.rejected(this.#refusal);
     return this.#enqueue(new PendingRead(read, false, getCaller));
   }
 
@@ -239,11 +247,22 @@ export class LinearizableReads {
     return this.#rounds.repeat();
   }
 
+  /**
+   * Rejects the reads that wait for apply or for a leader, and new ones of clients until it is called with undefined. Call it
+   * on every tick. The member's own reads fail only then, so that their retries are paced.
+   */
+  refuse(error: EtcdError | undefined, hasLeader: boolean): void {
+    this.#refusal = error;
+    if (error === undefined) return;
+    for (const { batch } of this.#confirmed.splice(0)) batch.reject(error);
+    if (!hasLeader) this.#rejectAll(() => true, error);
+  }
+
   /** Rejects all pending and future reads. */
   stop(reason: EtcdStatus = EtcdErrors.stopped): void {
     this.#stopReason = reason;
-    this.#rejectAll(() => true, reason);
     const error = EtcdError.from(reason);
+    this.#rejectAll(() => true, error);
     for (const read of this.#released.removeWhile(() => true)) read.reject(error);
   }
 
@@ -302,15 +321,17 @@ export class LinearizableReads {
     this.#rejectAll(isExpired, EtcdErrors.timeout);
   }
 
-  #rejectAll(predicate: (batch: ReadBatch) => boolean, reason: EtcdStatus): void {
-    for (const batch of this.#rounds.remove(predicate)) batch.reject(EtcdError.from(reason));
+  #rejectAll(predicate: (batch: ReadBatch) => boolean, reason: EtcdStatus | EtcdError): void {
+    const reject = (batch: ReadBatch): void =>
+      batch.reject(reason instanceof EtcdError ? reason : EtcdError.from(reason));
+    for (const batch of this.#rounds.remove(predicate)) reject(batch);
     if (this.#queued !== undefined && predicate(this.#queued)) {
-      this.#queued.reject(EtcdError.from(reason));
+      reject(this.#queued);
       this.#queued = undefined;
     }
     this.#confirmed = this.#confirmed.filter(({ batch }) => {
       if (!predicate(batch)) return true;
-      batch.reject(EtcdError.from(reason));
+      reject(batch);
       return false;
     });
   }

@@ -14,7 +14,13 @@ test("an aborted snapshot file closes without waiting for its reader, and the ne
   }
   const file = { chunks: endless(), omitted: [], close: t.mock.fn(async () => {}) };
   const measurements = { saveSnapshot: { observe: () => undefined } };
-  const options = { state, measurements, clock: nodeClock, openSnapshotFile: async () => file };
+  const options = {
+    state,
+    measurements,
+    disk: { isFull: false },
+    clock: nodeClock,
+    openSnapshotFile: async () => file,
+  };
   const service = new MaintenanceService(options as unknown as MaintenanceServiceOptions);
   const chunks = (await service.snapshot()).chunks[Symbol.asyncIterator]();
   await chunks.next();

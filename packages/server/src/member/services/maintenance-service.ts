@@ -22,7 +22,7 @@ import {
   type SnapshotFile,
   type SnapshotFileOptions,
 } from "../../store/snapshot-file/snapshot-stream.ts";
-import type { Clock, Log } from "../../base/env/env.ts";
+import type { Clock, Log, Timer } from "../../base/env/env.ts";
 import { sleep } from "../../base/env/sleep.ts";
 import { ETCD_VERSION, KVORUM_VERSION, STORAGE_VERSION } from "../../base/lib/version.ts";
 import {
@@ -33,7 +33,6 @@ import {
 import { NONE } from "../../consensus/raft/messages.ts";
 import type { FrozenView } from "../../store/storage/backend.ts";
 import { readCheckpointPosition } from "../../store/state/checkpoint-position.ts";
-import { YieldingView } from "../../store/state/yielding-view.ts";
 import type { ServiceOptions } from "./service-options.ts";
 import type { RaftDriver } from "../log/raft-driver.ts";
 import { type Measurements, timed } from "../measurements.ts";
@@ -48,7 +47,7 @@ export interface MaintenanceServiceOptions extends ServiceOptions {
   readonly measurements: Measurements;
   readonly driver: RaftDriver;
   readonly space: SpaceGuard;
-  readonly disk: Pick<LowDiskMonitor, "isLow" | "freeBytes">;
+  readonly disk: Pick<LowDiskMonitor, "isFull" | "isLow" | "freeBytes">;
   readonly clock: Clock;
   readonly log: Log;
   readonly clusterId: bigint;
@@ -63,6 +62,8 @@ export interface MaintenanceServiceOptions extends ServiceOptions {
 }
 
 const TRANSFER_POLL_MS = 10;
+/** A snapshot waits for about this long for one checkpoint, and then does without it. */
+const CHECKPOINT_WAIT_MS = 1_000;
 
 export class MaintenanceService {
   readonly #options: MaintenanceServiceOptions;
@@ -221,8 +222,10 @@ export class MaintenanceService {
 
   /** Serves a client. A member without a quorum serves it too, because it may hold the only copy of the data. */
   async currentSnapshot(isPartial: boolean, onBackup?: () => void): Promise<SnapshotFileStream> {
-    const { clock, clusterId, driver, log, state } = this.#options;
+    const { clock, clusterId, driver, log, reads, state } = this.#options;
     const isConfirmed = await this.#catchUp();
+    // Other members have a current copy, so an outdated one must not pass for a backup.
+    if (!isConfirmed && reads.refusal !== undefined) throw reads.refusal;
     if (!isConfirmed) log.warn("no quorum confirmed the snapshot; it may lack acknowledged writes");
     const provenance = {
       timeMs: Math.floor(clock.wallMs()),
@@ -259,13 +262,10 @@ export class MaintenanceService {
   ): Promise<SnapshotFileStream> {
     const { clock, measurements, state } = this.#options;
     const startMs = clock.monotonicMs();
-    const hasLostFiles = (await state.backend.findDamage()).some(({ kind }) => kind === "lost");
-    // This writes a checkpoint.
-    if (!hasLostFiles) await state.store.repairPages();
     const snapshot = new AbortController();
     this.#snapshots.add(snapshot);
     const { backend } = state;
-    const file = await this.#openFile(options, hasLostFiles).catch((error: unknown) => {
+    const file = await this.#openFile(options).catch((error: unknown) => {
       backend.noteError(error);
       this.#snapshots.delete(snapshot);
       throw error;
@@ -291,29 +291,52 @@ export class MaintenanceService {
     return { totalBytes, version: STORAGE_VERSION, omitted, position, chunks, release };
   }
 
-  async #openFile(options: SnapshotFileOptions, hasLostFiles: boolean): Promise<SnapshotFile> {
-    const { state } = this.#options;
-    await this.#reopening;
-    return openBoundSnapshotFile(state, () => this.#openCurrentFile(options, hasLostFiles));
+  /**
+   * A backup must work whenever the member can read, so it needs no write. A checkpoint is only the cheaper way, because a
+   * thread can then read the store's files.
+   */
+  async #openFile(options: SnapshotFileOptions): Promise<SnapshotFile> {
+    const { disk, state } = this.#options;
+    // A thread opens the files by name, whereas the member can still read deleted ones through its descriptors. A checkpoint
+    // would also fail then, and terminate a member that may hold the only copy.
+    const hasLostFiles = (await state.backend.findDamage()).some(({ kind }) => kind === "lost");
+    if (!hasLostFiles && !disk.isFull) {
+      const opening = this.#openCheckpointedFile(options);
+      const file = await this.#unlessCheckpointStalls(opening);
+      if (file !== undefined) return file;
+      opening.then((late) => late.close()).catch(() => undefined);
+    }
+    return openBoundSnapshotFile(state, () =>
+      this.#openFileInline(state.freezeInMemory(), options),
+    );
   }
 
-  async #openCurrentFile(
-    options: SnapshotFileOptions,
-    hasLostFiles: boolean,
-  ): Promise<SnapshotFile> {
+  async #openCheckpointedFile(options: SnapshotFileOptions): Promise<SnapshotFile> {
     const { openSnapshotFile, state } = this.#options;
-    // A thread opens the files by name, whereas the member can still read deleted ones through its descriptors.
-    if (hasLostFiles) return this.#openFileInline(await this.#viewDamagedStore(), options);
-    const file = openSnapshotFile(() => state.checkpoint(), options);
-    return file ?? this.#openFileInline(await state.freeze(), options);
+    await state.store.repairPages();
+    await this.#reopening;
+    return openBoundSnapshotFile(
+      state,
+      async () =>
+        openSnapshotFile(() => state.checkpoint(), options) ??
+        this.#openFileInline(await state.freeze(), options),
+    );
   }
 
-  /** Avoids a checkpoint if it can, because one that fails terminates the member, which may hold the only copy. */
-  async #viewDamagedStore(): Promise<FrozenView> {
-    const { state, clock } = this.#options;
-    const isCurrent = state.backend.loadApplied()?.index === state.applied.index;
-    const view = isCurrent ? state.backend.idleView() : undefined;
-    return view === undefined ? state.freeze() : new YieldingView(view, clock, state.scheduler);
+  /** Resolves to undefined once one checkpoint has been in flight at two consecutive checks. */
+  #unlessCheckpointStalls<T>(work: Promise<T>): Promise<T | undefined> {
+    const { clock, state } = this.#options;
+    return new Promise((resolve, reject) => {
+      let timer: Timer | undefined;
+      const check = (previous?: number): void => {
+        const { isCheckpointing, checkpointNumber } = state.backend;
+        const current = isCheckpointing ? checkpointNumber : undefined;
+        if (current !== undefined && current === previous) resolve(undefined);
+        else timer = clock.setTimer(CHECKPOINT_WAIT_MS, () => check(current));
+      };
+      check();
+      void work.then(resolve, reject).finally(() => timer?.cancel());
+    });
   }
 
   /** Creates the snapshot file in time slices on the event loop. */

@@ -31,6 +31,7 @@ test("a file from the event loop is marked as partial if it omits a record", asy
     state: { store, backend: new ReplaceableBackend(backend), freeze },
     measurements: { saveSnapshot: { observe: () => undefined } },
     clock: nodeClock,
+    disk: { isFull: false },
     openSnapshotFile: () => undefined,
   } as unknown as MaintenanceServiceOptions);
   const isMarked = async (): Promise<boolean | undefined> => {

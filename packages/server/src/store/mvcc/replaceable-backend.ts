@@ -181,6 +181,11 @@ export class ReplaceableBackend implements Backend {
     return this.#view(await this.open(() => this.#inner.frozenView(this.#whileLive(applied))));
   }
 
+  pendingView(applied: AppliedSource): FrozenView {
+    const resource = this.#live.pendingView(applied);
+    return this.#view({ resource, close: this.#own(resource) });
+  }
+
   idleView(): FrozenView | undefined {
     const resource = this.#live.idleView();
     return resource && this.#view({ resource, close: this.#own(resource) });

@@ -147,7 +147,8 @@ export class StateMachine {
       };
     };
     const parts = { revisionMeta: () => this.#revisionMeta, purges: () => this.#purges };
-    return new HistoryStore({ ...files, limits, ...parts, clock, log });
+    const storeBytes = (): Promise<number> => this.backend.sizeBytes().catch(() => 0);
+    return new HistoryStore({ ...files, limits, ...parts, storeBytes, clock, log });
   }
 
   /** Loads the state of the backend's last checkpoint. */
@@ -326,6 +327,12 @@ export class StateMachine {
    */
   freeze(): Promise<FrozenView> {
     return this.#freeze(this.backend);
+  }
+
+  /** Like `freeze`, for a disk that cannot be written. It copies the changes since the last checkpoint instead. */
+  freezeInMemory(): FrozenView {
+    const view = this.backend.pendingView(() => this.#onCheckpointStart());
+    return new YieldingView(view, this.clock, this.scheduler);
   }
 
   async #freeze(backend: Backend): Promise<FrozenView> {

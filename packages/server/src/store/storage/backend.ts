@@ -150,6 +150,8 @@ export interface Backend {
   checkpoint(applied: AppliedSource): Promise<void>;
   /** Writes a checkpoint, and returns a view of exactly that checkpoint. */
   frozenView(applied: AppliedSource): Promise<FrozenView>;
+  /** Returns a view of the current state without writing. It copies the pending changes, and cannot iterate in reverse. */
+  pendingView(applied: AppliedSource): FrozenView;
   /** Returns a view of the last checkpoint without writing, or undefined if there are later changes. */
   idleView(): FrozenView | undefined;
   /** Registers a callback for each durable checkpoint. Log entries up to `applied.index` are then obsolete. */

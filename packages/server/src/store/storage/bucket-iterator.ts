@@ -5,7 +5,13 @@ import type { BucketIterator, BucketRange, BucketSpan, RecordScanner } from "./b
 import { BlockReader } from "./blocks/record-block.ts";
 import { type Bucket, buckets } from "./buckets.ts";
 import { isSealed, unsealValue } from "./checked-value.ts";
-import type { Engine, EngineEntry, EngineIterator, EngineSnapshot, KeyBounds } from "./engine.ts";
+import type {
+  EngineReader,
+  EngineEntry,
+  EngineIterator,
+  EngineSnapshot,
+  KeyBounds,
+} from "./engine.ts";
 import type { ScanMemory } from "./scan-memory.ts";
 
 /** Prefixes a key with its bucket. */
@@ -82,7 +88,7 @@ class RecordIterator implements BucketIterator {
 }
 
 export function iterateBucket(
-  engine: Engine,
+  engine: EngineReader,
   bucket: Bucket,
   range: BucketRange,
   snapshot?: EngineSnapshot,
@@ -102,7 +108,7 @@ export function iterateBucket(
 
 /** Scans the blocks whose keys are in `blocks`. */
 export function scanRecords(
-  engine: Engine,
+  engine: EngineReader,
   blocks: KeyBounds,
   snapshot?: EngineSnapshot,
   memory?: ScanMemory,

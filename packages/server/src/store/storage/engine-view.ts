@@ -10,13 +10,13 @@ import type {
 import { engineKey, iterateBucket, scanRecords } from "./bucket-iterator.ts";
 import { type Bucket, buckets } from "./buckets.ts";
 import { unsealValue } from "./checked-value.ts";
-import type { Engine, EngineSnapshot, KeyBounds } from "./engine.ts";
+import type { EngineReader, EngineSnapshot, KeyBounds } from "./engine.ts";
 import { appliedKey, decodeApplied, type AppliedRecord } from "./write-behind/applied-record.ts";
 import type { ScanMemory } from "./scan-memory.ts";
 
 /** Reads a value and verifies its checksum. Throws `CorruptionError`. */
 export function getChecked(
-  engine: Engine,
+  engine: EngineReader,
   bucket: Bucket,
   key: Uint8Array,
   snapshot?: EngineSnapshot,
@@ -28,7 +28,7 @@ export function getChecked(
 
 /** Loads the last durable checkpoint, or undefined in a new store. Throws `CorruptionError`. */
 export function loadAppliedRecord(
-  engine: Engine,
+  engine: EngineReader,
   snapshot?: EngineSnapshot,
 ): AppliedRecord | undefined {
   const stored = getChecked(engine, buckets.backend, appliedKey, snapshot);
@@ -40,10 +40,10 @@ export function loadAppliedRecord(
  * applied state, so a view is consistent no matter when it is taken.
  */
 export class EngineView implements FrozenView {
-  readonly #engine: Engine;
+  readonly #engine: EngineReader;
   readonly #snapshot: EngineSnapshot;
 
-  constructor(engine: Engine) {
+  constructor(engine: EngineReader) {
     this.#engine = engine;
     this.#snapshot = engine.snapshot();
   }

@@ -283,3 +283,6 @@ export interface FileExtent {
   readonly offset: number;
   readonly length: number;
 }
+
+/** The part of an engine that a view reads. */
+export type EngineReader = Pick<Engine, "get" | "iterate" | "snapshot">;

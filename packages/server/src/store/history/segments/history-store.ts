@@ -1,6 +1,6 @@
 /**
  * Retains the versions that compactions drop, in one or more segments per compaction. The oldest segments are removed
- * when they exceed the retention period or the size limit, or when the disk is nearly full.
+ * when they exceed the retention period or the size limit, or their share of the disk.
  *
  *     compactions       100        200        300          etcd API clients see 300 as the compacted revision
  *     segments        ←─┤ 0–100 ├──┤ 100–200 ├──┤ 200–300
@@ -54,6 +54,8 @@ export interface HistoryStoreOptions {
   readonly limits: () => HistoryLimits;
   readonly revisionMeta: () => RevisionMetaStore;
   readonly purges: () => Purges;
+  /** The store's size on disk. Never rejects. */
+  readonly storeBytes: () => Promise<number>;
 }
 
 /** Interval between checks for expired segments. */
@@ -126,10 +128,7 @@ export class HistoryStore implements VersionRecorder {
 
   /** Total size of the segments on disk. */
   get bytes(): number {
-    return this.#segments.all.reduce(
-      (sum, { bytes, links }) => sum + bytes + (links?.bytes ?? 0),
-      0,
-    );
+    return this.#segments.bytes;
   }
 
   /**
@@ -209,6 +208,13 @@ export class HistoryStore implements VersionRecorder {
     await this.#rewrite(this.#merge(inputs, new TimeSlicer(this.#options.clock, scheduler)));
     // The next call applies the size limit to the copied records, and goes on with the next linked segment.
     if (inputs[0]!.links !== undefined) this.#lastTickMs = -Infinity;
+  }
+
+  /** Drops what the disk has no room for. Unlike `tick`, it does not wait for a compaction, which may itself need that room. */
+  async yieldSpace(): Promise<void> {
+    if (!this.#isReadable) return;
+    // A failure leaves files that the next start removes.
+    await this.#segments.trim((work) => this.#lock.excludeReaders(work)).catch(() => undefined);
   }
 
   /** True if history is enabled, older history may exist, and `backfill` can start now. */
@@ -386,7 +392,7 @@ export class HistoryStore implements VersionRecorder {
   async #trim(): Promise<void> {
     this.#ages.observe(Math.max(this.#options.revisionMeta().lastRevision, this.#compactedTo));
     try {
-      await this.#segments.drop(await this.#segments.countExpired());
+      await this.#segments.trim((work) => work());
     } catch (error) {
       await this.#segments.resetAfterError("failed to remove old history", error);
     }

@@ -1,23 +1,17 @@
 /** The history's contiguous list of segments, oldest first. The caller must exclude readers while it changes. */
-import { lowDiskClearBytes } from "../../../base/env/disk-space-monitor.ts";
 import type { Clock, Log } from "../../../base/env/env.ts";
 import { captureCallSite } from "../../../base/lib/call-site.ts";
 import { errorCode } from "../../../base/lib/error-code.ts";
 import type { CompactionJob } from "../../mvcc/compaction/compaction.ts";
 import { TimeSlicer } from "../../../base/scheduler/time-slicer.ts";
 import type { OfferedSegment } from "./backfill.ts";
+import { bytesToFree } from "./disk-share.ts";
 import type { Purge } from "./purges.ts";
 import { type NextChange, purgeSegment } from "./rewrite-segments.ts";
 import type { BlobLinks, SegmentFiles, WriteSegment } from "./segment-files.ts";
 import type { SegmentSpan } from "./segment-format.ts";
 import type { Segment } from "./segment-reader.ts";
 
-/**
- * The history leaves this much disk space free, or 5% of a small disk. The reserve is always large enough
- * that the history never causes a low-disk condition.
- */
-const RESERVE_BYTES = 1024 ** 3;
-const RESERVE_FRACTION = 1 / 20;
 const SEGMENT_BYTES_MIN = 256 * 1024;
 const SEGMENT_BYTES_MAX = 128 * 1024 * 1024;
 const SEGMENT_FRACTION = 1 / 8;
@@ -36,6 +30,7 @@ export interface SegmentsOptions {
   readonly limits: () => HistoryLimits;
   /** The newest revision that is older than the retention period. */
   readonly expiredRevision: () => number;
+  readonly storeBytes: () => Promise<number>;
 }
 
 /** Runs `work` while no reader is active. */
@@ -55,6 +50,11 @@ export class Segments {
 
   get all(): readonly Segment[] {
     return this.#all;
+  }
+
+  /** The size on disk of the segments that readers see. */
+  get bytes(): number {
+    return sumBytes(this.#all);
   }
 
   /** Loads the chain of segments that ends at the compaction to `revision` and removes obsolete files. */
@@ -110,8 +110,7 @@ export class Segments {
     const segment = await this.#retryOnNoSpace(() => files.write(span, room, write), exclusive);
     if (segment === undefined) return false;
     this.#pending.unshift(segment);
-    const count = await this.countExpired([...this.#all, ...this.#pending]);
-    if (count > 0) await exclusive(() => this.drop(count));
+    await this.trim(exclusive, [...this.#all, ...this.#pending]);
     return this.#pending[0] === segment;
   }
 
@@ -133,7 +132,7 @@ export class Segments {
         bytes,
       );
       await files.createDirectory();
-      if (total > bytesMax || (await bytesToFree(files, total)) > 0) return false;
+      if (total > bytesMax || (await this.#bytesToFree(total)) > 0) return false;
       const segment = await files.writeLinked(span, bytesMax, write, { paths, bytes });
       if (segment !== undefined) this.#pending.unshift(segment);
       return true;
@@ -177,7 +176,7 @@ export class Segments {
     if (this.#pending.length > 0 || isExpired || total > bytesMax) return false;
     // Measuring free space requires the directory to exist. A merge needs space for the fetched bytes twice.
     await files.createDirectory();
-    return (await bytesToFree(files, 2 * bytes)) === 0;
+    return (await this.#bytesToFree(2 * bytes)) === 0;
   }
 
   /** Removes unreferenced files left by a failed removal. Must not run while a segment is being written. */
@@ -207,23 +206,45 @@ export class Segments {
     return removed;
   }
 
-  /** Counts the segments to drop because of their age, the size limit or low disk space. */
-  async countExpired(segments: readonly Segment[] = this.#all): Promise<number> {
-    const { files, limits, expiredRevision } = this.#options;
+  /** Drops the oldest of `segments` because of their age, the size limit or the disk's free space. */
+  async trim(exclusive: Exclusive, segments: readonly Segment[] = [...this.#all]): Promise<void> {
+    const { limits, expiredRevision, log } = this.#options;
     let excess = segments.reduce((sum, { bytes }) => sum + bytes, 0) - limits().bytesMax;
-    let toFree = segments.length === 0 ? 0 : await bytesToFree(files);
+    let toFree = segments.length === 0 ? 0 : await this.#bytesToFree();
     const lastExpired = segments.findLastIndex(
       ({ revision, timeMs }, index) =>
         revision <= expiredRevision() && timeMs !== segments[index + 1]?.timeMs,
     );
-    let count = 0;
-    for (const { bytes, links } of segments) {
-      if (count > lastExpired && excess <= 0 && toFree <= 0) break;
-      excess -= bytes;
-      toFree -= bytes + (links?.bytes ?? 0);
-      count++;
+    const dropped = new Set<Segment>();
+    const early: Segment[] = [];
+    for (const segment of segments) {
+      const isWithinLimits = dropped.size > lastExpired && excess <= 0;
+      if (isWithinLimits && toFree <= 0) break;
+      if (isWithinLimits) early.push(segment);
+      dropped.add(segment);
+      excess -= segment.bytes;
+      toFree -= sumBytes([segment]);
     }
-    return count;
+    if (dropped.size === 0) return;
+    // The list may have changed meanwhile, but only at its ends or by a merge.
+    await exclusive(() =>
+      this.drop([...this.#all, ...this.#pending].findLastIndex((each) => dropped.has(each)) + 1),
+    );
+    if (early.length === 0) return;
+    log?.warn("dropped history early, to keep disk space free", {
+      "from-revision": early[0]!.previous,
+      "oldest-revision": early.at(-1)!.revision,
+      bytes: sumBytes(early),
+    });
+  }
+
+  async #bytesToFree(growth = 0): Promise<number> {
+    const { files, storeBytes } = this.#options;
+    // Errors are ignored, because `DiskSpaceMonitor` measures the same disk and logs them.
+    const space = await files.fs.space?.(files.directory).catch(() => undefined);
+    if (space === undefined) return 0;
+    const historyBytes = sumBytes([...this.#all, ...this.#pending]) + growth;
+    return bytesToFree({ ...space, freeBytes: space.freeBytes - growth }, historyBytes, storeBytes);
   }
 
   /** Removes the oldest segments. Those of the running compaction come last. */
@@ -290,17 +311,8 @@ export class Segments {
   }
 }
 
-/**
- * Returns how many bytes the history must free before it can grow by `growth` bytes. Returns 0 if free space is
- * sufficient or unknown.
- */
-async function bytesToFree({ fs, directory }: SegmentFiles, growth = 0): Promise<number> {
-  // Errors are ignored, because `DiskSpaceMonitor` measures the same disk and logs them.
-  const space = await fs.space?.(directory).catch(() => undefined);
-  if (space === undefined) return 0;
-  const baseReserve = Math.min(RESERVE_BYTES, space.totalBytes * RESERVE_FRACTION);
-  const reserve = Math.max(baseReserve, lowDiskClearBytes(space));
-  return Math.max(0, reserve + growth - space.freeBytes);
+function sumBytes(segments: readonly Segment[]): number {
+  return segments.reduce((sum, { bytes, links }) => sum + bytes + (links?.bytes ?? 0), 0);
 }
 
 /** Larger segments are not merged, because it would be slow and save little. */

@@ -73,6 +73,11 @@ export class UpgradableLock {
     }
   }
 
+  /** Runs `work` while no reader and no upgraded writer is active. A writer that has not upgraded may run meanwhile. */
+  excludeReaders<T>(work: () => Promise<T>): Promise<T> {
+    return this.#lock.write(work);
+  }
+
   /** Waits for earlier writers and acquires the lock without blocking readers. */
   async acquire(): Promise<LockGuard> {
     return new LockGuard(this.#lock, await this.#writers.acquireWrite());

@@ -74,13 +74,13 @@ export class AppendedBlocks implements EngineBatch {
     return recordEnd(this.#slab(record), this.#offset(record)) - this.#offset(record);
   }
 
-  /** Returns the block's engine key. No records may be added afterward. */
+  /** Returns the block's engine key. */
   keyAt(block: number): Uint8Array {
     const first = this.#blocks[block]!;
     return engineKey(buckets.keyValue, recordKey(this.#slab(first), this.#offset(first)));
   }
 
-  /** Returns the block with its checksums. No records may be added afterward. */
+  /** Returns the block with its checksums. The last block is valid until a record is added. */
   valueAt(block: number): Uint8Array {
     const first = this.#blocks[block]!;
     const last = (this.#blocks[block + 1] ?? this.#starts.length) - 1;

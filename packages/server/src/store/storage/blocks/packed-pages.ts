@@ -83,7 +83,7 @@ export class PackedPages implements EngineBatch {
     return this.#slab(record).subarray(start, start + BUCKET_BYTES + this.#keyLengths[record]!);
   }
 
-  /** Returns the record's value with its checksum. No entries may be added afterward. */
+  /** Returns the record's value with its checksum. It is valid until an entry is added. */
   valueAt(record: number): Uint8Array {
     const slab = this.#slab(record);
     const start = this.#offset(record);

@@ -45,7 +45,7 @@ export class PendingBucket {
     return value === undefined ? undefined : { value };
   }
 
-  /** Returns the changes in write order. No changes may be added afterward. */
+  /** Returns the changes in write order. They are valid until the next change. */
   batches(): EngineBatch[] {
     const others = new ListBatch();
     for (const [keyString, { value }] of this.#changes) {

@@ -92,6 +92,14 @@ export class PendingChanges {
     return { blocks: this.#blocks.buildBatch(), others };
   }
 
+  /**
+   * Returns the changes so far, which are valid until the next one. Deleted records stay in their blocks, where scans skip
+   * them because no page lists them.
+   */
+  peek(): EngineBatch[] {
+    return [this.#blocks.appended, ...this.#buckets.flatMap((bucket) => bucket.batches())];
+  }
+
   /** Keys of the records to delete from the engine. */
   get deletedRecords(): DeletedRanges {
     return this.#blocks.deleted;
@@ -127,6 +135,10 @@ class PendingBlocks {
   constructor(pool: SlabPool) {
     this.#appended = new AppendedBlocks(pool);
     this.#arena = new SlabArena(pool);
+  }
+
+  get appended(): EngineBatch {
+    return this.#appended;
   }
 
   /** Copies a record whose key must be greater than all others. Returns true if it started a new block. */

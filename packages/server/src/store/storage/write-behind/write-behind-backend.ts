@@ -44,6 +44,7 @@ import {
   ringValue,
   type AppliedRecord,
 } from "./applied-record.ts";
+import { OverlayReader } from "./overlay-reader.ts";
 import { PendingChanges } from "./pending-changes.ts";
 import { readPacked } from "./read-packed.ts";
 
@@ -222,6 +223,14 @@ export class WriteBehindBackend implements Backend {
     });
     assert(view !== undefined, "a durable checkpoint left no view");
     return view;
+  }
+
+  pendingView(applied: AppliedSource): FrozenView {
+    const trailer = new ListBatch();
+    const record = encodeApplied({ checkpoint: this.#lastBatchNumber, applied: applied() });
+    addSealed(trailer, buckets.backend, appliedKey, record);
+    const batches = [...(this.#frozen?.peek() ?? []), ...this.#current.peek(), trailer];
+    return new EngineView(new OverlayReader(this.#engine, batches));
   }
 
   idleView(): FrozenView | undefined {
