@@ -197,7 +197,8 @@ const test: Tasks = {
     programs: [["test/growth/main.ts"]],
   },
   safeguards: {
-    usage: "[--seed N] [--filled] [--limit-mib N] [--release VERSION] [DISTURBANCE ...]",
+    usage:
+      "[--seed N] [--filled] [--limit-mib N] [--release VERSION] [--combinations N [--compare-all]] [DISTURBANCE | FACTOR ...]",
     summary:
       "applications on etcd and Kvorum, through leaks, stalls and restarts; needs root, Go, strace, kube-apiserver",
     needs: "bundle",

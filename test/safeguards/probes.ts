@@ -62,6 +62,7 @@ export const PROBES: Readonly<Record<string, Probe>> = {
   ),
   "It lags, misses three heartbeats": error("kvorum: use another member"),
   "A link carries heartbeats but no entries": STALLED_LINK,
+  "The member cannot keep up": log("sending clients to other members"),
   "The quorum needs such a link": any(
     error("log entries do not reach a quorum"),
     error("the link to the leader does not carry log entries"),
@@ -185,7 +186,10 @@ export const PROBES: Readonly<Record<string, Probe>> = {
     any(log("completed auto compaction"), EARLY_COMPACTION),
     error(COMPACTED),
   ),
-  "The history exceeds its age or size": log("a compaction exceeds history-max-bytes"),
+  "The history exceeds its age or size": any(
+    log("a compaction exceeds history-max-bytes"),
+    log("dropped history early"),
+  ),
   "Backups exceed their retention": observed("executePruning"),
   "A live restore is idle": log("aborting an abandoned live restore"),
   "The audit log or the trace exporter cannot keep up": any(

@@ -55,3 +55,13 @@ async function runStat(path: string): Promise<number | undefined> {
     return undefined;
   }
 }
+
+/** Returns a clause for an error if a smaller history would free `missingBytes`, and otherwise "". */
+export function adviseOnHistory(historyBytes: number, missingBytes: number): string {
+  if (historyBytes < missingBytes) return "";
+  const limitMib = Math.max(1, Math.floor((historyBytes - missingBytes) / MIB));
+  return (
+    `; the member's history takes ${Math.ceil(historyBytes / MIB)} MiB, and ` +
+    `"kvorumctl config set history-max-bytes ${limitMib}MiB" drops its oldest part`
+  );
+}

@@ -1,6 +1,6 @@
 /** Stops a large write before it takes the disk space that a member on the same file system needs. */
 import { parseSize } from "../units.ts";
-import { type DiskSpace, lowDiskBytes, measureDisk } from "./disk-space.ts";
+import { adviseOnHistory, type DiskSpace, lowDiskBytes, measureDisk } from "./disk-space.ts";
 
 const MIB = 1024 * 1024;
 const VARIABLE = "KVORUM_MIN_FREE_BYTES";
@@ -43,6 +43,7 @@ export interface DiskHost {
   readonly measure: (path: string) => Promise<DiskSpace>;
   /** Resolves to a description, such as "the member with PID 7". */
   readonly findMember: (path: string, options: FreeSpaceOptions) => Promise<string | undefined>;
+  readonly measureHistory?: (path: string) => Promise<number>;
 }
 
 export class DiskSpaceError extends Error {
@@ -55,6 +56,10 @@ async function findMember(path: string, options: FreeSpaceOptions): Promise<stri
   if (pid !== undefined) return `the member with PID ${pid}`;
   const directory = options.isTemporary === true ? undefined : await findMemberDirectory(path);
   return directory && `the member in ${directory}`;
+}
+
+async function measureHistory(path: string): Promise<number> {
+  return (await import("./local-member.ts")).measureHistory(path);
 }
 
 /**
@@ -87,7 +92,7 @@ export class FreeSpaceGuard {
   constructor(path: string, options: FreeSpaceOptions = {}, host?: DiskHost) {
     this.#path = path;
     this.#options = options;
-    this.#host = host ?? { env: process.env, measure: measureDisk, findMember };
+    this.#host = host ?? { env: process.env, measure: measureDisk, findMember, measureHistory };
   }
 
   /** Rejects with `DiskSpaceError` unless `bytes` more would fit. Pass 0 if the size is unknown. */
@@ -143,9 +148,11 @@ export class FreeSpaceGuard {
     const reason =
       configured === undefined ? `${this.#member} shares the disk and needs` : `${VARIABLE} keeps`;
     const advice = typeof remedy === "string" ? remedy : await remedy(shortage);
+    const historyBytes = (await this.#host.measureHistory?.(this.#path)) ?? 0;
     throw new DiskSpaceError(
       `not enough space for ${name}: ${missing} missing, because ${reason} ${formatMib(need)} free; ` +
-        `free that much, or else ${advice} (${VARIABLE}=0 skips this check)`,
+        `free that much, or else ${advice} (${VARIABLE}=0 skips this check)` +
+        adviseOnHistory(historyBytes, need - left),
     );
   }
 

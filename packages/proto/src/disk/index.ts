@@ -1,5 +1,5 @@
 /** The rules for free disk space that members and tools share. */
-export { lowDiskBytes, measureDisk } from "./disk-space.ts";
+export { adviseOnHistory, lowDiskBytes, measureDisk } from "./disk-space.ts";
 export {
   DiskSpaceError,
   FreeSpaceGuard,

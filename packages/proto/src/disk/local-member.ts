@@ -137,3 +137,17 @@ export async function findMemberDirectory(path: string): Promise<string | undefi
   }
   return undefined;
 }
+
+/** Resolves to the size of the history of a running member on the file system of `path`, or 0 if it is unknown. */
+export async function measureHistory(path: string): Promise<number> {
+  const pid = await findMemberProcess(path, true);
+  const [, store] = (pid === undefined ? undefined : await listMemberFiles(pid)) ?? [];
+  if (store === undefined || !(await sharesSpace(path, store))) return 0;
+  const target = await readlink(store).catch(() => "");
+  const directory = `/proc/${pid}/root${target.replace(STORE_FILE, "/member/history")}`;
+  let bytes = 0;
+  for (const name of (await readdir(directory, { recursive: true }).catch(ignore)) ?? []) {
+    bytes += (await stat(join(directory, name)).catch(ignore))?.size ?? 0;
+  }
+  return bytes;
+}

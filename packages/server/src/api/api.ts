@@ -3,7 +3,8 @@ import { EtcdError, EtcdErrors, isError, type MemberDetails } from "@kvorum/prot
 import type { Clock, Log } from "../base/env/env.ts";
 import { InvariantError } from "../base/lib/assert.ts";
 import type { ApiExtension, MemberInterface } from "../member/interfaces.ts";
-import type { Interceptor, MethodRegistration } from "../transport/rpc/service.ts";
+import { RedirectError } from "../base/lib/redirect-error.ts";
+import type { Call, Interceptor, MethodRegistration } from "../transport/rpc/service.ts";
 import { RpcError } from "../transport/rpc/status.ts";
 import { authMethods } from "./auth.ts";
 import { callMemory } from "./call-memory.ts";
@@ -15,6 +16,7 @@ import { clientVersionGuard, failoverGuard, leaderGuard, learnerGuard } from "./
 import { kvMethods } from "./kv.ts";
 import { leaseMethods } from "./lease.ts";
 import { maintenanceMethods } from "./maintenance.ts";
+import { redirectGuard, toRedirection } from "./redirect.ts";
 import { requestLog } from "./request-log.ts";
 import { watchMethods } from "./watch.ts";
 import { writeIdGuard } from "./write-ids.ts";
@@ -38,7 +40,7 @@ export interface Api {
   /** The only methods for a client with an invitation certificate. */
   readonly joinerMethods: readonly MethodRegistration[];
   readonly interceptors: readonly Interceptor[];
-  readonly errorToStatus: (error: unknown) => RpcError;
+  readonly errorToStatus: (error: unknown, call?: Call) => RpcError;
   /** The status used to close open streams when the server stops. */
   readonly stopStatus: RpcError;
 }
@@ -68,12 +70,16 @@ export function createApi(options: ApiOptions): Api {
       requestLog({ clock: options.clock, log, slowMs: options.slowRequestMs }),
       learnerGuard(member),
       clientVersionGuard,
+      redirectGuard(member, options.clock),
       leaderGuard(member, options.clock),
       failoverGuard(member),
       writeIdGuard(member, methods),
       callMemory(),
     ],
-    errorToStatus: (error) => errorToStatus(error, options),
+    errorToStatus: (error, call) =>
+      error instanceof RedirectError && call !== undefined
+        ? toRedirection(error, call)
+        : errorToStatus(error, options),
     stopStatus: new RpcError(EtcdErrors.stopped.code, EtcdErrors.stopped.message),
   };
 }

@@ -24,14 +24,14 @@ const WATCH_INTERVAL_MS = 1_000;
 
 /**
  * The standard gRPC health service, which reports the member's own faults. As in etcd, a member without a leader or
- * without space is serving: clients must still reach it for serializable reads, and to delete.
+ * without space is serving, unless others can serve instead: clients must still reach it for serializable reads, and to delete.
  */
 export function healthMethods(member: MemberInterface, clock: Clock): MethodRegistration[] {
   const check = async (): Promise<HealthCheckResponse> => {
     const faults = await member.checkHealth();
-    const isServing = faults.every(({ kind }) =>
-      ["noLeader", "replicationStalled", "diskFull"].includes(kind),
-    );
+    const isServing =
+      !member.isRedirecting &&
+      faults.every(({ kind }) => ["noLeader", "replicationStalled", "diskFull"].includes(kind));
     const status = isServing ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
     return HealthCheckResponse.create({ status });
   };

@@ -158,6 +158,7 @@ export interface MaintenanceInterface {
 }
 
 export { WatchCreateError, type WatchSink } from "../store/mvcc/watch/watch-stream.ts";
+import type { RedirectError } from "../base/lib/redirect-error.ts";
 export type { WatchId };
 
 /** The watchers of one Watch RPC. */
@@ -279,6 +280,12 @@ export interface MemberInterface
   readonly expectsLeader: boolean;
   /** Why a client with other endpoints should use one of those, if it should. */
   readonly failoverReason: string | undefined;
+  /** Set while the member sends the requests that need current data to other members. */
+  readonly redirectError: RedirectError | undefined;
+  /** True while it does that, or does it for puts because its disk is full. */
+  readonly isRedirecting: boolean;
+  /** Calls `listener` on every tick while `redirectError` is set. */
+  onRedirect(listener: (error: RedirectError) => void): void;
   /** The error of puts, while a voter has no memory for more data. */
   readonly memoryError: string | undefined;
   /** True for a learner that is catching up, and serves few RPCs. False for a read replica. */
@@ -347,6 +354,8 @@ export interface LogReport {
 export interface DiskBudget {
   readonly neededBytes: number;
   readonly freeBytes: number;
+  /** The size of the history, if it is on this disk. Absent before 0.9.0. */
+  readonly historyBytes?: number;
 }
 
 /** Tells peers how close the store is to filling a member's memory. */

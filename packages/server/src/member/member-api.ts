@@ -45,6 +45,7 @@ import type { ReadMemory } from "../base/memory/read-memory.ts";
 import type { AsyncResult } from "../base/lib/reply.ts";
 import type { WriteId } from "../base/lib/write-id.ts";
 import type { Member } from "./member.ts";
+import type { RedirectError } from "../base/lib/redirect-error.ts";
 import type {
   AddedMember,
   SnapshotFileStream,
@@ -202,6 +203,19 @@ export class MemberApi implements MemberInterface {
 
   get failoverReason(): string | undefined {
     return this.#member.health.failoverReason;
+  }
+
+  get redirectError(): RedirectError | undefined {
+    return this.#member.redirector.error;
+  }
+
+  get isRedirecting(): boolean {
+    const { error, spaceError } = this.#member.redirector;
+    return (error ?? spaceError) !== undefined;
+  }
+
+  onRedirect(listener: (error: RedirectError) => void): void {
+    this.#member.redirector.onRedirect(listener);
   }
 
   get expectsLeader(): boolean {

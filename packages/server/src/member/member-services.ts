@@ -25,6 +25,8 @@ import { bumpRestoredRevision } from "./routines/bump-restored-revision.ts";
 import { Publisher } from "./routines/publisher.ts";
 import { ReleaseTracker } from "./routines/release-tracker.ts";
 import { measureData } from "./memory/measure-data.ts";
+import type { HealthMonitor } from "./health/health-monitor.ts";
+import { Redirector } from "./health/redirector.ts";
 import { MemoryGuard } from "./memory/memory-guard.ts";
 import { MemoryReclaimer } from "./memory/memory-reclaimer.ts";
 import { LOG_BYTES_MAX } from "./snapshots/checkpointer.ts";
@@ -197,6 +199,31 @@ export function createMemoryGuard(
         ? opened.remotes
         : state.cluster.members().filter(({ id }) => id !== memberId),
     transport: core.transport,
+    log: deps.env.log,
+  });
+}
+
+export function createRedirector(
+  { settings, deps, opened, state, core, disk }: MemberParts,
+  health: Pick<HealthMonitor, "faults">,
+): Redirector {
+  return new Redirector({
+    voters: () => {
+      const voters = state.cluster.voters();
+      const others = voters.filter(({ id }) => id !== opened.identity.memberId);
+      return { others, count: voters.length };
+    },
+    transport: core.transport,
+    faults: () => health.faults,
+    isLagging: () => core.replication.isLagging(state.applied.index),
+    isCutOff: () => core.replication.isCutOff,
+    needsSpaceAlarm: () => disk.needsAlarm,
+    onChange: (error) => {
+      core.proposals.refusal = error;
+      core.reads.refuse(error, core.driver.leader !== NONE);
+    },
+    electionTicks: settings.electionTicks,
+    tickMs: settings.tickMs,
     log: deps.env.log,
   });
 }

@@ -34,6 +34,7 @@ import {
   createMembership,
   createMemoryGuard,
   createPublisher,
+  createRedirector,
   createReleases,
   createWatches,
 } from "./member-services.ts";
@@ -64,6 +65,7 @@ import { ComponentTicker } from "./component-ticker.ts";
 import { CatchUpLog } from "./snapshots/catch-up-log.ts";
 import { SpaceReclaimer } from "./space/space-reclaimer.ts";
 import { LowDiskMonitor } from "./space/low-disk-monitor.ts";
+import type { Redirector } from "./health/redirector.ts";
 import type { MemoryGuard } from "./memory/memory-guard.ts";
 import { SpaceGuard } from "./space/space-guard.ts";
 import type { LeaderTransfer } from "./leader-transfer/leader-transfer.ts";
@@ -88,6 +90,7 @@ export class Member<F extends Features = Features> {
   readonly disk: LowDiskMonitor;
   readonly memory: MemoryGuard;
   readonly health: HealthMonitor;
+  readonly redirector: Redirector;
   readonly releases: ReleaseTracker;
   readonly divergence: DivergenceMonitor;
   readonly features: F;
@@ -168,6 +171,7 @@ export class Member<F extends Features = Features> {
     this.memory = memory;
     const parts = { ...base, state, proposals, reads, core, space, disk, memory, rules };
     this.health = new HealthMonitor(parts, this);
+    this.redirector = createRedirector(parts, this.health);
     this.kv = createKv(parts);
     this.#leaseExpiry = createLeaseExpiry(parts);
     this.leases = createLeases(parts, this.#leaseExpiry);
@@ -183,7 +187,19 @@ export class Member<F extends Features = Features> {
     this.divergence = createDivergenceMonitor(parts, () => this.#halt(DIVERGED));
     this.#corruptionCheck = createCorruptionCheck(parts, this.maintenance);
     this.features = this.#attach(features, parts);
-    this.#components = [
+    this.#components = this.#listComponents(parts);
+    this.#ticker = new ComponentTicker({
+      components: this.#components,
+      tickCounters: [state, this.leaderTransfer, this.redirector, this.leaderLoss],
+      status: () => core.driver.basicStatus(),
+      lastIndex: () => opened.stableLog.lastIndex(),
+      isShortOfMemory: () => memory.shortage !== undefined,
+    });
+  }
+
+  #listComponents(parts: MemberParts): Component[] {
+    const { deps, state, core, disk, memory, space } = parts;
+    return [
       state,
       disk,
       memory,
@@ -201,17 +217,11 @@ export class Member<F extends Features = Features> {
       new WriteEpoch(parts),
       this.lastBackup,
       this.divergence,
+      this.redirector,
       this.leaderLoss,
       ...createLeaderRoutines(parts, this.#corruptionCheck),
       ...this.#features,
     ];
-    this.#ticker = new ComponentTicker({
-      components: this.#components,
-      tickCounters: [state, this.leaderTransfer, this.leaderLoss],
-      status: () => core.driver.basicStatus(),
-      lastIndex: () => opened.stableLog.lastIndex(),
-      isShortOfMemory: () => memory.shortage !== undefined,
-    });
   }
 
   #attach(features: Unattached<F>, parts: MemberParts): F {
@@ -482,6 +492,7 @@ export class Member<F extends Features = Features> {
       replayedIndex: this.#opened.stableLog.lastIndex(),
       proposals: this.core.proposals,
       disk: this.disk,
+      getRedirect: () => this.redirector.spaceError,
       isLeader: () => this.isLeader,
       isConnected: (id) => this.core.transport.activeSince(id) !== undefined,
       onApplyResumed: () => this.core.applyQueue.resume(),

@@ -1,5 +1,6 @@
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import type { MemberInterface } from "../../member/interfaces.ts";
+import { RedirectError } from "../../base/lib/redirect-error.ts";
 import type { Call } from "../../transport/rpc/service.ts";
 import { RpcError } from "../../transport/rpc/status.ts";
 import type { ClientHandler } from "../caller-scope.ts";
@@ -16,6 +17,6 @@ export function withoutErrorCodes<Request, Response>(
 }
 
 export function throwWithoutCode(error: unknown): never {
-  if (!(error instanceof EtcdError)) throw error;
+  if (!(error instanceof EtcdError) || error instanceof RedirectError) throw error;
   throw new RpcError(GrpcCode.Unknown, error.message, { cause: error });
 }

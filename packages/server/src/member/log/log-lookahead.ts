@@ -22,6 +22,7 @@ export interface LogLookaheadOptions {
   readonly log: Pick<RaftLog, "committed" | "firstIndex" | "slice">;
   readonly reads: {
     readonly isStopped: boolean;
+    readonly refusal?: EtcdError | undefined;
     readIndex(isLeaderOnly: boolean): Reply<number>;
   };
   readonly clock: Clock;
@@ -195,6 +196,8 @@ export class LogLookahead {
     for (const waiter of this.#waiters) {
       if (reads.isStopped) waiter.reject(EtcdError.from(EtcdErrors.stopped));
       this.#attempt(waiter);
+      const needsMore = waiter.index > 0 && !hasMore;
+      if (needsMore && reads.refusal !== undefined) waiter.reject(reads.refusal);
       if (waiter.deadlineMs <= nowMs) {
         waiter.reject(EtcdError.from(EtcdErrors.timeoutWaitAppliedIndex));
       }

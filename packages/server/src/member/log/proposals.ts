@@ -108,6 +108,8 @@ function isAppliedFromMemory({ request }: PendingProposal): boolean {
 }
 
 export class Proposals {
+  /** While this is set, it rejects the proposals of clients. A login is exempt, because it needs no apply. */
+  refusal: EtcdError | undefined = undefined;
   readonly #options: ProposalsOptions;
   readonly #gate = new ProposalGate<PendingProposal>();
   /** Proposals that have passed the gate, and that Raft has not taken yet. */
@@ -140,6 +142,9 @@ export class Proposals {
     caller: Caller,
     options: SubmitOptions = DEFAULT_SUBMIT_OPTIONS,
   ): Reply<RaftRequestKinds[K]["response"]> {
+    if (this.refusal !== undefined && caller.client !== undefined && kind !== "authenticate") {
+      return Reply.rejected(this.refusal);
+    }
     const { ids, clock, requestBytesMax, reads, rules } = this.#options;
     const id = ids.next();
     const timeMs = Math.floor(clock.wallMs());
@@ -195,6 +200,7 @@ export class Proposals {
 
   /** Registers a pending request for an entry that the caller proposes itself. */
   register(id: bigint): Reply<ApplyResponse | undefined> {
+    if (this.refusal !== undefined) return Reply.rejected(this.refusal);
     const rejection = this.#makeRoom(0, undefined);
     if (rejection !== undefined) return Reply.rejected(EtcdError.from(rejection));
     const reply = new Reply<ApplyResponse | undefined>();

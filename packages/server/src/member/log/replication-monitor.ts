@@ -106,8 +106,17 @@ export class ReplicationMonitor {
     if ((transport.roundTripMs?.(lead) ?? 0) > electionTicks * tickMs) {
       return "slow link to the leader";
     }
-    const commit = this.#leaderCommits[this.#position]!;
-    return appliedIndex < commit ? "lags behind the leader" : undefined;
+    return this.isLagging(appliedIndex) ? "lags behind the leader" : undefined;
+  }
+
+  /** Reports whether the leader had committed more than this an election timeout ago. */
+  isLagging(appliedIndex: number): boolean {
+    return appliedIndex < this.#leaderCommits[this.#position]!;
+  }
+
+  /** True while this member has no leader, and a link that carries heartbeats but no entries. */
+  get isCutOff(): boolean {
+    return this.#stalled.length > 0 && this.#options.node.raft.lead === NONE;
   }
 
   /** Like `Transport.send`. */

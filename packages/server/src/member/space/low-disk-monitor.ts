@@ -6,6 +6,7 @@
 import { quorumSize } from "@kvorum/proto";
 import type { DiskSpaceMonitor } from "../../base/env/disk-space-monitor.ts";
 import type { Log } from "../../base/env/env.ts";
+import { sleep } from "../../base/env/sleep.ts";
 import type { StateMachine } from "../../store/state/state-machine.ts";
 import type { Transport } from "../interfaces.ts";
 
@@ -13,7 +14,7 @@ export interface LowDiskMonitorOptions {
   readonly memberId: bigint;
   /** The disks of the data directory and the WAL. If empty, nothing is monitored. */
   readonly disks: readonly DiskSpaceMonitor[];
-  readonly state: Pick<StateMachine, "cluster">;
+  readonly state: Pick<StateMachine, "clock" | "cluster" | "history">;
   readonly transport: Pick<Transport, "activeSince" | "peer">;
   /** Transfers leadership to one of these members, if this member is the leader. Never rejects. */
   readonly transferLeadership: (transferees: readonly bigint[]) => Promise<void>;
@@ -65,7 +66,8 @@ export class LowDiskMonitor {
 
   /** Call on every tick. */
   tick(nowMs: number): void {
-    if (nowMs < this.#nextMs || this.#isChecking || this.#options.disks.length === 0) return;
+    const isDue = nowMs >= this.#nextMs || (this.isFull && !this.#isLow);
+    if (!isDue || this.#isChecking || this.#options.disks.length === 0) return;
     const fillMs = this.#isLow ? 0 : (this.freeBytes ?? 0) / FILL_BYTES_PER_MS;
     this.#nextMs = nowMs + Math.max(INTERVAL_MS, Math.min(fillMs, INTERVAL_MS_MAX));
     this.#isChecking = true;
@@ -80,6 +82,10 @@ export class LowDiskMonitor {
 
   async #check(): Promise<void> {
     const { memberId, disks, transferLeadership, state } = this.#options;
+    if (state.history !== undefined && state.history.bytes > 0) {
+      // The history's lock may be held by work that is itself waiting for space.
+      await Promise.race([state.history.yieldSpace(), sleep(state.clock, INTERVAL_MS)]);
+    }
     for (const disk of disks) await disk.measure();
     this.#update(disks.some(({ isLow }) => isLow));
     if (!this.#isLow) return;

@@ -37,6 +37,8 @@ export interface SpaceGuardOptions {
   readonly replayedIndex: number;
   readonly proposals: Pick<Proposals, "submit">;
   readonly disk: Pick<LowDiskMonitor, "isFull" | "isLow" | "needsAlarm">;
+  /** Returns the error for a full disk if other members have space. */
+  readonly getRedirect: () => EtcdError | undefined;
   readonly isLeader: () => boolean;
   readonly isConnected: (id: bigint) => boolean;
   /** Called when `isApplyThrottled` may have become false. */
@@ -242,7 +244,9 @@ export class SpaceGuard {
   /** Returns false if the write must wait. */
   #admit(costBytes: number, mayWait: boolean): boolean {
     const { quotaBytes } = this;
-    if (this.#options.disk.isFull) throw EtcdError.from(EtcdErrors.noSpace);
+    if (this.#options.disk.isFull) {
+      throw this.#options.getRedirect() ?? EtcdError.from(EtcdErrors.noSpace);
+    }
     if (quotaBytes === 0 || this.usedBytes + costBytes < quotaBytes) return true;
     if (costBytes < quotaBytes) {
       const { isSettled } = this.live;

@@ -20,14 +20,14 @@ import {
 import type { MethodCounts } from "./method-counts.ts";
 import type { ReadAdmission, Reservation } from "./memory/read-admission.ts";
 import type { GrpcRequest } from "./request.ts";
-import { type CallClient, isFiniteMethod } from "./service.ts";
-import { DelayedRejection, type RpcError } from "./status.ts";
+import { type Call, type CallClient, isFiniteMethod } from "./service.ts";
+import { DelayedRejection, Redirection, type RpcError } from "./status.ts";
 
 /** State shared by all calls of a server. */
 export interface CallContext extends BaseCallContext {
   readonly deadlines: Deadlines;
   /** Maps an error thrown by a handler or an interceptor to a gRPC status. */
-  readonly errorToStatus: (error: unknown) => RpcError;
+  readonly errorToStatus: (error: unknown, call: Call) => RpcError;
   readonly messageBytesMax: number;
   /** High-water mark of a sink, in unsent bytes. Above it, the handler gets backpressure. */
   readonly sinkBytesMax: number;
@@ -198,7 +198,7 @@ export abstract class ServerCall extends BaseCall implements Expiring {
 
   /** Ends the call with the status that `errorToStatus` returns for `error`. */
   protected finishWithError(error: unknown): void {
-    if (this.isOpen) this.finish(this.context.errorToStatus(error));
+    if (this.isOpen) this.finish(this.context.errorToStatus(error, this));
   }
 
   abort(error: RpcError): void {
@@ -216,6 +216,12 @@ export abstract class ServerCall extends BaseCall implements Expiring {
 
   #sendStatus(error: RpcError | undefined): void {
     const { host } = this.stream;
+    if (error instanceof Redirection) {
+      if (error.action === "refuse" && !this.#hasSentHeaders) {
+        return this.connection.refuseWithGoaway(this.stream, error.message);
+      }
+      this.connection.drainUnlessNew();
+    }
     if (this.#trailers !== undefined && !this.#hasSentHeaders) this.sendInitialMetadata();
     if (error !== undefined && !this.#hasSentHeaders) {
       host.sendTrailers(this.stream, trailersOnly(error));

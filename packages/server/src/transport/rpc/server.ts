@@ -31,7 +31,7 @@ export interface RpcServerOptions {
   readonly methods: readonly MethodRegistration[];
   readonly interceptors: readonly Interceptor[];
   /** Maps errors thrown by handlers and interceptors to a status. Defaults to `RpcError.from`. */
-  readonly errorToStatus?: (error: unknown) => RpcError;
+  readonly errorToStatus?: CallContext["errorToStatus"];
   /** Maximum request message size. A larger message fails its call with ResourceExhausted. */
   readonly receiveBytesMax: number;
   /** Maximum streams per connection; 0 means that only memory limits them. */

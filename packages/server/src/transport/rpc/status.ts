@@ -30,3 +30,17 @@ export class DelayedRejection extends RpcError {
     this.delayMs = delayMs;
   }
 }
+
+/** A status after which the client should not send its next attempt over the same connection. */
+export class Redirection extends RpcError {
+  /**
+   * `refuse` sends a GOAWAY that refuses the stream instead of the status, unless the response has begun. `drain` sends the
+   * status, and closes the connection gracefully so that a load balancer can choose again.
+   */
+  readonly action: "refuse" | "drain";
+
+  constructor(code: number, message: string, action: Redirection["action"]) {
+    super(code, message);
+    this.action = action;
+  }
+}

@@ -248,7 +248,7 @@ export class StreamingCall
 
   /** Aborts the call, which notifies the handler so that it can release its resources. */
   #fail(error: unknown): void {
-    if (this.isOpen) this.abort(this.context.errorToStatus(error));
+    if (this.isOpen) this.abort(this.context.errorToStatus(error, this));
   }
 
   #decode(bytes: Buffer): unknown {

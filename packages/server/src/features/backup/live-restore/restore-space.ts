@@ -17,6 +17,7 @@ import type { DiskSpace, FileSystem } from "../../../base/env/file-system.ts";
 import { formatId } from "../../../store/membership/member.ts";
 import type { StateMachine } from "../../../store/state/state-machine.ts";
 import type { DiskBudget, Transport } from "../../../member/interfaces.ts";
+import { adviseOnHistory } from "@kvorum/proto/disk";
 import { electionTimeoutMs, type MemberSettings } from "../../../member/member-options.ts";
 import { LOG_BYTES_MAX } from "../../../member/snapshots/checkpointer.ts";
 
@@ -24,7 +25,7 @@ type WalSettings = Pick<MemberSettings, "walDirectory" | "walSegmentBytes" | "lo
 
 export interface RestoreSpaceOptions {
   readonly memberId: bigint;
-  readonly state: Pick<StateMachine, "alarms" | "clock" | "cluster" | "restores">;
+  readonly state: Pick<StateMachine, "alarms" | "clock" | "cluster" | "history" | "restores">;
   readonly transport: Pick<Transport, "activeSince" | "peer">;
   readonly fs: Pick<FileSystem, "space">;
   readonly dataDirectory: string;
@@ -152,14 +153,17 @@ export class RestoreSpace {
     { logBytes, dataBytes }: Writes,
     floor: (space: DiskSpace) => number,
   ): Promise<DiskBudget[]> {
-    const { fs, dataDirectory, settings } = this.#options;
+    const { fs, dataDirectory, settings, state } = this.#options;
     const data = await fs.space?.(dataDirectory).catch(() => undefined);
     const log = await fs.space?.(settings.walDirectory).catch(() => undefined);
     const budget = (space: DiskSpace | undefined, bytes: number): DiskBudget[] =>
       space ? [{ neededBytes: Math.ceil(bytes + floor(space)), freeBytes: space.freeBytes }] : [];
+    const historyBytes = state.history?.bytes ?? 0;
+    const withHistory = (bytes: number): DiskBudget[] =>
+      budget(data, bytes).map((disk) => (historyBytes > 0 ? { ...disk, historyBytes } : disk));
     // Mistaking two disks of one size for the same disk errs on the safe side.
-    if (data?.totalBytes === log?.totalBytes) return budget(data, logBytes + dataBytes);
-    return [...budget(data, dataBytes), ...budget(log, logBytes)];
+    if (data?.totalBytes === log?.totalBytes) return withHistory(logBytes + dataBytes);
+    return [...withHistory(dataBytes), ...budget(log, logBytes)];
   }
 
   async #checkMember(id: bigint, totalBytes: number): Promise<Evidence> {
@@ -222,10 +226,11 @@ export class RestoreSpace {
     return this.#options.state.cluster.member(id)?.name || formatId(id);
   }
 
-  #formatShortage(id: bigint, { neededBytes, freeBytes }: DiskBudget): string {
+  #formatShortage(id: bigint, { neededBytes, freeBytes, historyBytes = 0 }: DiskBudget): string {
+    const advice = adviseOnHistory(historyBytes, neededBytes - freeBytes);
     return (
       `member ${this.#name(id)} needs ${formatBytes(neededBytes)} of free disk space for the restore, ` +
-      `and has ${formatBytes(freeBytes)}; free up space on it`
+      `and has ${formatBytes(freeBytes)}; free up space on it${advice}`
     );
   }
 

@@ -80,6 +80,7 @@ export interface ConnectionOptions {
 }
 
 const DRAIN_PING = Buffer.from("draining");
+const NEW_CONNECTION_MS = 1_000;
 const KEEPALIVE_PING = Buffer.from("alive???");
 
 export class Http2Connection implements StreamHost, FrameEvents {
@@ -91,6 +92,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   /** The timer for the preface, drain or close timeout. Only one of these runs at a time. */
   #timer: Timer | undefined;
   #isDrainStarted = false;
+  readonly #openedMs: number;
   #stallTimer: Timer | undefined;
   readonly #usage: ConnectionUsage;
   readonly #wideWindow: WideWindow;
@@ -107,6 +109,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#usage = getConnectionUsage(socket);
     this.#usage.retire = () => this.#retire();
     this.#server = server;
+    this.#openedMs = server.clock.monotonicMs();
     const { clock, options } = server;
     const peer = initialPeerSettings();
     const writer = new SocketWriter(socket, server.slabs, () => server.requestFlush(this));
@@ -227,6 +230,20 @@ export class Http2Connection implements StreamHost, FrameEvents {
     writer.sendControl(encodeGoaway(STREAM_ID_MAX, Http2Code.NO_ERROR, "graceful_stop"));
     writer.sendControl(encodePing(DRAIN_PING, false));
     this.#timer = setIdleTimer(this.#server.clock, this.#socket, () => this.#finishDrain());
+  }
+
+  /** Like `drain`, but spares a new connection, so that a client that keeps returning needs few handshakes. */
+  drainUnlessNew(): void {
+    if (this.#server.clock.monotonicMs() - this.#openedMs >= NEW_CONNECTION_MS) this.drain();
+  }
+
+  /** Makes the client repeat a stream that has had no effect, on another connection. `reason` is the GOAWAY's debug data. */
+  refuseWithGoaway(stream: Http2Stream, reason: string): void {
+    // A GOAWAY can refuse only the latest stream, because the member may have processed the ones after it.
+    const isLatest = stream.id === this.#parts.table.lastId && !stream.isClosed;
+    const lastId = isLatest ? Math.max(0, stream.id - 2) : this.#parts.table.lastId;
+    this.#finishDrain(lastId, reason);
+    this.reset(stream, Http2Code.REFUSED_STREAM);
   }
 
   /** Like `drain`, but ends the streams that would keep the connection open, so that their client reopens them. */
@@ -465,12 +482,12 @@ export class Http2Connection implements StreamHost, FrameEvents {
     });
   }
 
-  #finishDrain(): void {
+  #finishDrain(lastId: number = this.#parts.table.lastId, reason = ""): void {
     if (this.#state !== "open") return;
     const { table, writer } = this.#parts;
     this.#cancelTimer();
     this.#state = "draining";
-    writer.sendControl(encodeGoaway(table.lastId, Http2Code.NO_ERROR, ""));
+    writer.sendControl(encodeGoaway(lastId, Http2Code.NO_ERROR, reason));
     if (table.open.size === 0) this.#end();
   }
 
