@@ -1,9 +1,14 @@
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { defineConfig } from "vitepress";
-import { base, htmlDir, outputDir, pagesDir } from "../settings.ts";
+import { base, htmlDir, outputDir, pagesDir, siteDir } from "../settings.ts";
 import { markdown } from "./markdown.ts";
 import { search } from "./search.ts";
 import { readSidebar } from "./sidebar.ts";
+
+const { version } = JSON.parse(readFileSync(join(siteDir, "../package.json"), "utf8")) as {
+  version: string;
+};
 
 export default defineConfig({
   title: "Kvorum",
@@ -20,6 +25,7 @@ export default defineConfig({
   // The search index is one large chunk, which loads only when the search opens.
   vite: { build: { chunkSizeWarningLimit: 3000 } },
   themeConfig: {
+    siteTitle: `Kvorum <span class="version">${version}</span>`,
     sidebar: readSidebar(),
     outline: [2, 3],
     search: { provider: "local", options: search },

@@ -1,10 +1,16 @@
-/** Makes VitePress read Markdown as GitHub does. */
+/** Makes VitePress read Markdown as GitHub does, and adapts code blocks and tables. */
 import { slug } from "github-slugger";
 import type { MarkdownOptions, MarkdownRenderer } from "vitepress";
 import { isExternal } from "../routes.ts";
 import { base } from "../settings.ts";
+import { markWideTables } from "./tables.ts";
+import { parseTranscript, renderTranscript } from "./transcript.ts";
 
-function configure({ renderer: { rules }, utils }: MarkdownRenderer): void {
+const SHELLS = new Set(["sh", "bash"]);
+
+function configure(md: MarkdownRenderer): void {
+  const { rules } = md.renderer;
+
   // Vue would evaluate double braces, as in a Helm template.
   for (const name of ["text", "code_inline"]) {
     const render = rules[name]!;
@@ -26,9 +32,20 @@ function configure({ renderer: { rules }, utils }: MarkdownRenderer): void {
   const renderFence = rules.fence!;
   rules.fence = (tokens, index, ...rest) => {
     const { info, content } = tokens[index]!;
-    if (info.trim() !== "mermaid") return renderFence(tokens, index, ...rest);
-    return `<MermaidDiagram source="${utils.escapeHtml(content)}" />`;
+    const language = info.trim();
+    if (language === "mermaid")
+      return `<MermaidDiagram source="${md.utils.escapeHtml(content)}" />`;
+    const exchanges = language === "console" || language === "text" ? parseTranscript(content) : [];
+    if (exchanges.length > 0) return renderTranscript(md, exchanges);
+
+    const html = renderFence(tokens, index, ...rest);
+    // In a block with a shell's class, Copy would take a redirection that starts a line for a prompt, and drop it.
+    if (SHELLS.has(language)) return html.replace(/language-\w+/, "language-commands");
+    const isOutput = language === "text" && SHELLS.has(tokens[index - 1]?.info ?? "");
+    return isOutput ? html.replace("language-text", "language-output") : html;
   };
+
+  markWideTables(md);
 }
 
 export const markdown: MarkdownOptions = {
