@@ -2,10 +2,12 @@
 import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { test } from "node:test";
-import { chromium, type Page } from "playwright-core";
+import { test, type TestContext } from "node:test";
+import { chromium, type Locator, type Page } from "playwright-core";
 import { makeTempDir } from "../test/harness/cleanup.ts";
 import { runCommand, type RunResult } from "../test/harness/run-command.ts";
+import { parseTranscript } from "./.vitepress/transcript.ts";
+import { writeApiIndex } from "./api-index.ts";
 import { serve } from "./serve.ts";
 import { siteDir } from "./settings.ts";
 
@@ -13,11 +15,59 @@ import { siteDir } from "./settings.ts";
 const BASE = "/kvorum/";
 const output = join(siteDir, "dist/test");
 const PHONE = { width: 390, height: 844 };
+const DESKTOP = { width: 1280, height: 800 };
 const SEARCHES = {
   restore: "guides/restore",
   "replace a member": "guides/members",
   "certificate expired": "guides/certificates",
 };
+const BROWSER_FLAGS = [
+  "--disable-gpu",
+  "--disable-quic",
+  "--no-first-run",
+  "--disable-background-networking",
+  "--disable-component-update",
+  "--disable-sync",
+];
+
+/** A page with each kind of command that the manual may have. */
+const CODE_BLOCKS = `# Manual
+
+~~~console
+m1$ kvorumctl put a 1
+OK
+m1$ kvorumctl get a \\
+  > a.txt
+m1$ cat <<'EOF' >notes
+$ not a prompt
+
+{{ braces }} <b>
+EOF
+written
+m2$ kvorumctl txn <<<EOF    # no <<END here
+FAILURE
+~~~
+
+~~~text
+$ kvorumctl doctor
+All is well.
+~~~
+
+~~~sh
+kvorumctl get a \\
+  > a.txt
+~~~
+
+~~~text
+output of the block above
+~~~
+`;
+const COPIED = [
+  "kvorumctl put a 1\nkvorumctl get a \\\n  > a.txt\ncat <<'EOF' >notes\n$ not a prompt\n\n{{ braces }} <b>\nEOF",
+  "kvorumctl txn <<<EOF    # no <<END here",
+  "kvorumctl doctor",
+  "kvorumctl get a \\\n  > a.txt",
+];
 
 const executablePath = ["chromium", "chromium-browser", "google-chrome"]
   .flatMap((name) => (process.env["PATH"] ?? "").split(delimiter).map((dir) => join(dir, name)))
@@ -40,6 +90,46 @@ function listPages(): string[] {
     name.endsWith(".md"),
   );
 }
+
+const readPage = (route: string): string => readFileSync(join(output, "pages", route), "utf8");
+
+/** Serves a built site until the test ends, and returns a page with a phone's screen. */
+async function browse(t: TestContext, outputDir: string): Promise<{ page: Page; baseURL: string }> {
+  const server = await serve(join(outputDir, "html"), BASE);
+  t.after(() => server.close());
+  const browser = await chromium.launch({ executablePath: executablePath!, args: BROWSER_FLAGS });
+  t.after(() => browser.close());
+  const baseURL = server.resolvedUrls!.local[0]!;
+  const permissions = ["clipboard-read", "clipboard-write"];
+  return { page: await browser.newPage({ baseURL, viewport: PHONE, permissions }), baseURL };
+}
+
+/** Presses each Copy button of the page, and returns what the clipboard then holds. */
+async function copyAll(page: Page): Promise<string[]> {
+  const copied: string[] = [];
+  for (const button of await page.locator("button.copy:visible").all()) {
+    await button.click();
+    copied.push(await page.evaluate(() => navigator.clipboard.readText()));
+  }
+  return copied;
+}
+
+const styleOf = (locator: Locator, property: string): Promise<string> =>
+  locator
+    .first()
+    .evaluate((element, name) => getComputedStyle(element).getPropertyValue(name), property);
+
+/** Returns the start of the text of each element that scrolls sideways, or reaches beyond the screen. */
+const findCutOff = (locator: Locator): Promise<string[]> =>
+  locator.evaluateAll((all) =>
+    all
+      .filter(
+        (element) =>
+          element.scrollWidth > element.clientWidth + 1 ||
+          element.getBoundingClientRect().right > window.innerWidth,
+      )
+      .map((element) => element.textContent.slice(0, 80)),
+  );
 
 async function open(page: Page, route: string): Promise<void> {
   await page.goto(route.replace(/\.md$/, ".html"));
@@ -99,21 +189,71 @@ test("the build fails on a dead link or anchor, and accepts GitHub's anchors", a
   assert.equal(code, 1);
 });
 
+test("a here-document that does not end is an error", () => {
+  assert.throws(() => parseTranscript("$ cat <<EOF\ntext\n"), /does not end/);
+});
+
+test("an export that is in no group appears in the API index", () => {
+  const apiDir = makeTempDir("api");
+  mkdirSync(join(apiDir, "classes"));
+  for (const name of ["Mutex", "Novelty", "HashRequest"]) {
+    writeFileSync(
+      join(apiDir, `classes/${name}.md`),
+      `[API](../index.md) / ${name}\n\n# ${name}\n\nDoes a [job](a.md). More.\n`,
+    );
+  }
+  writeApiIndex(apiDir, "export {\n  HashRequest,\n};");
+  assert.equal(
+    readFileSync(join(apiDir, "index.md"), "utf8").split("## Other exports\n\n")[1],
+    "- [Novelty](classes/Novelty.md): Does a job.\n",
+  );
+});
+
+test("code blocks in a browser", { skip }, async (t) => {
+  const source = makeTempDir("site");
+  const outputDir = join(siteDir, "dist/code-blocks");
+  mkdirSync(join(source, "docs"));
+  writeFileSync(join(source, "docs/README.md"), CODE_BLOCKS);
+  const { code, stderr } = await build({
+    SITE_SOURCE: source,
+    SITE_OUTPUT: outputDir,
+    SITE_BASE: BASE,
+  });
+  assert.equal(code, 0, stderr);
+  const { page } = await browse(t, outputDir);
+  await open(page, "index.md");
+
+  await t.test("Copy yields only commands, and those of one host", async () => {
+    assert.deepEqual(await copyAll(page), COPIED);
+  });
+
+  await t.test("a session shows its prompts and its output", async () => {
+    const blocks = await page.locator(".transcript").first().locator("code").allTextContents();
+    assert.equal(blocks.join("\n"), /console\n(.*?)\n~~~/s.exec(CODE_BLOCKS)![1]);
+  });
+
+  for (const colorScheme of ["light", "dark"] as const) {
+    await t.test(`output looks different from commands in the ${colorScheme} scheme`, async () => {
+      await page.emulateMedia({ colorScheme });
+      await open(page, "index.md");
+      const command = page.locator(".command .line > span");
+      for (const text of ["written", "output of the block above"]) {
+        for (const property of ["color", "font-weight"]) {
+          const shown = await styleOf(page.getByText(text), property);
+          assert.notEqual(shown, await styleOf(command, property), `${property} of "${text}"`);
+        }
+      }
+    });
+  }
+});
+
 test("the manual builds", async () => {
   const { code, stdout, stderr } = await build({ SITE_OUTPUT: output, SITE_BASE: BASE });
   assert.equal(code, 0, stdout + stderr);
 });
 
 test("in a browser", { skip }, async (t) => {
-  const server = await serve(join(output, "html"), BASE);
-  t.after(() => server.close());
-  const browser = await chromium.launch({
-    executablePath: executablePath!,
-    args: ["--disable-gpu", "--disable-quic"],
-  });
-  t.after(() => browser.close());
-  const baseURL = server.resolvedUrls!.local[0]!;
-  const page = await browser.newPage({ baseURL, viewport: PHONE });
+  const { page, baseURL } = await browse(t, output);
   const problems: string[] = [];
   page.on("pageerror", (error) => problems.push(`${page.url()}: ${error.message}`));
   page.on("console", (message) => {
@@ -137,6 +277,13 @@ test("in a browser", { skip }, async (t) => {
     });
   }
 
+  for (const query of ["consistency", "lock"]) {
+    await t.test(`"${query}" finds the concepts first`, async () => {
+      const links = await search(page, query);
+      assert.ok(links[0]!.startsWith(`${BASE}getting-started/concepts.html`), links.join("\n"));
+    });
+  }
+
   await t.test(
     "the search finds the client's API, but no page that only points to a guide",
     async () => {
@@ -145,17 +292,95 @@ test("in a browser", { skip }, async (t) => {
     },
   );
 
-  await t.test("every diagram renders, without widening a phone's page", async () => {
+  await t.test("the header shows the version", async () => {
+    const manifest = readFileSync(join(siteDir, "../package.json"), "utf8");
+    const { version } = JSON.parse(manifest) as { version: string };
+    await open(page, "index.md");
+    assert.equal(await page.locator(".VPNavBarTitle").innerText(), `Kvorum ${version}`);
+  });
+
+  await t.test("Copy yields the commands of a guide", async () => {
+    await open(page, "guides/backup.md");
+    const copied = (await copyAll(page)).join("\n");
+    assert.match(copied, /^kvorumctl snapshot save backup\.db$/m);
+    assert.doesNotMatch(copied, /^(\w*\$ |Snapshot saved)/m);
+  });
+
+  await t.test(
+    "the API index is short, grouped by task, and leads to every export",
+    async (subtest) => {
+      await page.setViewportSize(DESKTOP);
+      subtest.after(() => page.setViewportSize(PHONE));
+      const linked = new Set<string>();
+      for (const route of ["api/protocol.md", "api/index.md"]) {
+        await open(page, route);
+        const links = await page
+          .locator(".vp-doc a")
+          .evaluateAll((all: HTMLAnchorElement[]) => all.map(({ pathname }) => pathname));
+        for (const link of links) linked.add(link.slice(BASE.length).replace(/\.html$/, ".md"));
+      }
+      assert.deepEqual(
+        listPages().filter((route) => route.startsWith("api/") && !linked.has(route)),
+        [],
+      );
+      assert.match(
+        await page.locator("#take-a-lock-or-elect-a-leader + ul").innerText(),
+        /^Mutex: .*\bmutex\b/,
+      );
+      const height = await page.evaluate(() => document.documentElement.scrollHeight);
+      assert.ok(height < 8 * DESKTOP.height, `${height} pixels`);
+    },
+  );
+
+  await t.test("every table of the manual fits a phone", async () => {
+    const routes = listPages().filter(
+      (route) => !/^(api|source)\//.test(route) && /^ *\| ?:?--/m.test(readPage(route)),
+    );
+    assert.ok(routes.length > 0);
+    const cutOff: string[] = [];
+    for (const route of [...routes, "api/interfaces/ClientOptions.md"]) {
+      await open(page, route);
+      for (const text of await findCutOff(page.locator(".vp-doc table")))
+        cutOff.push(`${route}: ${text}`);
+    }
+    assert.deepEqual(cutOff, []);
+  });
+
+  await t.test(
+    "a wide table labels its cells on a phone, and has columns on a desktop",
+    async (subtest) => {
+      await open(page, "guides/restore.md");
+      const table = page.locator("table.wide").first();
+      const heading = table.locator("th").last();
+      const cell = table.locator("td").last();
+      const label = (): Promise<string> =>
+        cell.evaluate((element) => getComputedStyle(element, "::before").content);
+      assert.equal(await label(), `"${await heading.textContent()}: "`);
+      await page.setViewportSize(DESKTOP);
+      subtest.after(() => page.setViewportSize(PHONE));
+      assert.equal(await label(), "none");
+      assert.equal((await cell.boundingBox())!.x, (await heading.boundingBox())!.x);
+    },
+  );
+
+  await t.test("a diagram that is small on a phone can be enlarged", async () => {
+    await open(page, "internals/failover.md");
+    const diagram = page.locator(".diagram").first();
+    await diagram.getByRole("button", { name: "Enlarge" }).click();
+    assert.ok((await diagram.locator("svg").boundingBox())!.width > PHONE.width);
+    await diagram.getByRole("button", { name: "Fit to the page" }).click();
+    assert.deepEqual(await findCutOff(diagram.locator(".viewport")), []);
+  });
+
+  await t.test("every diagram renders, and fits a phone", async () => {
     let total = 0;
     for (const route of listPages()) {
-      const count = readFileSync(join(output, "pages", route), "utf8").match(
-        /^ *```mermaid/gm,
-      )?.length;
+      const count = readPage(route).match(/^ *```mermaid/gm)?.length;
       if (count === undefined) continue;
       await open(page, route);
       await assert.doesNotReject(
         page
-          .locator(".diagram > div > svg")
+          .locator(".diagram .viewport svg")
           .nth(count - 1)
           .waitFor(),
         route,
@@ -165,6 +390,7 @@ test("in a browser", { skip }, async (t) => {
         PHONE.width,
         route,
       );
+      assert.deepEqual(await findCutOff(page.locator(".diagram .viewport")), [], route);
       total += count;
     }
     assert.ok(total > 0);
