@@ -35,10 +35,11 @@ function repeated(pauseMsMin: number, procedure: (scenario: Scenario) => Promise
 const join: Actor = async (scenario, prng) => {
   const { cluster, check, clock } = scenario;
   await scenario.sleepUntilMidRun(prng);
-  const startMs = clock.monotonicMs();
   const request = { ...initialMember(cluster.servers.length), isLearner: true };
   const added = await scenario.command(Cluster.memberAdd, request, { expected: UNHEALTHY });
-  if (added === undefined || check.hadOutageSince(startMs)) return;
+  if (added === undefined) while (check.isInOutage) await clock.sleep(DOWNTIME_MS);
+  // A command that an outage has failed may have added the member too.
+  if (scenario.server.machine.member!.core.members.length === cluster.servers.length) return;
   const { machine } = cluster.startServer();
   await scenario.waitFor(
     "a joining member",
