@@ -13,6 +13,7 @@ interface Manifest {
 const INTERNAL = new Set([
   "@kvorum/proto/disk",
   "@kvorum/proto/go",
+  "@kvorum/proto/net",
   "@kvorum/proto/text",
   "@kvorum/proto/time",
   "@kvorum/proto/unix",

@@ -1,3 +1,4 @@
+import { access } from "node:fs";
 import { basename } from "node:path";
 import {
   handleSignals,
@@ -16,7 +17,17 @@ if (!process.throwDeprecation && !process.noDeprecation) process.noDeprecation =
 /** A command that ends sooner does not pay for loading a native module. */
 const LONG_RUNNING_MS = 500;
 
+/** libuv lets half of its threads resolve names. By default, two names that get no response would hold up all others. */
+function enlargeThreadPool(): void {
+  if (process.env["UV_THREADPOOL_SIZE"] !== undefined) return;
+  process.env["UV_THREADPOOL_SIZE"] = "8";
+  // The first request sizes the pool. Child processes must not inherit the variable.
+  access("/", () => undefined);
+  delete process.env["UV_THREADPOOL_SIZE"];
+}
+
 async function main(): Promise<void> {
+  enlargeThreadPool();
   protectStandardStreams();
   handleSignals();
   setTimeout(ignoreUnnamedSignals, LONG_RUNNING_MS).unref();

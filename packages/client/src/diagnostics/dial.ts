@@ -1,5 +1,6 @@
 /** Connects to an endpoint the way gRPC does, and reports the reason if that fails. */
 import { connect, type NetConnectOpts, type Socket } from "node:net";
+import { TCP_OPTIONS } from "@kvorum/proto/net";
 import { parseAddress, type Endpoint, DEFAULT_PORT } from "../net/endpoint.ts";
 import { type Proxy, proxyFor } from "../net/proxy.ts";
 import { requestTunnel } from "../net/request-tunnel.ts";
@@ -26,7 +27,7 @@ const FAILURES_BY_CODE: Readonly<Record<string, FailureCause>> = {
 function openSocket(options: NetConnectOpts, signal?: AbortSignal): Promise<Socket | FailureCause> {
   return new Promise((resolve) => {
     signal?.throwIfAborted();
-    const socket = connect(options);
+    const socket = connect({ ...options, ...TCP_OPTIONS });
     const fail = (finding: FailureCause): void => {
       socket.destroy();
       resolve(finding);

@@ -1,8 +1,8 @@
 /** One attempt to connect to an endpoint: DNS, TCP, a proxy's tunnel, TLS and the HTTP/2 preface. */
-import { promises as dns } from "node:dns";
 import { once } from "node:events";
 import { connect, isIP, type NetConnectOpts, type Socket } from "node:net";
 import tls from "node:tls";
+import { lookUp } from "@kvorum/proto/net";
 import { type Endpoint, parseAddress } from "../net/endpoint.ts";
 import { proxyFor } from "../net/proxy.ts";
 import { requestTunnel } from "../net/request-tunnel.ts";
@@ -75,7 +75,7 @@ export class Dialer {
     const proxy = proxyFor(address.host, address.port);
     if (proxy) this.#openTunnel = (to) => requestTunnel(to, proxy, address.host, address.port);
     const { host, port } = proxy ?? address;
-    const found = isIP(host) ? [{ address: host }] : await dns.lookup(host, { all: true });
+    const found = isIP(host) ? [{ address: host }] : await lookUp(host);
     const ips = found.map((record) => record.address);
     const ordered = rotation && !proxy ? rotate(ips, rotation) : ips;
     this.#addresses = ordered.map((ip) => ({ host: ip, port, noDelay: true }));

@@ -7,6 +7,7 @@ import { text as readText } from "node:stream/consumers";
 import type { ConnectionOptions, DetailedPeerCertificate, TLSSocket } from "node:tls";
 import { parseEndpoint, type TlsOptions, verifyHost } from "@kvorum/client";
 import { canonicalHost } from "@kvorum/proto";
+import { TCP_OPTIONS } from "@kvorum/proto/net";
 import type { Missing, Observation } from "./observations.ts";
 import { Metrics } from "./metrics.ts";
 
@@ -51,7 +52,7 @@ function buildRequestOptions(
   const path = /^unix:(?:\/\/)?(.*)$/.exec(target)?.[1];
   if (path !== undefined) return { socketPath: path, isSecure, ...tlsOptions };
   const [, host = "", port = 443] = /^dns:(.*?)(?::(\d+))?$/.exec(target) ?? [];
-  return { host: canonicalHost(host), port, isSecure, ...tlsOptions };
+  return { host: canonicalHost(host), port, isSecure, ...TCP_OPTIONS, ...tlsOptions };
 }
 
 function readChain({ socket }: IncomingMessage): X509Certificate[] {

@@ -4,6 +4,7 @@
  */
 import { closeSync, fstatSync, openSync } from "node:fs";
 import type { ReadStream } from "node:tty";
+import { loadKoffi } from "./load-koffi.ts";
 import { SharedDescriptor } from "./shared-descriptor.ts";
 import { SharedInput, SharedOutput } from "./shared-streams.ts";
 import { dieFromSignal, setDefaultAction } from "./signals.ts";
@@ -65,6 +66,12 @@ function releaseDescriptors(): void {
   }
 }
 
+/** exit(3) joins libuv's threads, and a name lookup can hold one for as long as no name server responds. */
+function exitIfResolving(code: number): void {
+  if (!process.getActiveResourcesInfo().some((kind) => /^Get(?:Addr|Name)Info/.test(kind))) return;
+  loadKoffi()?.load(null).func("void _exit(int)")(code);
+}
+
 /** Must run before anything uses `process.stdin`, `process.stdout` or `process.stderr`. */
 export function protectStandardStreams(): void {
   if (process.platform === "win32") return;
@@ -81,6 +88,7 @@ export function protectStandardStreams(): void {
   const reallyExit = internals.reallyExit.bind(process);
   internals.reallyExit = (code) => {
     releaseDescriptors();
+    exitIfResolving(code);
     return reallyExit(code);
   };
   process.once("beforeExit", () => process.exit());

@@ -1,5 +1,6 @@
 /** Converts the validated configuration into member settings. */
 import { resolve } from "node:path";
+import { lookUpOne } from "@kvorum/proto/net";
 import { type AutoCompaction, parseCompaction } from "../base/lib/auto-compaction.ts";
 import type { Config } from "../config/config.ts";
 import type { Clock, Env } from "../base/env/env.ts";
@@ -98,18 +99,13 @@ const RETRY_MS = 1_000;
 /** Rejects when the host has no address. */
 export type LookUp = (host: string) => Promise<string>;
 
-const lookUpAddress: LookUp = async (host) => {
-  const { lookup } = await import("node:dns/promises");
-  return (await lookup(host, { verbatim: false })).address;
-};
-
 /** Resolves the host names in peer URLs to IP addresses. */
 export class UrlResolver {
   readonly #clock: Clock;
   readonly #lookUp: LookUp;
   readonly #resolved = new Map<string, Promise<string>>();
 
-  constructor(clock: Clock, lookUp: LookUp = lookUpAddress) {
+  constructor(clock: Clock, lookUp: LookUp = lookUpOne) {
     this.#clock = clock;
     this.#lookUp = lookUp;
   }

@@ -1,8 +1,8 @@
 /** Chooses the URLs of the first member, and the hosts in its certificate. */
-import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import type { NetworkInterfaceInfo } from "node:os";
 import { isLoopbackHost, isUnspecifiedHost } from "@kvorum/proto";
+import { lookUp } from "@kvorum/proto/net";
 import type { FlagSet } from "../../config/flags/flag-set.ts";
 import { findLoopbackAddress, isPortFree } from "../../base/env/free-ports.ts";
 import { isSocketUrl, joinHostPort, type MemberUrl, parseUrl } from "../../base/lib/member-url.ts";
@@ -119,7 +119,7 @@ async function listenUrls(advertised: readonly MemberUrl[], side: string): Promi
 async function listenHost(host: string): Promise<string> {
   if (host === "localhost") return findLoopbackAddress();
   if (isIP(host) !== 0) return host;
-  await lookup(host, { all: true }).catch(() => {
+  await lookUp(host).catch(() => {
     throw new ValueError(
       `cannot resolve ${host}: add it to DNS, or use an IP address for --advertise-address`,
     );

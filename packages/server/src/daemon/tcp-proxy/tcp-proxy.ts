@@ -7,6 +7,7 @@ import { connect, createServer, type Server, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { ServiceAddress } from "@kvorum/client";
 import { isUnspecifiedHost } from "@kvorum/proto";
+import { TCP_OPTIONS } from "@kvorum/proto/net";
 import type { Clock, Log } from "../../base/env/env.ts";
 import { TCP_KEEP_ALIVE } from "../../base/lib/keep-alive.ts";
 import { LISTEN_BACKLOG } from "../../base/lib/listen-backlog.ts";
@@ -107,7 +108,7 @@ export function formatAddress({ host, port }: ServiceAddress): string {
 
 /** Rejects if the endpoint is unreachable. The timeout is needed because a host that is down may never respond. */
 async function dial({ host, port }: ServiceAddress): Promise<Socket> {
-  const socket = connect({ host, port, ...SOCKET_OPTIONS });
+  const socket = connect({ host, port, ...SOCKET_OPTIONS, ...TCP_OPTIONS });
   socket.setTimeout(DIAL_TIMEOUT_MS, () => socket.destroy(new Error("dial timed out")));
   try {
     await once(socket, "connect");

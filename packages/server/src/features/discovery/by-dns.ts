@@ -5,9 +5,9 @@
  *
  * The initial members have no names, because each knows only its own and all must start with the same log.
  */
-import { lookup } from "node:dns/promises";
 import { lookUpService, type ServiceAddress } from "@kvorum/client";
 import { quote } from "@kvorum/proto/go";
+import { lookUpOne } from "@kvorum/proto/net";
 import type { DnsDiscovery } from "../../config/discovery-settings.ts";
 import type { Log } from "../../base/env/env.ts";
 import { toError } from "../../base/lib/error-code.ts";
@@ -22,10 +22,7 @@ export interface Resolver {
   readonly address: (host: string) => Promise<string>;
 }
 
-const RESOLVER: Resolver = {
-  service: lookUpService,
-  address: async (host) => (await lookup(host, { verbatim: false })).address,
-};
+const RESOLVER: Resolver = { service: lookUpService, address: lookUpOne };
 
 const SERVICES = [
   ["https", "etcd-server-ssl"],

@@ -2,6 +2,7 @@
 import { type ClientRequest, request as httpRequest, type RequestOptions } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
+import { TCP_OPTIONS } from "@kvorum/proto/net";
 import { isSecureUrl, isSocketUrl, parseUrl } from "../../base/lib/member-url.ts";
 import { applyChainFallback, type ChainFallback } from "../../transport/rpc/chain-fallback.ts";
 import { POOLED_CONNECTIONS_MAX } from "./protocol.ts";
@@ -32,7 +33,7 @@ export class Dialer {
     const { hostname: host, port, socketPath } = parsed;
     const localAddress = this.#localAddress;
     const requestOptions = {
-      ...(isSocketUrl(parsed) ? { socketPath } : { host, port, localAddress }),
+      ...(isSocketUrl(parsed) ? { socketPath } : { host, port, localAddress, ...TCP_OPTIONS }),
       path,
       ...options,
     };

@@ -1,9 +1,10 @@
 /** Reads the names in a certificate and checks them against the allowed ones. */
 import type { X509Certificate } from "node:crypto";
-import { lookup, lookupService, Resolver } from "node:dns/promises";
+import { lookupService, Resolver } from "node:dns/promises";
 import { isIP } from "node:net";
 import { canonicalHost } from "@kvorum/proto";
 import { getCommonName } from "@kvorum/proto/go";
+import { lookUp } from "@kvorum/proto/net";
 
 export interface CertificateHosts {
   readonly addresses: readonly string[];
@@ -80,7 +81,7 @@ function matchesName(dnsName: string, host: string): boolean {
 
 async function lookupAddresses(name: string): Promise<string[]> {
   try {
-    return (await lookup(name, { all: true })).map(({ address }) => address);
+    return (await lookUp(name)).map(({ address }) => address);
   } catch {
     return []; // A name without an address matches no client.
   }

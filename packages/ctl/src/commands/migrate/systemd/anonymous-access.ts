@@ -1,5 +1,6 @@
 /** Tests whether this host's member serves a client that has no certificate. */
 import { get } from "node:https";
+import { TCP_OPTIONS } from "@kvorum/proto/net";
 
 type Access = "served" | "rejected" | "unknown";
 
@@ -10,7 +11,7 @@ function probe(url: string): Promise<Access> {
   return new Promise((resolve) => {
     // The request carries no secret, and the certificate need not name the listener's address.
     const options = { rejectUnauthorized: false, agent: false, timeout: SILENCE_MS };
-    const request = get(`${url}/version`, options, (response) => {
+    const request = get(`${url}/version`, { ...options, ...TCP_OPTIONS }, (response) => {
       resolve("served");
       response.destroy();
     });

@@ -1,13 +1,16 @@
 /** Lets hosts that no roll coordinates find out that all of them have stopped their members. */
 import { once } from "node:events";
 import { connect } from "node:net";
+import { canonicalHost } from "@kvorum/proto";
+import { TCP_OPTIONS } from "@kvorum/proto/net";
 import { FASTEST_POLL_MS, pause } from "../../../io/pause.ts";
 
 /** An unreachable peer may still be running, so only a refused connection counts. */
 async function isRefused(url: string, signal: AbortSignal): Promise<boolean> {
   const { hostname, port, protocol } = new URL(url);
   const defaultPort = protocol === "https:" ? 443 : 80;
-  const socket = connect(Number(port || defaultPort), hostname.replace(/^\[(.*)]$/, "$1"));
+  const host = canonicalHost(hostname);
+  const socket = connect({ host, port: Number(port || defaultPort), ...TCP_OPTIONS });
   try {
     await once(socket, "connect", { signal });
     return false;

@@ -5,13 +5,14 @@ import { isIP } from "node:net";
 import type { Duplex } from "node:stream";
 import { createSecureContext, type SecureContext } from "node:tls";
 import { callbackify } from "node:util";
+import { TCP_OPTIONS } from "@kvorum/proto/net";
 import type { Clock } from "../../env/env.ts";
 import { joinHostPort } from "../../lib/member-url.ts";
 import { type ChooseProxy, type HttpProxy, proxyFailure } from "./proxy-settings.ts";
 import { networkFailure, timeoutFailure } from "./s3-failure.ts";
 
 /** Idle connections close before the servers' own timeouts, and before a NAT forgets them. */
-const AGENT_OPTIONS = { keepAlive: true, timeout: 15_000 };
+const AGENT_OPTIONS = { keepAlive: true, timeout: 15_000, ...TCP_OPTIONS };
 /** Shorter than a request's own timeout, so that the error names the proxy. */
 const TUNNEL_TIMEOUT_MS = 9_000;
 

@@ -4,6 +4,7 @@
  */
 import { createConnection } from "node:net";
 import { JoinResponse, Member, type PreflightResponse } from "@kvorum/proto";
+import { TCP_OPTIONS } from "@kvorum/proto/net";
 import type { Config } from "../../../config/config.ts";
 import type { JoinSettings } from "../../../config/join-step.ts";
 import { type JoinedSettings, joinedFilePath } from "../../../config/joined-settings.ts";
@@ -215,7 +216,7 @@ async function findRoute(endpoints: readonly string[]): Promise<Route> {
 function routeTo(endpoint: string): Promise<Route> {
   const { hostname: host, port } = parseUrl(endpoint);
   return new Promise((resolve, reject) => {
-    const socket = createConnection({ host, port: Number(port) });
+    const socket = createConnection({ host, port: Number(port), ...TCP_OPTIONS });
     socket.setTimeout(CONNECT_TIMEOUT_MS, () => socket.destroy(new Error("connection timed out")));
     socket.once("error", reject);
     socket.once("connect", () => {

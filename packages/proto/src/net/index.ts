@@ -1,0 +1,3 @@
+/** The rules that all outgoing connections share. */
+export { lookUp, lookUpOne } from "./look-up.ts";
+export { TCP_OPTIONS } from "./tcp-options.ts";
