@@ -6,23 +6,32 @@
  * - It refuses to start, names the corrupt file, and leaves the copy unchanged.
  */
 import assert from "node:assert/strict";
-import { createHash } from "node:crypto";
-import { cpSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { basename, join } from "node:path";
-import { Etcd3 } from "etcd3";
+import { cpSync, rmSync } from "node:fs";
+import { basename } from "node:path";
+import type { Etcd3 } from "etcd3";
 import { dataDirOf, type Member } from "../harness/member.ts";
 import { testEngine } from "../harness/server-kind.ts";
 import type { Corruption } from "./corruptions.ts";
-import { type Content, readContent, type PreparedStore, toStoredKey } from "./prepared-store.ts";
+import { digestFiles } from "./digest-files.ts";
+import { followAdvice } from "./follow-advice.ts";
+import {
+  type Content,
+  readContent,
+  type PreparedStore,
+  toStoredKey,
+  withClient,
+} from "./prepared-store.ts";
 
 /** A member that neither serves nor exits within this time is considered hung. */
 const START_TIMEOUT_MS = 60_000;
 
-export type Outcome = "served" | "refused" | "read refused";
+export type Outcome = "served" | "refused" | "read refused" | "recovered";
 
 export interface RunOptions {
   readonly concurrency: number;
   readonly log: (line: string) => void;
+  /** True to run the commands that a refusal names. */
+  readonly followsAdvice?: boolean;
 }
 
 /**
@@ -31,7 +40,7 @@ export interface RunOptions {
 export async function runCorruptionCases(
   store: PreparedStore,
   corruptions: readonly Corruption[],
-  { concurrency, log }: RunOptions,
+  { concurrency, log, followsAdvice }: RunOptions,
 ): Promise<ReadonlyMap<Outcome, number>> {
   const counts = new Map<Outcome, number>();
   const failures: string[] = [];
@@ -45,7 +54,13 @@ export async function runCorruptionCases(
       corruption.apply(dataDir);
       const name = `${corruption.file} ${corruption.description}`;
       try {
-        const outcome = await runCase(store, member, { corruption, dataDir });
+        let outcome = await runCase(store, member, { corruption, dataDir });
+        if (
+          followsAdvice &&
+          outcome === "refused" &&
+          (await followAdvice(store, member, corruption))
+        )
+          outcome = "recovered";
         counts.set(outcome, (counts.get(outcome) ?? 0) + 1);
         log(`${outcome.padEnd(12)} ${name}`);
       } catch (error) {
@@ -115,16 +130,6 @@ async function checkServed(
   return isIntact ? "served" : "read refused";
 }
 
-/** Uses a new client each time, because a client rejects calls for a while after a connection failure or an error. */
-async function withClient<T>(member: Member, use: (client: Etcd3) => Promise<T>): Promise<T> {
-  const client = new Etcd3({ hosts: member.clientUrl });
-  try {
-    return await use(client);
-  } finally {
-    client.close();
-  }
-}
-
 /** Verifies all keys except those that the member reports as corrupt. */
 async function checkIntactKeys(client: Etcd3, content: Content): Promise<void> {
   const lost = await findCorruptKeys(client.getAll().exec());
@@ -150,18 +155,4 @@ async function findCorruptKeys(read: Promise<unknown>): Promise<string[]> {
     if (names === null) throw error;
     return [...new Set([...names[1]!.matchAll(/key "([^"]*)"/g)].map((match) => match[1]!))];
   }
-}
-
-/** Returns the digests of all files, keyed by path. */
-function digestFiles(dataDir: string): Record<string, string> {
-  const entries = readdirSync(dataDir, { recursive: true, withFileTypes: true });
-  return Object.fromEntries(
-    entries.map((entry) => {
-      const path = join(entry.parentPath, entry.name);
-      const digest = entry.isFile()
-        ? createHash("sha1").update(readFileSync(path)).digest("hex")
-        : "";
-      return [path.slice(dataDir.length), digest];
-    }),
-  );
 }

@@ -1,7 +1,8 @@
 /** Prepares the data directory of a stopped member that has gone through compactions, and records its content. */
+import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import type { Etcd3, IKeyValue, IPutRequest } from "etcd3";
+import { Etcd3, type IKeyValue, type IPutRequest } from "etcd3";
 import { Cluster } from "../harness/cluster.ts";
 import type { Member } from "../harness/member.ts";
 
@@ -22,6 +23,14 @@ export interface Content {
 
 type StoredKey = readonly [key: string, value: string, revision: string, lease: string];
 
+/** An acknowledged put, or a deletion if it has no value. */
+export interface Write {
+  readonly revision: number;
+  readonly key: string;
+  readonly value?: string;
+  readonly lease?: string;
+}
+
 export interface StoreShape {
   readonly keys?: number;
   readonly valueBytes?: number;
@@ -32,7 +41,10 @@ export interface StoreShape {
 export interface PreparedStore {
   readonly cluster: Cluster;
   readonly dataDir: string;
+  readonly isKilled: boolean;
   readonly content: Content;
+  /** In the order of their revisions. */
+  readonly writes: readonly Write[];
   /** The number of revisions between `content.before` and `content.revision`. */
   readonly revisionsBack: number;
   /** The store and WAL files, relative to the data directory. */
@@ -48,9 +60,15 @@ export async function prepareStore({
   const cluster = await Cluster.start({ size: 1, flags: { "snapshot-count": "200" } });
   const member = cluster.member(0);
   const client = cluster.clientOf(member);
-  await client.lease(6_000, { autoKeepAlive: false }).put("leased").value("held");
+  const lease = await client.lease(6_000, { autoKeepAlive: false }).grant();
+  const leased = await client.put("leased").value("held").lease(lease);
+  let writes: Write[] = [
+    { revision: Number(leased.header.revision), key: "leased", value: "held", lease },
+  ];
   for (let round = 0; round < 3; round++) {
-    await write(client, { round, keys, valueBytes, deleted: revisionsBack });
+    writes = writes.concat(
+      await write(client, { round, keys, valueBytes, deleted: revisionsBack }),
+    );
     const { header } = await client.getAll().limit(1).exec();
     const revision = String(Number(header.revision) - 2 * revisionsBack);
     await client.kv.compact({ revision, physical: true });
@@ -58,15 +76,46 @@ export async function prepareStore({
     // The restart flushes the engine's log to a table and starts a new log.
     if (round === 1) await restart(member);
   }
+  // A kill leaves the last of these only in the log, each in a group of its own.
+  for (let index = 0; index < 20; index++) {
+    const [key, value] = ["last", `last write ${index}.`];
+    const { header } = await client.put(key).value(value);
+    writes.push({ revision: Number(header.revision), key, value });
+  }
   const content = await readContent(client, revisionsBack);
   await (isKilled ? member.kill() : member.stop());
+  writes.sort((a, b) => a.revision - b.revision);
+  assert.deepEqual(content.keys, keysAt(writes, Number(content.revision)));
   const { dataDir } = member;
   const entries = readdirSync(dataDir, { recursive: true, withFileTypes: true });
   const files = entries
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name).slice(dataDir.length + 1))
     .sort();
-  return { cluster, dataDir, content, revisionsBack, files };
+  return { cluster, dataDir, isKilled, content, writes, revisionsBack, files };
+}
+
+/** Returns the keys that the writes up to `revision` leave. */
+export function keysAt(writes: readonly Write[], revision: number): StoredKey[] {
+  const past = writes.filter((write) => write.revision <= revision);
+  return [...new Map(past.map((write) => [write.key, write])).values()]
+    .sort((a, b) => (a.key < b.key ? -1 : 1))
+    .flatMap(({ key, value, revision: modified, lease = "0" }) =>
+      value === undefined ? [] : [[key, value, String(modified), lease] as const],
+    );
+}
+
+/** Uses a new client each time, because a client rejects calls for a while after a connection failure or an error. */
+export async function withClient<T>(
+  member: Member,
+  use: (client: Etcd3) => Promise<T>,
+): Promise<T> {
+  const client = new Etcd3({ hosts: member.clientUrl });
+  try {
+    return await use(client);
+  } finally {
+    client.close();
+  }
 }
 
 async function restart(member: Member): Promise<void> {
@@ -85,7 +134,8 @@ interface WriteOptions {
 async function write(
   client: Etcd3,
   { round, keys, valueBytes, deleted }: WriteOptions,
-): Promise<void> {
+): Promise<Write[]> {
+  const writes: Write[] = [];
   const toPutOp = (key: string, index: number): { request_put: IPutRequest } => {
     const letter = String.fromCharCode(97 + (index % 26));
     const value = Buffer.from(`${round} of ${index} `.padEnd(valueBytes, letter));
@@ -104,12 +154,21 @@ async function write(
     const batch = puts.slice(start, start + BATCH * perRevision);
     const revisions = Array.from(
       { length: Math.ceil(batch.length / perRevision) },
-      (_none, index) =>
-        client.kv.txn({ success: batch.slice(index * perRevision, (index + 1) * perRevision) }),
+      async (_none, index) => {
+        const success = batch.slice(index * perRevision, (index + 1) * perRevision);
+        const revision = Number((await client.kv.txn({ success })).header.revision);
+        for (const {
+          request_put: { key, value },
+        } of success)
+          writes.push({ revision, key: String(key), value: String(value) });
+      },
     );
     await Promise.all(revisions);
   }
-  await client.delete().prefix("gone/");
+  const revision = Number((await client.delete().prefix("gone/")).header.revision);
+  return writes.concat(
+    Array.from({ length: deleted }, (_none, index) => ({ revision, key: `gone/${index}` })),
+  );
 }
 
 /** Reads the member's content. `before` is read `revisionsBack` revisions earlier. */

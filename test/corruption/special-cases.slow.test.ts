@@ -1,10 +1,13 @@
 // @repeat rocksdb
 /** Cases with a known outcome, where `pnpm test corruption` accepts either a refusal or correct data. */
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { after, test } from "node:test";
+import { kvorumctl } from "../harness/ctl.ts";
 import { serverKind } from "../harness/server-kind.ts";
 import { runCorruptionCases } from "./corruption-cases.ts";
-import { bitFlips, removals } from "./corruptions.ts";
+import { bitFlips, removals, zeroedSector } from "./corruptions.ts";
 import { prepareStore } from "./prepared-store.ts";
 
 const skip = serverKind() !== "kvorum" && "etcd uses a different data directory layout";
@@ -33,4 +36,21 @@ test("a bit flip in a single-key store loses at most that key", { skip }, async 
   const outcomes = await runCorruptionCases(store, corruptions, { concurrency: 2, log });
   assert.equal(outcomes.get("refused"), undefined);
   assert.ok((outcomes.get("served") ?? 0) > 0, "every corruption lost a key");
+});
+
+test("a stopped member's corrupt records are omitted only on request", { skip }, async () => {
+  const { cluster, dataDir, files } = await prepareStore({ keys: 50, isKilled: false });
+  after(() => cluster.dispose());
+  for (const file of files.filter((name) => name.endsWith(".blob"))) {
+    const offset = readFileSync(join(dataDir, file)).lastIndexOf("2 of 7 ");
+    if (offset >= 0) zeroedSector(file, offset).apply(dataDir);
+  }
+  const ctl = kvorumctl(cluster.member(0).clientUrl);
+  const save = ["snapshot", "save", join(cluster.dir, "saved.db"), "--data-dir", dataDir];
+  const refused = await ctl.run(save);
+  assert.equal(refused.code, 1);
+  assert.match(refused.stderr, /key "gone\/7"/);
+  const saved = await ctl.run([...save, "--skip-corrupt"]);
+  assert.equal(saved.code, 0, saved.stderr);
+  assert.match(saved.stderr, /skipped corrupt records: key \\"gone\/7.*the snapshot is partial/s);
 });

@@ -20,6 +20,7 @@ import type { Wal } from "../consensus/wal/wal.ts";
 import { StateMachine } from "../store/state/state-machine.ts";
 import { continueLog, checkStoreNotStale } from "./continue-log.ts";
 import { bootstrap, type BootstrapState, StartError } from "./bootstrap/bootstrap.ts";
+import { adviseOnDamage, describeMissingLog, howToKeepIntact } from "./bootstrap/recovery-hints.ts";
 import { isUnusedRestore, checkNoEarlierRestore } from "./bootstrap/repeated-restore.ts";
 import { checkRestoreRecord, removeRestoreRecord } from "./bootstrap/restore-record.ts";
 import { checkRestoredMembership } from "./bootstrap/restored-membership.ts";
@@ -69,8 +70,12 @@ export async function openMember(
 ): Promise<OpenedMember> {
   const { dataDirectory } = deps.bootstrap;
   if (dataDirectory !== undefined) await checkNoUnfinishedRestore(deps.env.fs, dataDirectory);
+  const advise = (error: unknown, dataDir = ""): unknown =>
+    adviseOnDamage(error, { dataDir, walDir: settings.walDirectory });
   // Open the store first, because that acquires the data directory lock.
-  const store = await deps.openStore();
+  const store = await deps.openStore().catch((error: unknown) => {
+    throw advise(error, dataDirectory);
+  });
   const measurements = new Measurements();
   let isAborted = false;
   // Load the store and the WAL concurrently, to overlap disk I/O with CPU work.
@@ -92,7 +97,7 @@ export async function openMember(
     isAborted = true;
     const [loaded] = await Promise.allSettled([loading, opening]);
     if (loaded.status === "fulfilled") loaded.value.store.close();
-    throw await store.reject(error);
+    throw advise(await store.reject(error), store.dataDirectory);
   }
 }
 
@@ -146,23 +151,26 @@ async function openExistingWal(
 ): Promise<OpenedWal | undefined> {
   const { walDirectory } = settings;
   const env = walEnv(deps);
+  const location = { dataDir: store.dataDirectory, walDir: walDirectory };
   if (await hasWal(env.fs, walDirectory)) {
     const beforeWriting = async (content: WalContent): Promise<void> => {
       for (const step of steps) await step.checkRestart?.(store.dataDirectory);
-      await checkRestoreRecord(
-        env.fs,
-        { dataDir: store.dataDirectory, walDir: walDirectory },
-        content,
-      );
-      checkStoreNotStale((await loading).applied, content, { store, walDirectory });
+      await checkRestoreRecord(env.fs, location, content);
+      const { applied } = await loading;
+      try {
+        checkStoreNotStale(applied, content, { store, walDirectory });
+      } catch (error) {
+        if (error instanceof StartError && applied.index < content.checkpoint.index) {
+          error.message += `; without a quorum, ${howToKeepIntact(location)}`;
+        }
+        throw error;
+      }
       await store.accept();
     };
     return openWal(env, walDirectory, { ...walOptions(settings, measurements), beforeWriting });
   }
   if (store.backend.loadApplied() !== undefined) {
-    throw new StartError(
-      `the store holds data but the write-ahead log (${walDirectory}) is missing`,
-    );
+    throw new StartError(describeMissingLog(location));
   }
   await loading;
   await store.accept();

@@ -22,8 +22,27 @@ function describeDoubt({ index, kind }: Dropped[number]): string[] {
   ];
 }
 
-export function describeDropped(dropped: Dropped | undefined): readonly string[] {
-  if (dropped === undefined) return [];
+export function describeDropped({
+  dropped,
+  logDamage,
+  walDir,
+  revision,
+}: Survivor): readonly string[] {
+  if (dropped === undefined && logDamage === undefined) return [];
+  const damage = logDamage && [
+    `The log is damaged: ${sanitize(logDamage.reason)}`,
+    `The store is complete up to revision ${revision}, and the log continues it up to entry ${logDamage.firstLost - 1}.`,
+    "Any later writes are lost, even if they were acknowledged, unless a backup archive supplies them.",
+    `The rescue moves the damaged log to ${sanitize(walDir)}/damaged-${logDamage.nextSequence}.`,
+  ];
+  return [
+    ...(damage ?? []),
+    ...(dropped === undefined ? [] : listDropped(dropped)),
+    "It also raises the revision and compacts all earlier ones, so that watchers notice.",
+  ];
+}
+
+function listDropped(dropped: Dropped): readonly string[] {
   const rows = dropped
     .slice(0, ROWS_MAX)
     .map(({ index, kind, user = "-", subject, error }) =>
@@ -39,6 +58,5 @@ export function describeDropped(dropped: Dropped | undefined): readonly string[]
     ...table.map((line) => `  ${line}`),
     ...(omitted > 0 ? [`  and ${omitted} more, which --dry-run -w json lists`] : []),
     ...describeDoubt(dropped[0]!),
-    "It also raises the revision and compacts all earlier ones, so that watchers notice.",
   ];
 }

@@ -47,7 +47,7 @@ function isAlreadyRecovered(
   archive: ArchiveComparison,
 ): boolean {
   const isBehind = archive.state === "recoverable" || losesWrites(archive);
-  if (isBehind || newest.hasInvitations || newest.dropped !== undefined) return false;
+  if (isBehind || newest.hasInvitations || (newest.dropped ?? newest.logDamage)) return false;
   const isSingleMember = newest.members.length === 1 && newest.fenceReason === undefined;
   return isSingleMember && others.every(({ fenceReason }) => fenceReason !== undefined);
 }
@@ -63,7 +63,7 @@ function summarize(
     return [`${sanitize(name)} is a cluster of its own already.`, ...compared];
   }
   const { revision } = newest;
-  const dropsEntries = newest.dropped !== undefined;
+  const dropsEntries = (newest.dropped ?? newest.logDamage) !== undefined;
   const absentReplicas = newest.members.filter(
     ({ id, isReadReplica }) => isReadReplica && !survivors.some(({ self }) => self.id === id),
   );
@@ -81,9 +81,9 @@ function summarize(
 }
 
 function remarks(recoverable: RecoverableData, archive: ArchiveComparison): readonly string[] {
-  const { self, fenceReason, leaving, dropped } = recoverable.survivors[0];
+  const { self, fenceReason, leaving } = recoverable.survivors[0];
   const name = sanitize(displayName(self));
-  const lines = [...summarize(recoverable, archive), ...describeDropped(dropped)];
+  const lines = [...summarize(recoverable, archive), ...describeDropped(recoverable.survivors[0])];
   for (const other of recoverable.diverged) {
     lines.push(
       `${sanitize(displayName(other.self))} has diverged from ${name}, and may hold acknowledged writes that it lacks: keep ${sanitize(other.dataDir)}.`,
@@ -222,7 +222,7 @@ export async function rescueDirectories(
   }));
   const rescue = await openRescue(context, paths);
   const { recoverable, execute } = rescue;
-  const { dropped } = recoverable.survivors[0];
+  const [newest] = recoverable.survivors;
   const archive = await compareStopped(context, rescue);
   const recoveredWrites = archive.state === "recoverable" ? (archive.missingWrites ?? 0) : 0;
   const { restore, restoreSteps } = adviseRestore(context, recoverable, archive);
@@ -238,7 +238,7 @@ export async function rescueDirectories(
           damaged: recoverable.damaged,
           diverged: recoverable.diverged.map(({ self }) => displayName(self)),
           archive: { ...archive, restoreCommand: restore },
-          dropped,
+          dropped: newest.dropped,
           recoveredWrites: rescued ? recoveredWrites : 0,
           rescued,
         },
@@ -248,12 +248,12 @@ export async function rescueDirectories(
   if (isText || isDryRun) await print(toReport(false));
   if (isDryRun) return undefined;
   if (!isText && (losesWrites(archive) || archive.state === "unreachable")) {
-    const name = sanitize(displayName(recoverable.survivors[0].self));
+    const name = sanitize(displayName(newest.self));
     const lines = [...describeArchive(archive, name), ...restoreSteps];
     context.io.err(`Warning: ${lines.map((line) => line.trim()).join(" ")}\n`);
   }
   // Other formats print the report only after the change.
-  if (!isText) for (const line of describeDropped(dropped)) context.io.err(`${line}\n`);
+  if (!isText) for (const line of describeDropped(newest)) context.io.err(`${line}\n`);
   if (!isAlreadyRecovered(recoverable, archive)) {
     await confirmRecovery(context, recoverable, archive, isText ? undefined : toReport(false));
     await withOffline(() => execute());

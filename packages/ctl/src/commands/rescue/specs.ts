@@ -18,6 +18,7 @@ that the member lacks. If it finds writes that it cannot recover, --yes alone ch
 
 If members stop because they cannot apply a log entry, their log names its index. --drop-from then keeps
 everything before that entry, lists the entries that it drops, and raises the revision as a restore does.
+It also keeps the readable part of a damaged log; without it, the command refuses and names the index.
 
 An interrupted recovery is safe to rerun. The excluded members stop serving when they hear of the rescue. To
 rehearse on a copy without affecting them, delete member/RESCUES in the rescued directory before starting it.`,
@@ -38,7 +39,8 @@ rehearse on a copy without affecting them, delete member/RESCUES in the rescued 
     {
       name: "drop-from",
       kind: "uint",
-      usage: "drop the log entry with this index, which no member can apply, and all later ones",
+      usage:
+        "drop the log entry with this index, which cannot be applied or read, and all later ones",
     },
     {
       name: "wal-dir",

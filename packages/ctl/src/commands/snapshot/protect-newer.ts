@@ -18,7 +18,9 @@ function findNewerRevision(
     if (saved.isRehearsal === true) return provenance?.isRehearsal === true ? undefined : Infinity;
     // Older files have no cluster ID, and a restore changes it.
     const knownIds = [...members.map(({ id }) => id), ...removedMemberIds];
+    // A member whose log is lost does not know its IDs, so the file may be of its cluster.
     if (
+      saved.clusterId !== "0" &&
       provenance?.clusterId !== saved.clusterId &&
       ![saved.memberId, ...memberIds].some((id) => knownIds.includes(id))
     ) {

@@ -19,9 +19,6 @@ import { provenanceWarnings } from "./snapshot-summary.ts";
 export function checkDataDirFlags(flags: FlagValues, path: string): void {
   if (flags.string("data-dir") === "") throw badArguments("--wal-dir requires --data-dir");
   if (isObjectUrl(path)) throw badArguments("--data-dir saves to a file or to stdout, not to S3");
-  if (flags.bool("skip-corrupt") || flags.bool("skip-damaged")) {
-    throw badArguments("--skip-corrupt needs a running member, so it excludes --data-dir");
-  }
   if (flags.bool("require-quorum") || flags.changed("keep")) {
     throw badArguments("--require-quorum and --keep need a quorum, so they exclude --data-dir");
   }
@@ -54,13 +51,20 @@ export async function saveDataDirectory(
   const { flags, io } = context;
   const dataDir = resolve(flags.string("data-dir"));
   const walDir = resolve(flags.string("wal-dir") || join(dataDir, "member", "wal"));
+  const skipsCorrupt = flags.bool("skip-corrupt") || flags.bool("skip-damaged");
   const provenance = await withWorkDirectory([dirname(path)], async (workDirectory) => {
     const state = await withOffline((offline) =>
-      offline.loadDataDirectory({ dataDir, walDir }, workDirectory),
+      offline.loadDataDirectory({ dataDir, walDir }, workDirectory, skipsCorrupt),
     );
     try {
       const record = { ...state.provenance, ...(flags.bool("compress") && { isCompressed: true }) };
       await writeState(io, state, target, record);
+      for (const loss of state.losses) {
+        logWarning(
+          io,
+          `${loss}; the rest is complete up to revision ${record.revision}, and any later writes are missing`,
+        );
+      }
       return record;
     } finally {
       await state.close();

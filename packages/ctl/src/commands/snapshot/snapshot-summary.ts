@@ -102,7 +102,9 @@ export function provenanceWarnings(provenance: SnapshotProvenance | undefined): 
     );
   }
   if (provenance?.isPartial === true) {
-    warnings.push("the snapshot is partial: it was saved with --skip-corrupt, and omits records");
+    warnings.push(
+      "the snapshot is partial: it was saved with --skip-corrupt, and omits records or the latest writes",
+    );
   }
   return warnings;
 }

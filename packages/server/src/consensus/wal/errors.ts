@@ -1,4 +1,5 @@
 import { CorruptionError } from "../../base/lib/corruption-error.ts";
+import { errorCode } from "../../base/lib/error-code.ts";
 
 export type WalErrorCode =
   /** The directory already holds a log. */
@@ -22,6 +23,12 @@ export class WalError extends Error {
     super(message, { cause });
     this.code = code;
   }
+}
+
+/** Reports whether an error from reading the log means that its content is lost, as opposed to inaccessible. */
+export function isWalDamage(error: unknown): boolean {
+  const cause = error instanceof WalError ? error.cause : error;
+  return cause instanceof CorruptionError || errorCode(cause) === "EIO";
 }
 
 /** Awaits a file operation and adds the file's path to its error, because the OS error message lacks it. */

@@ -42,6 +42,8 @@ export interface WalOptions {
 export interface CreateWalOptions extends WalOptions {
   /** The initial position and hard state, for a log that starts from a restored snapshot. */
   readonly start?: { readonly position: LogPosition; readonly hardState: HardState };
+  /** The number of the first segment, for a log that replaces a damaged one in the same directory. */
+  readonly sequence?: number;
 }
 
 export interface OpenedWal extends WalContent {
@@ -79,7 +81,7 @@ export async function createWal(
   options: CreateWalOptions = {},
 ): Promise<Wal> {
   await ensurePrivateDirectory(env.fs, directory, env.log);
-  if ((await listSegments(env.fs, directory)).length > 0) {
+  if (options.sequence === undefined && (await hasWal(env.fs, directory))) {
     throw new WalError("wal/exists", `${directory} already holds a write-ahead log`);
   }
   const position = options.start?.position ?? { index: 0, term: 0 };
@@ -88,6 +90,7 @@ export async function createWal(
   const { chain, head } = await SegmentChain.create(
     chainOptions(env, directory, metadata, options),
     initial,
+    options.sequence,
   );
   return toWal(env, chain, head, options);
 }

@@ -88,15 +88,16 @@ export class SegmentChain {
     return this.#segments;
   }
 
-  /** Creates the first segment in a directory that has none. It is durable when the promise resolves. */
+  /** Creates the first segment of a log. It is durable when the promise resolves. */
   static async create(
     options: SegmentChainOptions,
     head: LogHead,
+    sequence = 0,
   ): Promise<{ chain: SegmentChain; head: LogHead }> {
     const { env, directory, sizes } = options;
     const allocator = new SegmentAllocator(env.fs, env.clock, directory, sizes.firstSegmentBytes);
     await allocator.fill();
-    const segment = await installSegment(options, allocator, 0, head);
+    const segment = await installSegment(options, allocator, sequence, head);
     return { chain: new SegmentChain(options, [segment.info], segment), head: segment.head };
   }
 

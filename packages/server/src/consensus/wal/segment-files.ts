@@ -23,14 +23,19 @@ export interface SegmentFile {
   readonly firstIndex: number;
 }
 
-/** Returns the segments in ascending sequence order. Rejects with `CorruptionError` if the sequence has a gap. */
-export async function listSegments(fs: ReadOnlyFs, directory: string): Promise<SegmentFile[]> {
+/** Returns the segments in ascending sequence order. */
+export async function listSegmentFiles(fs: ReadOnlyFs, directory: string): Promise<SegmentFile[]> {
   const segments: SegmentFile[] = [];
   for (const name of await fs.readdir(directory)) {
     const numbers = parseSegmentName(name);
     if (numbers !== undefined) segments.push({ name, path: `${directory}/${name}`, ...numbers });
   }
-  segments.sort((a, b) => a.sequence - b.sequence);
+  return segments.sort((a, b) => a.sequence - b.sequence);
+}
+
+/** Like `listSegmentFiles`, but rejects with `CorruptionError` if the sequence has a gap. */
+export async function listSegments(fs: ReadOnlyFs, directory: string): Promise<SegmentFile[]> {
+  const segments = await listSegmentFiles(fs, directory);
   for (let i = 1; i < segments.length; i++) {
     const expected = segments[i - 1]!.sequence + 1;
     if (segments[i]!.sequence !== expected) {

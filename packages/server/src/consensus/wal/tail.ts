@@ -38,6 +38,9 @@ export interface ReadStop {
 export function classifyTail(bytes: Uint8Array, stop: ReadStop, crc: typeof crc32c = crc32c): Tail {
   const { offset, reason } = stop;
   if (isZero(bytes, offset, bytes.length)) return { kind: "clean" };
+  const records = new TailRecords(bytes, offset, crc);
+  // A file has its full size before a group is written, so no crash leaves a record that extends beyond it.
+  if (records.isCutOff(offset)) return { kind: "corrupt", reason: "the file ends within a record" };
   // Every record has a payload, so a header with only zeros after it was never a complete record.
   if (
     nextSector(offset + SEALED_BYTES) <= bytes.length &&
@@ -45,7 +48,6 @@ export function classifyTail(bytes: Uint8Array, stop: ReadStop, crc: typeof crc3
   ) {
     return { kind: "torn" };
   }
-  const records = new TailRecords(bytes, offset, crc);
   const laterGroupOffset = records.findLaterGroup();
   if (laterGroupOffset !== undefined) {
     return { kind: "corrupt", reason: `${reason}, but the log continues at ${laterGroupOffset}` };
@@ -143,6 +145,13 @@ class TailRecords {
     const length = getUint32(this.#bytes, offset + 8);
     const end = offset + RECORD_HEADER_BYTES + alignTo8(length);
     return length < PAYLOAD_BYTES_MIN || end > this.#bytes.length ? undefined : end;
+  }
+
+  isCutOff(offset: number): boolean {
+    const hasHeader = offset + SEALED_BYTES <= this.#bytes.length;
+    return (
+      hasHeader && this.recordEnd(offset) === undefined && this.sealAt(offset).kind === "intact"
+    );
   }
 
   sealAt(offset: number): Seal {

@@ -11,7 +11,7 @@ import {
   type SegmentHeader,
   type WalMetadata,
 } from "./segment-header.ts";
-import { readSegment, type SegmentContent } from "./segment-reader.ts";
+import { readSegment, type ReadSegmentOptions, type SegmentContent } from "./segment-reader.ts";
 
 /** Everything that a member needs to resume where it stopped. */
 export interface WalContent {
@@ -58,23 +58,21 @@ export async function readWal(fs: FileSystem, directory: string): Promise<WalRea
     log ??= new LogAssembler(header);
     verifyHeader(file, header, segments.at(-1), log);
     const isLast = file === files.at(-1);
-    const content = readRecords(file.path, bytes, header, isLast, log);
+    const content = readRecords(bytes, { path: file.path, chain: header.chain, isLast }, log);
     segments.push({ ...file, header, content, size: bytes.length });
     lastBytes = bytes;
   }
   return { content: toContent(segments[0]!.header.metadata, log!), segments, lastBytes };
 }
 
-function readRecords(
-  path: string,
+export function readRecords(
   bytes: Uint8Array,
-  header: SegmentHeader,
-  isLast: boolean,
+  options: ReadSegmentOptions,
   log: LogAssembler,
 ): SegmentContent {
-  return readSegment(bytes, { path, chain: header.chain, isLast }, (record, offset) => {
+  return readSegment(bytes, options, (record, offset) => {
     const problem = log.add(record);
-    if (problem !== undefined) throw new CorruptionError(path, offset, problem);
+    if (problem !== undefined) throw new CorruptionError(options.path, offset, problem);
   });
 }
 
@@ -100,7 +98,7 @@ function verifyHeader(
   if (problem !== undefined) throw new CorruptionError(file.path, 0, problem);
 }
 
-function sameMetadata(a: WalMetadata, b: WalMetadata): boolean {
+export function sameMetadata(a: WalMetadata, b: WalMetadata): boolean {
   return a.clusterId === b.clusterId && a.nodeId === b.nodeId;
 }
 
@@ -128,7 +126,7 @@ function toContent(metadata: WalMetadata, log: LogAssembler): WalContent {
  * Rebuilds the log from its records. An entry overwrites all entries at or after its index, and a snapshot
  * discards everything before it.
  */
-class LogAssembler {
+export class LogAssembler {
   /** The entry before the first of `entries`. */
   previous: LogPosition;
   entries: Entry[] = [];
@@ -136,7 +134,7 @@ class LogAssembler {
   checkpoint: LogPosition;
 
   /** Starts from the state before the oldest remaining segment. */
-  constructor(first: SegmentHeader) {
+  constructor(first: Pick<SegmentHeader, "previous" | "hardState" | "checkpoint">) {
     this.previous = first.previous;
     this.hardState = first.hardState;
     this.checkpoint = first.checkpoint;

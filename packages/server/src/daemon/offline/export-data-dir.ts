@@ -6,15 +6,16 @@ import { toError } from "../../base/lib/error-code.ts";
 import { ValueError } from "../../base/lib/value-error.ts";
 import { KVORUM_VERSION } from "../../base/lib/version.ts";
 import { encodeApplied } from "../../store/state/applied.ts";
-import { checkRestoreRecord } from "../../member/bootstrap/restore-record.ts";
-import { checkStoreNotStale, reconcileLog } from "../../member/continue-log.ts";
+import { howToSalvage } from "../../member/bootstrap/recovery-hints.ts";
+import { reconcileLog } from "../../member/continue-log.ts";
 import { isHostFault } from "../../store/state/cannot-apply-error.ts";
 import { ENTRY_KINDS } from "../../store/state/entry-kinds.ts";
 import { decodeRaftRequest } from "../../store/state/raft-request.ts";
 import { etcdBuckets } from "../../store/snapshot-file/etcd-buckets.ts";
 import type { Entry } from "../../consensus/raft/messages.ts";
-import { hasWal } from "../../consensus/wal/open-wal.ts";
-import { readWal, type WalContent } from "../../consensus/wal/wal-reader.ts";
+import type { WalContent } from "../../consensus/wal/wal-reader.ts";
+import { readStoppedLog } from "../../features/rescue/offline/stopped-log.ts";
+import { formatVersions, type VersionId } from "../../store/mvcc/records/corrupt-records.ts";
 import type { RestoredState } from "../../features/backup/restore/api.ts";
 import { ReplayedStore } from "../../features/backup/restore/replayed-store.ts";
 import {
@@ -27,22 +28,34 @@ import { importFile } from "../../member/snapshot-restore/snapshot-source.ts";
 
 export interface StoppedMemberState extends RestoredState {
   readonly provenance: SnapshotProvenance;
+  /** Describes the damage for which the state is partial. */
+  readonly losses: readonly string[];
 }
 
 interface LogTail {
   readonly metadata: WalContent["metadata"];
   readonly lastIndex: number;
   readonly entries: readonly Entry[];
+  readonly losses: readonly string[];
 }
 
-/** Includes the whole log, because the last entries may have been acknowledged without this member's knowledge. */
+/**
+ * Includes the whole log, because the last entries may have been acknowledged without this member's knowledge. Rejects if
+ * the log or a record is damaged, unless `skipsCorrupt` is set.
+ */
 export async function loadDataDirectory(
   deps: RestoreDeps,
   location: DataLocation,
   workDirectory: string,
+  skipsCorrupt: boolean,
 ): Promise<StoppedMemberState> {
   const checkpointFile = `${workDirectory}/checkpoint.db`;
-  const { metadata, lastIndex, entries } = await copyCheckpoint(deps, location, checkpointFile);
+  const { metadata, lastIndex, entries, losses } = await copyCheckpoint(
+    deps,
+    location,
+    checkpointFile,
+    skipsCorrupt,
+  );
   const directory = await createStoreDirectory(deps, workDirectory);
   await importFile(deps, checkpointFile, directory);
   await deps.env.fs.remove(checkpointFile);
@@ -60,34 +73,50 @@ export async function loadDataDirectory(
     memberId: metadata.nodeId.toString(16),
     release: `Kvorum ${KVORUM_VERSION}`,
     isConfirmed: false,
-    isPartial: false,
+    isPartial: losses.length > 0,
     revision: store.revision,
     index: lastIndex,
   };
-  return { ...toRestoredState(store, { ...point, replayedEntries: entries.length }), provenance };
+  return {
+    ...toRestoredState(store, { ...point, replayedEntries: entries.length }),
+    provenance,
+    losses,
+  };
 }
 
 /** Writes the store as a snapshot file, and returns the entries that follow it. */
-function copyCheckpoint(deps: RestoreDeps, location: DataLocation, path: string): Promise<LogTail> {
+function copyCheckpoint(
+  deps: RestoreDeps,
+  location: DataLocation,
+  path: string,
+  skipsCorrupt: boolean,
+): Promise<LogTail> {
   const { fs } = deps.env;
-  return withDirectory(deps, location, async ({ store, state: { applied } }) => {
-    if (!(await hasWal(fs, location.walDir))) {
-      throw new ValueError(`there is no write-ahead log in ${location.walDir}; specify --wal-dir`);
+  return withDirectory(deps, location, async (opened) => {
+    const [{ store }, { applied }] = [opened, opened.state];
+    const { content, damage } = await readStoppedLog(fs, location, opened);
+    if (damage !== undefined && !skipsCorrupt) {
+      throw new ValueError(`${damage.reason}; ${howToSalvage(location)}`);
     }
-    const { content } = await readWal(fs, location.walDir);
-    await checkRestoreRecord(fs, location, content);
-    checkStoreNotStale(applied, content, { store, walDirectory: location.walDir });
+    const omitted: VersionId[] = [];
     const { stableLog } = reconcileLog(content, applied);
     const view = await store.backend.frozenView(() => encodeApplied(applied));
     try {
-      const { chunks } = await openSnapshotStream(await etcdBuckets(view));
+      const { chunks } = await openSnapshotStream(
+        await etcdBuckets(view, skipsCorrupt ? omitted : undefined),
+      );
       await withFile(fs, path, CREATE_NEW, (file) => writeChunks(file, chunks));
     } finally {
       await view.close();
     }
-    const lastIndex = stableLog.lastIndex();
+    // An entry may have another result without the omitted records, so none is applied then.
+    const lastIndex = omitted.length > 0 ? applied.index : stableLog.lastIndex();
     const entries = stableLog.entries(applied.index + 1, lastIndex + 1, Infinity);
-    return { metadata: content.metadata, lastIndex, entries };
+    const losses = [
+      ...(damage === undefined ? [] : [damage.reason]),
+      ...(omitted.length === 0 ? [] : [`skipped corrupt records: ${formatVersions(omitted)}`]),
+    ];
+    return { metadata: content.metadata, lastIndex, entries, losses };
   });
 }
 

@@ -152,9 +152,15 @@ export async function loadSnapshot(
 export async function loadDataDirectory(
   location: DataLocation,
   workDirectory: string,
+  skipsCorrupt = false,
 ): Promise<StoppedMemberState> {
   const exported = await import("./export-data-dir.ts");
-  return exported.loadDataDirectory(await createGuardedDeps("error"), location, workDirectory);
+  return exported.loadDataDirectory(
+    await createGuardedDeps("error"),
+    location,
+    workDirectory,
+    skipsCorrupt,
+  );
 }
 
 /**
@@ -236,7 +242,7 @@ export interface Rescue {
 /**
  * Reads the data directories of stopped members without modifying them. Rejects like `findSurvivors`.
  * `certificate` is presented to members that might still be running, which may be silent for `probeTimeoutMs`.
- * With `dropFrom`, the rescue drops the log entry with that index and all later ones.
+ * With `dropFrom`, the rescue drops the log entry with that index and all later ones, which may be unreadable.
  */
 export async function openRescue(
   locations: readonly DataLocation[],

@@ -5,6 +5,7 @@ import { findLockHolder, type LockHolder } from "../../base/env/lock-holder.ts";
 import { isOutOfSpace } from "../../base/env/out-of-space.ts";
 import { toError } from "../../base/lib/error-code.ts";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
+import { adviseOnDamage, describeMissingLog } from "../../member/bootstrap/recovery-hints.ts";
 import { checkRestoreRecord } from "../../member/bootstrap/restore-record.ts";
 import {
   AUTO_JOIN_DIRECTORY,
@@ -66,7 +67,10 @@ export type DirectoryState = DirectoryContent & {
 
 /** Never rejects. */
 export function observeDirectory(context: StartupContext): Promise<DirectoryState> {
-  return observe(context).catch((error: unknown) => ({ kind: "unusable", error: toError(error) }));
+  return observe(context).catch((error: unknown) => ({
+    kind: "unusable",
+    error: adviseOnDamage(toError(error), context),
+  }));
 }
 
 async function observe(context: StartupContext): Promise<DirectoryState> {
@@ -162,8 +166,7 @@ async function observeStore(context: StartupContext, store: string): Promise<Dir
   }
   // An interrupted first start leaves an empty store. The member itself checks one that was not read.
   if (user === undefined && !stored?.members.length) return { kind: "empty" };
-  const problem = `the store holds data but the write-ahead log (${walDir}) is missing`;
-  return { kind: "unusable", error: new StartError(`${problem}: correct --wal-dir`), user };
+  return { kind: "unusable", error: new StartError(describeMissingLog(context)), user };
 }
 
 class NoCloneError extends Error {}

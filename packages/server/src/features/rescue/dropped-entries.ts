@@ -83,7 +83,10 @@ export function cutLog(content: WalContent, first: number): WalContent {
  */
 export function createRevisionBumps(
   { store }: Pick<StateMachine, "store">,
-  { kept, droppedCount }: { readonly kept: readonly Entry[]; readonly droppedCount: number },
+  {
+    kept,
+    droppedCount,
+  }: { readonly kept: readonly Pick<Entry, "type" | "data">[]; readonly droppedCount: number },
   nowMs: number,
 ): Uint8Array[] {
   const compacted = new Set([store.compactRevision]);

@@ -230,7 +230,7 @@ function isRequestedRemoval(entry: Entry): boolean {
   return decodeMemberChange(decodeConfChangeV1(entry.data).context).requestId !== 0n;
 }
 
-function toNormalEntry(data: Uint8Array): Pick<Entry, "type" | "data"> {
+export function toNormalEntry(data: Uint8Array): Pick<Entry, "type" | "data"> {
   return { type: "EntryNormal", data };
 }
 

@@ -43,7 +43,7 @@ export function rankSurvivors(candidates: readonly [Survivor, ...Survivor[]]): S
   return {
     survivors: [newest, ...survivors.slice(1)],
     lost,
-    mayLackWrites: lost.length >= quorum,
+    mayLackWrites: lost.length >= quorum || newest.logDamage !== undefined,
     diverged: survivors.filter((other) => contradicts(newest, other) || contradicts(other, newest)),
     hasQuorum: voters.length - lost.length >= quorum,
   };
@@ -136,6 +136,9 @@ export async function findSurvivors(
   for (const location of locations) {
     const result = await readSurvivor(deps, location, dropFrom);
     if ("reason" in result) corrupt.push(result);
+    // A damaged log cannot be ranked, because its end is unknown.
+    else if (result.logDamage !== undefined && locations.length > 1)
+      corrupt.push({ dataDir: result.dataDir, reason: result.logDamage.reason });
     else survivors.push(result);
   }
   const [first, ...others] = survivors;

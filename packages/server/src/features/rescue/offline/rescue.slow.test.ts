@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { AuthUserAddRequest, toPutRequest } from "@kvorum/proto";
 import { ANONYMOUS } from "../../../store/auth/caller.ts";
-import { readFile } from "../../../base/env/file-io.ts";
+import { readFile, withFile } from "../../../base/env/file-io.ts";
 import type { FileSystem } from "../../../base/env/file-system.ts";
 import { FaultFileSystem, MUTATING_KINDS } from "../../../base/env/testing/fault-file-system.ts";
 import { crc32c } from "../../../base/lib/crc32c.ts";
@@ -11,6 +11,8 @@ import { MemoryEngines } from "../../../store/storage/testing/memory-engine.ts";
 import { encodeRaftRequest, type RaftRequest } from "../../../store/state/raft-request.ts";
 import { appendCommitted } from "../../../consensus/wal/testing/append-committed.ts";
 import { summarizeEntry } from "../dropped-entries.ts";
+import { openWal } from "../../../consensus/wal/open-wal.ts";
+import { listSegments } from "../../../consensus/wal/segment-files.ts";
 import { readWal } from "../../../consensus/wal/wal-reader.ts";
 import {
   etcdSnapshot,
@@ -161,6 +163,46 @@ test("rerunning a rescue that drops entries completes it, wherever it was interr
       `after ${n} changes`,
     );
     assert.equal(hardState.commit, bad + 2);
+  }
+});
+
+/** The log of m0 ends in a committed put and an uncommitted one, after which its file is cut. */
+async function setUpCutLog(): Promise<{ host: RestoreHost; lost: number }> {
+  const host = await setUpTwoSurvivors();
+  const { walDir } = locations[0]!;
+  const data = encode("put", toPutRequest({ key: "k", value: "v" }));
+  const lost = (await appendCommitted(host.env, walDir, [data])) + 1;
+  const {
+    wal,
+    hardState: { term },
+  } = await openWal(host.env, walDir);
+  await wal.append({ entries: [{ type: "EntryNormal", index: lost, term, data }] }, { sync: true });
+  const size = wal.bytes - 1000;
+  await wal.close();
+  const [segment] = await listSegments(host.env.fs, walDir);
+  await withFile(host.env.fs, segment!.path, { access: "read-write" }, (file) =>
+    file.truncate(size),
+  );
+  return { host, lost };
+}
+
+test("a rescue keeps the committed entries of a damaged log on request, wherever it was interrupted", async () => {
+  let isDone = false;
+  for (let n = 0; !isDone; n++) {
+    const { host, lost } = await setUpCutLog();
+    const findAlone = (index?: number) => findSurvivors(host, [locations[0]!], noPeers, index);
+    await assert.rejects(
+      findAlone(),
+      new RegExp(`ends within a record.* --drop-from ${lost} /m0"`),
+    );
+    isDone = await interruptRescue(host, await findAlone(lost), n);
+    await rescueNewest(host, await findAlone(lost), noPeers);
+    const { entries } = (await readWal(host.env.fs, locations[0]!.walDir)).content;
+    assert.deepEqual(
+      entries.map((entry) => summarizeEntry(entry).kind),
+      ["put", "revisionBump", "memberChange", "memberChange"],
+      `after ${n} changes`,
+    );
   }
 });
 

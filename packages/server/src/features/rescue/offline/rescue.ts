@@ -7,13 +7,20 @@
  */
 import { ValueError } from "../../../base/lib/value-error.ts";
 import { type ContinuedLog, continueLog, reconcileLog } from "../../../member/continue-log.ts";
-import { recordRescue, type RecoveredEntries, removeOthers } from "../force-new-cluster.ts";
+import {
+  recordRescue,
+  type RecoveredEntries,
+  removeOthers,
+  toNormalEntry,
+} from "../force-new-cluster.ts";
 import { createRevisionBumps, cutLog } from "../dropped-entries.ts";
 import { entriesAfter } from "../../../member/log/logged-members.ts";
 import { describeRescue, fenceMember, unfenceMember } from "../../../member/bootstrap/fence.ts";
 import { formatId } from "../../../store/membership/member.ts";
-import { openWal } from "../../../consensus/wal/open-wal.ts";
+import { createWal, type OpenedWal, openWal } from "../../../consensus/wal/open-wal.ts";
 import type { WalContent } from "../../../consensus/wal/wal-reader.ts";
+import { setSegmentsAside } from "../../../consensus/wal/salvage-wal.ts";
+import { readStoppedLog } from "./stopped-log.ts";
 import { type ProbePeer, requireMembersStopped } from "./require-members-stopped.ts";
 import { mayBeRemoved, type SurvivorRanking } from "./find-survivors.ts";
 import {
@@ -34,23 +41,29 @@ export async function rescueNewest(
   const others = mayBeRemoved(newest, survivors) ? [] : rest;
   // Check again, because time has passed since the operator confirmed.
   await requireMembersStopped(survivors, probe);
-  await withDirectory(deps, newest, (opened) =>
-    forceSingleMember(deps, newest, opened, { others, recovered }),
-  );
+  await withDirectory(deps, newest, async (opened) => {
+    await forceSingleMember(deps, newest, opened, { others, recovered });
+    const { walDir, logDamage } = newest;
+    if (logDamage) await setSegmentsAside(deps.env.fs, walDir, logDamage.nextSequence);
+  });
   if (newest.fenceReason !== undefined) await unfenceMember(deps.env.fs, newest.dataDir);
 }
 
 async function forceSingleMember(
   { env }: RescueDeps,
   survivor: Survivor,
-  { state }: OpenedDirectory,
+  opened: OpenedDirectory,
   { others, recovered }: { others: readonly Survivor[]; recovered: RecoveredEntries | undefined },
 ): Promise<void> {
+  const { state } = opened;
   const beforeWriting = async (content: WalContent): Promise<void> => {
     await requireUnchanged(survivor, reconcileLog(content, state.applied));
     await fenceOthers(env, survivor, others);
   };
-  const { wal, ...content } = await openWal(env, survivor.walDir, { beforeWriting });
+  const { wal, ...content } =
+    survivor.logDamage === undefined
+      ? await openWal(env, survivor.walDir, { beforeWriting })
+      : await copyReadableLog(env, survivor, opened, beforeWriting);
   try {
     const { nodeId: memberId, clusterId } = content.metadata;
     const first = survivor.dropped?.[0]?.index;
@@ -59,18 +72,42 @@ async function forceSingleMember(
     const member = { identity: { memberId, clusterId }, state, log: { wal, stableLog }, env };
     const fenced = others.map(({ self }) => formatId(self.id));
     await recordRescue({ ...member, dataDir: survivor.dataDir }, { isForced: false, fenced });
-    if (first === undefined) return await removeOthers(member, recovered);
+    if (first === undefined && !survivor.logDamage) return await removeOthers(member, recovered);
     // If the next write is torn, the stored commit index must not point beyond the shortened log.
     await wal.append({ hardState: stableLog.initialState().hardState }, { sync: true });
-    const droppedCount = survivor.lastEntry.index - first + 1;
-    const log = { kept: entriesAfter(stableLog, state.applied.index), droppedCount };
-    await removeOthers(member, {
-      first,
-      entries: createRevisionBumps(state, log, env.clock.wallMs()),
-    });
+    const { first: end = stableLog.lastIndex() + 1, entries = [] } = recovered ?? {};
+    const log = {
+      kept: [
+        ...entriesAfter(stableLog, state.applied.index).filter(({ index }) => index < end),
+        ...entries.map(toNormalEntry),
+      ],
+      droppedCount: survivor.dropped?.length ?? 0,
+    };
+    const bumps = createRevisionBumps(state, log, env.clock.wallMs());
+    await removeOthers(member, { first: end, entries: [...entries, ...bumps] });
   } finally {
     await wal.close();
   }
+}
+
+/** Starts a new log beside the damaged one. No member starts from the directory while it holds both. */
+async function copyReadableLog(
+  env: RescueDeps["env"],
+  survivor: Survivor,
+  opened: OpenedDirectory,
+  beforeWriting: (content: WalContent) => Promise<void>,
+): Promise<OpenedWal> {
+  const { content } = await readStoppedLog(env.fs, survivor, opened);
+  await beforeWriting(content);
+  const { index, term } = opened.state.applied;
+  const { stableLog } = reconcileLog(content, opened.state.applied);
+  const { hardState } = stableLog.initialState();
+  const start = { position: { index, term }, hardState: { ...hardState, commit: index } };
+  const sequence = survivor.logDamage!.nextSequence;
+  const wal = await createWal(env, survivor.walDir, content.metadata, { start, sequence });
+  const entries = entriesAfter(stableLog, index);
+  await wal.append({ entries, hardState }, { sync: true });
+  return { ...content, previous: start.position, entries, hardState, wal };
 }
 
 async function fenceOthers(

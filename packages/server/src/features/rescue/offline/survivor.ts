@@ -1,9 +1,10 @@
 /** The state of a cluster as recorded in one surviving member's data directory. */
+import { shellQuote } from "@kvorum/proto/text";
 import { InvariantError } from "../../../base/lib/assert.ts";
 import { CorruptionError } from "../../../base/lib/corruption-error.ts";
 import { toError } from "../../../base/lib/error-code.ts";
 import { ValueError } from "../../../base/lib/value-error.ts";
-import { reconcileLog, checkStoreNotStale } from "../../../member/continue-log.ts";
+import { reconcileLog } from "../../../member/continue-log.ts";
 import {
   committedMembers,
   entriesAfter,
@@ -15,7 +16,7 @@ import type { LogHash } from "../../../store/state/log-hash.ts";
 import { getMemberName } from "../../../store/state/member-names.ts";
 import { readSourceCluster, type SourceCluster } from "../../../store/state/source-cluster.ts";
 import { StartError } from "../../../member/bootstrap/bootstrap.ts";
-import { checkRestoreRecord } from "../../../member/bootstrap/restore-record.ts";
+import { howToSalvage } from "../../../member/bootstrap/recovery-hints.ts";
 import { findRecordedArchive, readArchiveFlag, type RecordedArchive } from "../recorded-archive.ts";
 import { cutLog, type EntrySummary, findUndecodable, summarizeEntry } from "../dropped-entries.ts";
 import { readFence } from "../../../member/bootstrap/fence.ts";
@@ -28,9 +29,8 @@ import { ReachedUrls } from "../../../store/membership/reached-urls.ts";
 import { excludes } from "../../../store/membership/rescue.ts";
 import { EngineError } from "../../../store/storage/engine.ts";
 import { WalError } from "../../../consensus/wal/errors.ts";
-import { hasWal } from "../../../consensus/wal/open-wal.ts";
 import type { WalMetadata } from "../../../consensus/wal/segment-header.ts";
-import { readWal } from "../../../consensus/wal/wal-reader.ts";
+import { type LogDamage, readStoppedLog } from "./stopped-log.ts";
 import {
   type DataLocation,
   type OpenedDirectory,
@@ -70,6 +70,8 @@ export interface Survivor extends DataLocation {
   readonly log: Pick<StableLog, "entries" | "firstIndex" | "lastIndex" | "initialState">;
   /** The entries that the operator has asked to drop. Only `lastEntry` takes them into account. */
   readonly dropped?: readonly EntrySummary[] | undefined;
+  /** Set if the log is damaged, and the operator has asked to keep its readable part. */
+  readonly logDamage?: LogDamage | undefined;
   /** The last entry of its log. */
   readonly lastEntry: LogPosition;
   /** The index of the last applied entry, which `revision` corresponds to. */
@@ -83,7 +85,7 @@ export interface Survivor extends DataLocation {
   readonly hasAutoJoin?: boolean;
 }
 
-interface SurvivingLog extends WalMetadata, Pick<Survivor, "lastEntry" | "dropped"> {
+interface SurvivingLog extends WalMetadata, Pick<Survivor, "lastEntry" | "dropped" | "logDamage"> {
   readonly stableLog: StableLog;
 }
 
@@ -119,18 +121,16 @@ export async function readSurvivor(
 async function readLog(
   { env }: RescueDeps,
   location: DataLocation,
-  { store, state: { applied } }: OpenedDirectory,
+  opened: OpenedDirectory,
   dropFrom: number | undefined,
 ): Promise<SurvivingLog> {
-  if (!(await hasWal(env.fs, location.walDir))) {
-    throw new StartError(
-      `there is no write-ahead log in ${location.walDir}; for a single data directory, use --wal-dir to specify its location`,
-    );
+  const { content, damage } = await readStoppedLog(env.fs, location, opened);
+  const [{ dataDir }, { applied }] = [location, opened.state];
+  if (damage !== undefined && (!damage.hasIdentity || (dropFrom ?? Infinity) > damage.firstLost)) {
+    const rescue = `cluster rescue --drop-from ${damage.firstLost} ${shellQuote(dataDir)}`;
+    const remedy = howToSalvage(location, damage.hasIdentity ? rescue : undefined);
+    throw new StartError(`${damage.reason}; ${remedy}`);
   }
-  const { content } = await readWal(env.fs, location.walDir);
-  await checkRestoreRecord(env.fs, location, content);
-  checkStoreNotStale(applied, content, { store, walDirectory: location.walDir });
-  const { dataDir } = location;
   if (dropFrom !== undefined && dropFrom <= applied.index) {
     throw new ValueError(
       `${dataDir} has applied entry ${dropFrom}, so nothing needs to be dropped: ` +
@@ -149,10 +149,16 @@ async function readLog(
     );
   }
   const dropped =
-    dropFrom === undefined
+    dropFrom === undefined || dropFrom === damage?.firstLost
       ? undefined
       : entriesAfter(whole, stableLog.lastIndex()).map(summarizeEntry);
-  return { ...content.metadata, stableLog, lastEntry: { index, term: whole.term(index) }, dropped };
+  return {
+    ...content.metadata,
+    stableLog,
+    lastEntry: { index, term: whole.term(index) },
+    dropped,
+    logDamage: damage,
+  };
 }
 
 async function buildSurvivor(
@@ -163,7 +169,7 @@ async function buildSurvivor(
 ): Promise<Survivor> {
   const [{ env }, { state }] = [deps, opened];
   const { applied, cluster, revisionMeta, logHash } = state;
-  const { nodeId, clusterId, stableLog, lastEntry, dropped } = await readLog(
+  const { nodeId, clusterId, stableLog, lastEntry, dropped, logDamage } = await readLog(
     deps,
     location,
     opened,
@@ -206,6 +212,7 @@ async function buildSurvivor(
     log: stableLog,
     lastEntry,
     dropped,
+    logDamage,
     appliedIndex: applied.index,
     revision: state.store.currentRevision,
     writtenMs: revisionMeta.lastWriteMs,
