@@ -24,6 +24,7 @@ const CASES = [
   { host: "::1", san: "::1", isValid: true },
   { host: "127.0.0.1", serverName: "127.0.0.2", san: "127.0.0.2", isValid: true },
   { host: "127.0.0.1", serverName: "m1.test", san: "m1.test", isValid: true, sni: "m1.test" },
+  { host: "127.0.0.1", serverName: "m1.test.", san: "m1.test", isValid: true, sni: "m1.test" },
   { host: "::1", san: "::2", isValid: false },
   { host: "127.0.0.1", san: "localhost", isValid: false },
   { host: "127.0.0.1", serverName: "127.0.0.2", san: "127.0.0.1", isValid: false },

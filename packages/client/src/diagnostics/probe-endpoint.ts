@@ -3,15 +3,16 @@
  * step: TCP, the TLS handshake, and the HTTP/2 preface. Loaded only after a failure.
  */
 import { X509Certificate } from "node:crypto";
-import { isIP, type Socket } from "node:net";
+import type { Socket } from "node:net";
 import {
   connect,
   type DetailedPeerCertificate,
   type PeerCertificate,
   type TLSSocket,
 } from "node:tls";
+import { tlsOptionsFor } from "@kvorum/proto/net";
 import { parseAddress, type Endpoint } from "../net/endpoint.ts";
-import { type TlsOptions, verifyHost } from "../net/verify-host.ts";
+import type { TlsOptions } from "../net/verify-host.ts";
 import { dial, PROBE_TIMEOUT_MS } from "./dial.ts";
 import { type EndpointFailure, type FailureCause, NO_RESPONSE, toFailure } from "./errors.ts";
 
@@ -80,10 +81,9 @@ function handshake(raw: Socket, host: string, tls: TlsOptions): Promise<Handshak
     const socket = connect({
       socket: raw,
       host,
-      servername: isIP(host) === 0 ? host : "",
+      ...tlsOptionsFor(host),
       ALPNProtocols: ["h2"],
       rejectUnauthorized: false,
-      checkServerIdentity: verifyHost,
       ...(tls.ca !== undefined && { ca: tls.ca }),
       ...(tls.cert !== undefined && { cert: tls.cert }),
       ...(tls.key !== undefined && { key: tls.key }),

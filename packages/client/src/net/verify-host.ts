@@ -2,9 +2,8 @@
  * TLS options and host name verification. Kept apart from the dialer so that the published types do
  * not need grpc-js.
  */
-import { X509Certificate } from "node:crypto";
-import { isIP } from "node:net";
-import { checkServerIdentity, type PeerCertificate } from "node:tls";
+import type { PeerCertificate } from "node:tls";
+import { verifyHost as verify } from "@kvorum/proto/net";
 
 /** Certificates and keys are PEM-encoded. */
 export interface TlsCertificates {
@@ -38,9 +37,4 @@ export interface TlsOptions extends TlsCertificates {
  * Like `checkServerIdentity`, but works around a bug in some releases of Node.js, such as 22.23, that rejects every
  * IPv6 address.
  */
-export function verifyHost(host: string, certificate: PeerCertificate): Error | undefined {
-  const isListed =
-    isIP(host) === 6 &&
-    new X509Certificate(certificate.raw).checkIP(host.replace(/%.*/, "")) !== undefined;
-  return isListed ? undefined : checkServerIdentity(host, certificate);
-}
+export const verifyHost: (host: string, certificate: PeerCertificate) => Error | undefined = verify;

@@ -2,11 +2,10 @@
 import { once } from "node:events";
 import { connect, isIP, type NetConnectOpts, type Socket } from "node:net";
 import tls from "node:tls";
-import { lookUp } from "@kvorum/proto/net";
+import { lookUp, tlsOptionsFor } from "@kvorum/proto/net";
 import { type Endpoint, parseAddress } from "../net/endpoint.ts";
 import { proxyFor } from "../net/proxy.ts";
 import { requestTunnel } from "../net/request-tunnel.ts";
-import { verifyHost } from "../net/verify-host.ts";
 import { type EarlyResponse, queryEarly } from "./early-query.ts";
 import { getTlsDefaults, GrpcSession } from "./grpc-js-adapter.ts";
 import type { DialOptions, Rotation } from "./options.ts";
@@ -123,11 +122,9 @@ export class Dialer {
     const secured = tls.connect({
       socket,
       host,
-      // RFC 6066 forbids an IP address as the server name. The certificate is still verified against it.
-      servername: isIP(host) === 0 ? host : "",
+      ...tlsOptionsFor(host),
       ALPNProtocols: ["h2"],
       secureContext: tls.createSecureContext({ ...trust, cert, key }),
-      checkServerIdentity: verifyHost,
       // Without this option, NODE_TLS_REJECT_UNAUTHORIZED=0 would turn the verification off.
       rejectUnauthorized: this.#options.tls?.insecureSkipVerify !== true,
     });

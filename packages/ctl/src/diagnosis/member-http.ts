@@ -2,12 +2,11 @@
 import { X509Certificate } from "node:crypto";
 import { type IncomingMessage, type RequestOptions, request as requestPlain } from "node:http";
 import { request as requestSecure } from "node:https";
-import { isIP } from "node:net";
 import { text as readText } from "node:stream/consumers";
 import type { ConnectionOptions, DetailedPeerCertificate, TLSSocket } from "node:tls";
-import { parseEndpoint, type TlsOptions, verifyHost } from "@kvorum/client";
+import { parseEndpoint, type TlsOptions } from "@kvorum/client";
 import { canonicalHost } from "@kvorum/proto";
-import { TCP_OPTIONS } from "@kvorum/proto/net";
+import { TCP_OPTIONS, tlsOptionsFor } from "@kvorum/proto/net";
 import type { Missing, Observation } from "./observations.ts";
 import { Metrics } from "./metrics.ts";
 
@@ -25,21 +24,18 @@ export interface Page {
   readonly chain: readonly X509Certificate[];
 }
 
-/** An IP address is verified like a host name, but must not be sent as the server name (RFC 6066). */
-function serverNameOptions(
-  name: string,
-): Pick<ConnectionOptions, "servername" | "checkServerIdentity"> {
-  if (isIP(name) === 0) return { servername: name };
-  return { servername: "", checkServerIdentity: (_host, cert) => verifyHost(name, cert) };
-}
-
 function buildRequestOptions(
   endpoint: string,
   tls: TlsOptions | undefined,
-): RequestOptions & { isSecure: boolean } {
+): RequestOptions & ConnectionOptions & { isSecure: boolean } {
   const { target, isSecure, serverName } = parseEndpoint(endpoint, tls !== undefined);
   const { cert, key, ca, insecureSkipVerify = false, serverName: name = serverName } = tls ?? {};
-  const tlsOptions = {
+  const socketPath = /^unix:(?:\/\/)?(.*)$/.exec(target)?.[1];
+  const [, written = "", port = 443] = /^dns:(.*?)(?::(\d+))?$/.exec(target) ?? [];
+  const host = canonicalHost(written);
+  return {
+    ...(socketPath === undefined ? { host, port: Number(port), ...TCP_OPTIONS } : { socketPath }),
+    isSecure,
     cert,
     key,
     ca,
@@ -47,12 +43,8 @@ function buildRequestOptions(
     // A port that serves only gRPC rejects a client that offers HTTP/1.1, but accepts one that offers nothing.
     ALPNProtocols: [],
     rejectUnauthorized: !insecureSkipVerify,
-    ...(name === undefined ? { checkServerIdentity: verifyHost } : serverNameOptions(name)),
+    ...tlsOptionsFor(name ?? host),
   };
-  const path = /^unix:(?:\/\/)?(.*)$/.exec(target)?.[1];
-  if (path !== undefined) return { socketPath: path, isSecure, ...tlsOptions };
-  const [, host = "", port = 443] = /^dns:(.*?)(?::(\d+))?$/.exec(target) ?? [];
-  return { host: canonicalHost(host), port, isSecure, ...TCP_OPTIONS, ...tlsOptions };
 }
 
 function readChain({ socket }: IncomingMessage): X509Certificate[] {

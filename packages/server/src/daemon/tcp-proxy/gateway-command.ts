@@ -6,7 +6,7 @@ import { connect } from "node:tls";
 import { pemToUtf8 } from "@kvorum/proto/text";
 import type { ServiceAddress } from "@kvorum/client";
 import { quote } from "@kvorum/proto/go";
-import { TCP_OPTIONS } from "@kvorum/proto/net";
+import { TCP_OPTIONS, tlsOptionsFor } from "@kvorum/proto/net";
 import { supported } from "../../config/flags/definition.ts";
 import type { FlagSet } from "../../config/flags/flag-set.ts";
 import { parseSubcommand, type Subcommand } from "../../config/flags/subcommand.ts";
@@ -109,8 +109,7 @@ async function verifyEndpoint(
   ca: Buffer | undefined,
   log: Log,
 ): Promise<boolean> {
-  const servername = isIP(endpoint.host) === 0 ? endpoint.host : "";
-  const socket = connect({ ...endpoint, ...TCP_OPTIONS, servername, ...(ca && { ca }) });
+  const socket = connect({ ...endpoint, ...TCP_OPTIONS, ...tlsOptionsFor(endpoint.host), ca });
   socket.setTimeout(HANDSHAKE_TIMEOUT_MS, () =>
     socket.destroy(new Error("TLS handshake timed out")),
   );

@@ -2,7 +2,7 @@
 import { type ClientRequest, request as httpRequest, type RequestOptions } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
-import { TCP_OPTIONS } from "@kvorum/proto/net";
+import { TCP_OPTIONS, toServerName } from "@kvorum/proto/net";
 import { isSecureUrl, isSocketUrl, parseUrl } from "../../base/lib/member-url.ts";
 import { applyChainFallback, type ChainFallback } from "../../transport/rpc/chain-fallback.ts";
 import { POOLED_CONNECTIONS_MAX } from "./protocol.ts";
@@ -31,9 +31,9 @@ export class Dialer {
   request(url: string, path: string, options: RequestOptions): ClientRequest {
     const parsed = parseUrl(url);
     const { hostname: host, port, socketPath } = parsed;
-    const localAddress = this.#localAddress;
+    const tcp = { host, port, localAddress: this.#localAddress, servername: toServerName(host) };
     const requestOptions = {
-      ...(isSocketUrl(parsed) ? { socketPath } : { host, port, localAddress, ...TCP_OPTIONS }),
+      ...(isSocketUrl(parsed) ? { socketPath } : { ...tcp, ...TCP_OPTIONS }),
       path,
       ...options,
     };

@@ -4,7 +4,7 @@ import { lookupService, Resolver } from "node:dns/promises";
 import { isIP } from "node:net";
 import { canonicalHost } from "@kvorum/proto";
 import { getCommonName } from "@kvorum/proto/go";
-import { lookUp } from "@kvorum/proto/net";
+import { lookUp, toServerName } from "@kvorum/proto/net";
 
 export interface CertificateHosts {
   readonly addresses: readonly string[];
@@ -38,7 +38,8 @@ export function isValidFor(certificate: X509Certificate, given: string): boolean
   const host = toCertificateHost(given);
   if (isIP(host) !== 0) return certificate.checkIP(host) !== undefined;
   const options = { subject: "never", partialWildcards: false } as const;
-  return certificate.checkHost(host, options) !== undefined;
+  // OpenSSL compares a final dot too, and few certificates have one.
+  return [host, toServerName(host)].some((name) => name && certificate.checkHost(name, options));
 }
 
 export interface AllowedNames {

@@ -1,14 +1,13 @@
 /** The client or peer TLS configuration: options for serving and for dialing members. */
 import { constants, X509Certificate } from "node:crypto";
-import { isIPv6 } from "node:net";
 import {
-  checkServerIdentity,
   type ConnectionOptions,
   createSecureContext,
   DEFAULT_CIPHERS,
   type SecureContextOptions,
   type TlsOptions,
 } from "node:tls";
+import { verifyHost } from "@kvorum/proto/net";
 import type { TlsSettings } from "../../config/tls-settings.ts";
 import type { Clock, Env } from "../../base/env/env.ts";
 import { parseOpensslTime } from "../../base/env/timestamp.ts";
@@ -245,13 +244,11 @@ export class TlsConfig implements TlsListenerConfig {
       checkServerIdentity: (host, certificate) => {
         const parsed = new X509Certificate(certificate.raw);
         if (!isAllowed(parsed, this.#settings)) return NOT_ALLOWED;
-        // `checkServerIdentity` rejects every IPv6 address in some releases of Node.js, such as 22.23.
-        const isListed = isIPv6(host) && isValidFor(parsed, host);
         return (
           this.#checkRevocation(certificate) ??
           this.#checkPort(parsed) ??
           this.#checkRestore(parsed) ??
-          (isListed ? undefined : checkServerIdentity(host, certificate))
+          verifyHost(host, certificate)
         );
       },
     };

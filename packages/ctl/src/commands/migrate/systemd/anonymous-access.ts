@@ -1,6 +1,7 @@
 /** Tests whether this host's member serves a client that has no certificate. */
 import { get } from "node:https";
-import { TCP_OPTIONS } from "@kvorum/proto/net";
+import { canonicalHost } from "@kvorum/proto";
+import { TCP_OPTIONS, toServerName } from "@kvorum/proto/net";
 
 type Access = "served" | "rejected" | "unknown";
 
@@ -11,10 +12,15 @@ function probe(url: string): Promise<Access> {
   return new Promise((resolve) => {
     // The request carries no secret, and the certificate need not name the listener's address.
     const options = { rejectUnauthorized: false, agent: false, timeout: SILENCE_MS };
-    const request = get(`${url}/version`, { ...options, ...TCP_OPTIONS }, (response) => {
-      resolve("served");
-      response.destroy();
-    });
+    const servername = toServerName(canonicalHost(new URL(url).hostname));
+    const request = get(
+      `${url}/version`,
+      { ...options, ...TCP_OPTIONS, servername },
+      (response) => {
+        resolve("served");
+        response.destroy();
+      },
+    );
     request.on("timeout", () => request.destroy());
     request.on("error", ({ message }) => {
       resolve(

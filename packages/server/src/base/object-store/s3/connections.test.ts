@@ -1,5 +1,6 @@
 /** Where requests go: TLS, proxies and redirects. The host s3.test exists only for the test's own proxy. */
 import assert from "node:assert/strict";
+import dns from "node:dns";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
@@ -52,6 +53,17 @@ test("connections are reused, and the CA bundle is parsed once, even after failu
   assert.ok(connections > 3);
   assert.equal(parse.mock.callCount(), 1);
   await assert.rejects(s3.store.list(""), /is not trusted/);
+});
+
+test("a final dot is left out of the server name", async (t) => {
+  const s3 = await mockWithTls(t, accept);
+  t.mock.method(dns.promises, "lookup", () =>
+    Promise.resolve([{ address: "127.0.0.1", family: 4 }]),
+  );
+  const names: unknown[] = [];
+  s3.server.on("secureConnection", (socket: tls.TLSSocket) => names.push(socket.servername));
+  await (await s3.open(`endpoint=https://s3.test.:${s3.port}`, s3.environment)).put("a", DATA);
+  assert.deepEqual(names, ["s3.test"]);
 });
 
 test("HTTPS is tunneled through the proxy, and the server's certificate is verified", async (t) => {

@@ -1,11 +1,10 @@
 /** The pooled connections to a bucket's hosts, direct or through a proxy. */
 import { Agent as HttpAgent, type ClientRequest, request } from "node:http";
 import { Agent as HttpsAgent, type RequestOptions } from "node:https";
-import { isIP } from "node:net";
 import type { Duplex } from "node:stream";
 import { createSecureContext, type SecureContext } from "node:tls";
 import { callbackify } from "node:util";
-import { TCP_OPTIONS } from "@kvorum/proto/net";
+import { TCP_OPTIONS, tlsOptionsFor } from "@kvorum/proto/net";
 import type { Clock } from "../../env/env.ts";
 import { joinHostPort } from "../../lib/member-url.ts";
 import { type ChooseProxy, type HttpProxy, proxyFailure } from "./proxy-settings.ts";
@@ -34,8 +33,10 @@ class TlsAgent extends HttpsAgent {
   }
 
   override createConnection(options: RequestOptions, done: OnConnection): undefined {
+    // Node would use the Host header, which does not name a proxy.
+    const names = tlsOptionsFor(options.host ?? "");
     const connect = async (): Promise<Duplex> =>
-      super.createConnection({ ...options, ...(await this.#prepare(options)) })!;
+      super.createConnection({ ...options, ...names, ...(await this.#prepare(options)) })!;
     callbackify(connect)(done);
   }
 }
@@ -100,8 +101,6 @@ export class Connections {
       agent: isTls ? this.#toTlsProxy : this.#http,
       hostname: host,
       port,
-      // The default is the Host header, which names the destination.
-      servername: isIP(host) === 0 ? host : "",
       path,
       headers: { ...headers, ...(authorization && { "proxy-authorization": authorization }) },
     };
