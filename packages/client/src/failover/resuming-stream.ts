@@ -8,6 +8,7 @@ import {
   MEMORY_REFUSAL,
   type MethodDefinition,
   type ResponseHeader,
+  Watch,
   WATCHER_REFUSAL,
 } from "@kvorum/proto";
 import { isTracing } from "../diagnostics/channels.ts";
@@ -21,11 +22,13 @@ import { toEtcdError } from "../transport/to-etcd-error.ts";
 import {
   describeFailure,
   isEndpointFailure,
+  isNotSent,
   isProxyFailure,
   isProxyRefusal,
   isProxyRejection,
   isRefusal,
   isStaleToken,
+  isStreamRefused,
   isUnavailable,
 } from "./classify-failure.ts";
 import { ELECTION_WAIT_MS } from "./endpoint-choice.ts";
@@ -41,6 +44,7 @@ export interface OpenStream<Request> {
   readonly write: (request: Request) => void;
   /** Treats the member as unresponsive, and reopens the stream. */
   readonly abandon: () => void;
+  readonly path: Route["path"];
 }
 
 export interface StreamHandler<Request, Response> {
@@ -56,6 +60,7 @@ export interface StreamHandler<Request, Response> {
 const REOPEN_INITIAL_MS = 50;
 const REOPEN_MS_MAX = 1000;
 const TOKEN_RETRIES_MAX = 3;
+const STOPPING_OPENS_MAX = 2;
 const STREAM_WAIT = {
   halfTimeoutMs: Infinity,
   isWrite: false,
@@ -115,6 +120,8 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
         this.#failure = error;
         endAttempt?.(error);
         if (!this.#canResume(route, error)) {
+          if (route !== undefined && lacksRoom(route, error))
+            throw describeLackOfRoom(route, error);
           throw isEndpointFailure(error) ? this.explain(error) : error;
         }
         const fields = { method: this.#method.path, error: error.toRpcString() };
@@ -170,7 +177,7 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
       const write = (request: Request): void => {
         if (!stream.writableEnded) stream.write(request);
       };
-      onOpen({ write, abandon });
+      onOpen({ write, abandon, path: route.path });
       for await (const response of responses) {
         if (health !== undefined && !connection.isClosed) {
           monitor.observe(health, response.header, performance.now());
@@ -193,12 +200,11 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
 
   /** A stream is not hedged, because both copies would deliver responses. It is abandoned and opened again. */
   #startTimer({ health, metadata }: Route, abandon: () => void): Tick {
-    const [openedAt, hedges] = [performance.now(), this.#silentOpens++];
+    const openedAt = performance.now();
+    const wait = { ...STREAM_WAIT, since: Infinity, hedges: this.#silentOpens++ };
     return (view) => {
-      const action = checkTimer(
-        { ...STREAM_WAIT, since: this.#handler.waitingSince(), hedges },
-        view,
-      );
+      wait.since = this.#handler.waitingSince();
+      const action = checkTimer(wait, view);
       // A stream that does not require a leader stays open on a member that is cut off, which no probe can single out.
       const hasRecovered = health?.fault === undefined && (health?.probeFailedAt ?? 0) > openedAt;
       const mayBeCutOff = view.balancesRequests && metadata.hasLeader !== true && hasRecovered;
@@ -234,12 +240,22 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
     const isRestrained =
       error.code === GrpcCode.Unavailable &&
       [WATCHER_REFUSAL, EtcdErrors.tooManyRequests.message].includes(error.message);
-    if (isFull || isRestrained || (isProxyRejection(error) && !isBrokenStream(error))) {
+    const isCrowded = this.#method.path === Watch.watch.path && lacksRoom(route, error);
+    if (
+      isFull ||
+      isRestrained ||
+      isCrowded ||
+      (isProxyRejection(error) && !isBrokenStream(error))
+    ) {
       // The member still serves this client's other calls, so it stays in use.
       const hasOther = !this.#tried.has(route.connection) && this.#router.hasChoice(this.#options);
       this.#tried.add(route.connection);
       this.#failedAt = performance.now();
-      return hasOther || isProxyRefusal(error) || (isRestrained && this.#wasOpen);
+      // A server that shuts down refuses new connections before it ends the old ones.
+      const mayBeStopping =
+        isCrowded && isUnavailable(error) && this.#silentOpens < STOPPING_OPENS_MAX;
+      const canWait = (isRestrained || isCrowded) && this.#wasOpen;
+      return hasOther || isProxyRefusal(error) || mayBeStopping || canWait;
     }
     const isMadeUp = isProxyFailure(error) && !route.path.isDirect;
     if (!isBrokenStream(error) && !isEndpointFailure(error) && !isMadeUp) return false;
@@ -257,6 +273,20 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
     const isLastResort = hasTriedAll && route.metadata.canFailOver !== true;
     return this.#wasOpen || !isLastResort || !error.is(EtcdErrors.notSupportedForLearner);
   }
+}
+
+/** Reports whether a proxy may be out of connections. nginx needs one for each stream, and responds with 500 if it has none. */
+function lacksRoom({ connection }: Route, error: EtcdError): boolean {
+  const isRefused =
+    isNotSent(error) || isStreamRefused(error) || error.message === "Received HTTP status code 500";
+  return isRefused && connection.hasManyWatches;
+}
+
+function describeLackOfRoom({ connection }: Route, cause: EtcdError): EtcdError {
+  const remedy =
+    "raise its limit on connections (worker_connections in nginx), or watch fewer ranges";
+  const message = `${connection.endpoint.text} accepts no further watch (${describeFailure(cause)}); ${remedy}`;
+  return new EtcdError(GrpcCode.ResourceExhausted, message, { cause });
 }
 
 /** A server that crashes or shuts down ends its streams with one of these errors. */

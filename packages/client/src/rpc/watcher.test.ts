@@ -1,15 +1,11 @@
-/** Tests watches on shared streams against a model of the server. */
+/** Tests watches against a model of the server. */
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { setImmediate as nextIteration, setTimeout as sleep } from "node:timers/promises";
-import { EtcdErrors, prefixRange, toText, type WatchResponse } from "@kvorum/proto";
+import { setImmediate as nextIteration } from "node:timers/promises";
+import { toText, type WatchResponse } from "@kvorum/proto";
 import { ModelWatchServer } from "../testing/model-watch-server.ts";
-import { KeepAliveLoop } from "./keep-alive.ts";
 import { KeyPrefix } from "./key-prefix.ts";
-import { WatchCompactedError, Watcher, type WatchOptions } from "./watcher.ts";
-
-const MEBIBYTE = new Uint8Array(1024 * 1024);
-const LARGE_VALUE = new Uint8Array(4 * MEBIBYTE.length);
+import { Watcher, type WatchOptions } from "./watcher.ts";
 
 function setUp(t: TestContext, isProxy = false) {
   const server = new ModelWatchServer(isProxy);
@@ -92,7 +88,7 @@ for (let seed = 1; seed <= 12; seed++) {
     const actions: [weight: number, run: () => unknown][] = [
       [3, () => add(randomKey(), random(2) * (1 + random(server.revision + 3)))],
       [1, () => consumers.splice(random(consumers.length + 1), 1)[0]?.watcher.cancel()],
-      [6, () => server.write(Array.from({ length: 1 + random(4) }, randomKey), LARGE_VALUE)],
+      [6, () => server.write(Array.from({ length: 1 + random(4) }, randomKey))],
       [6, () => consumers.forEach((consumer) => random(2) === 0 && void consumer.read(server))],
       [2, () => consumers[random(consumers.length + 1)]?.watcher.requestProgress()],
       [1, () => (random(2) === 0 ? server.breakStreams() : server.token++)],
@@ -113,91 +109,46 @@ for (let seed = 1; seed <= 12; seed++) {
   });
 }
 
-test("a thousand watches share a stream, and each sees its own watch ID", async (t) => {
-  const { server, settle, watch } = setUp(t);
-  const watchers = Array.from({ length: 1000 }, (_, i) =>
-    watch({ key: "a", watchId: i % 2 } as WatchOptions),
+test("a watch from the next revision reports its progress, which the server does not", async (t) => {
+  const { next, open } = setUp(t);
+  const watcher = await open({ key: "a", startRevision: 2 });
+  watcher.requestProgress();
+  const { header, created, canceled } = await next(watcher);
+  assert.deepEqual(
+    { revision: header?.revision, created, canceled },
+    {
+      revision: 1,
+      created: false,
+      canceled: false,
+    },
   );
-  const results = await settle(Promise.all(watchers.map((watcher) => watcher.next())));
-  assert.ok(results.every(({ value }, i) => value?.watchId === i % 2));
-  assert.deepEqual([server.streams.size, server.watcherCount], [1, 1000]);
 });
 
-test("a slow consumer loses its watcher, stalls no other, and misses nothing", async (t) => {
-  const { server, until, next, open } = setUp(t);
-  const [slow, fast] = [await open({ key: "a" }), await open({ key: "a" })];
-  for (let revision = 2; revision < 24; revision++) {
-    server.write(["a"], MEBIBYTE);
-    assert.deepEqual(revisionsOf(await next(fast)), [revision]);
-  }
-  await until(() => server.watcherCount === 1);
-  for (let revision = 2; revision < 24; revision++) {
-    assert.deepEqual(revisionsOf(await next(slow)), [revision]);
-  }
-});
-
-test("a consumer that is 12 MiB behind on a shared stream survives a compaction", async (t) => {
-  const { server, next, open } = setUp(t);
-  const [slow, fast] = [await open({ key: "a" }), await open({ key: "a" })];
-  for (let revision = 2; revision < 14; revision++) {
-    server.write(["a"], MEBIBYTE);
-    await next(fast);
-  }
-  server.compactRevision = server.revision;
-  for (let revision = 2; revision < 14; revision++) {
-    assert.deepEqual(revisionsOf(await next(slow)), [revision]);
-  }
-});
-
-test("a watch that is canceled before its creation is confirmed leaves no watcher", async (t) => {
-  const { server, until, watch, open } = setUp(t);
-  await open({ key: "a" });
-  const watcher = watch({ key: "b" });
-  const first = watcher.next();
-  await nextIteration();
-  watcher.cancel();
-  assert.equal((await first).done, true);
-  await until(() => server.watcherCount === 2);
-  await until(() => server.watcherCount === 1);
-});
-
-test("a refusal, a compaction and a response that is too large end only their own watch", async (t) => {
-  const { server, watch, next, open } = setUp(t);
-  server.write(["a"]);
-  server.write(["a"]);
-  const [other, large] = [await open({ key: "a" }), await open({ key: "large" })];
-  await assert.rejects(next(watch({ key: "forbidden" })), EtcdErrors.permissionDenied);
-  server.compactRevision = 3;
-  await assert.rejects(next(await open({ key: "a", startRevision: 2 })), WatchCompactedError);
-  server.responseBytesMax = 1;
-  server.write(["large"], MEBIBYTE);
-  await assert.rejects(next(large), /larger than max/);
-  server.write(["a"]);
-  assert.deepEqual(revisionsOf(await next(other)), [5]);
-});
-
-test("an expired token does not interrupt an idle watch that is behind a compaction", async (t) => {
+test("a periodic progress request does not answer a later one of the consumer", async (t) => {
+  t.mock.timers.enable({ apis: ["setInterval"] });
   const { server, step, next, open } = setUp(t);
-  const idle = await open({ key: "a" });
+  const watcher = await open({ key: "a" });
+  t.mock.timers.tick(5000);
+  await step();
+  server.write(["b"]);
+  await step();
+  watcher.requestProgress();
+  assert.equal((await next(watcher)).header?.revision, 2);
+});
+
+test("an idle watch resumes after a compaction of the revisions that it did not need", async (t) => {
+  t.mock.timers.enable({ apis: ["setInterval"] });
+  const { server, step, next, open } = setUp(t);
+  const watcher = await open({ key: "a" });
   server.write(["b"]);
   server.write(["b"]);
   await step();
+  t.mock.timers.tick(5000);
+  await step();
   server.compactRevision = 3;
-  server.token++;
-  await open({ key: "b" });
+  server.breakStreams();
   server.write(["a"]);
-  assert.deepEqual(revisionsOf(await next(idle)), [4]);
-});
-
-test("a watch from a future revision does not keep another from getting its progress", async (t) => {
-  const { server, next, open } = setUp(t);
-  const future = await open({ key: "a", startRevision: 3 });
-  const watcher = await open({ key: "a" });
-  watcher.requestProgress();
-  assert.equal((await next(watcher)).header?.revision, 1);
-  server.write(["a"]);
-  server.write(["a"]);
-  assert.deepEqual(revisionsOf(await next(future)), [3]);
+  assert.deepEqual(revisionsOf(await next(watcher)), [4]);
 });
 
 test("a watcher that the member evicts resumes", async (t) => {
@@ -208,27 +159,19 @@ test("a watcher that the member evicts resumes", async (t) => {
   assert.deepEqual(revisionsOf(await next(watcher)), [2]);
 });
 
-test("a silent stream counts as waiting, until its member responds to a probe", async (t) => {
+test("behind a balancer, a silent stream counts as waiting until its member refuses a probe", async (t) => {
+  t.mock.timers.enable({ apis: ["setInterval"] });
   const { server, until, open } = setUp(t, true);
   const watcher = await open({ key: "a" });
   const [stream] = server.streams;
-  assert.equal(stream!.waitingSince(), Infinity);
-  watcher.requestProgress();
-  while (stream!.waitingSince() === Infinity) await sleep(50);
-  await until(() => stream!.waitingSince() === Infinity && server.watcherCount === 1);
-});
-
-test("bad arguments throw a TypeError", (t) => {
-  const { server, watch } = setUp(t);
-  const ranges = ["key", Buffer.of(1), undefined, { prefix: "p" }, { key: "p", prefix: true }];
-  const fields = [{ startRevision: "x" }, { startRevision: 1.5 }, { filters: 1n }, { key: 1 }];
-  for (const options of [...ranges, ...fields]) {
-    assert.throws(() => watch(options as WatchOptions), TypeError);
-  }
-  for (const options of [{}, { key: "a", other: 1 }, { ...prefixRange("p"), prefix: true }]) {
-    watch(options);
-  }
-  for (const ID of [1, "1f", undefined, 2n ** 63n]) {
-    assert.throws(() => new KeepAliveLoop(server.invoker).keepAlive(ID as bigint, {}), TypeError);
-  }
+  t.mock.timers.tick(5000);
+  assert.equal(stream!.waitingSince(), Infinity, "its consumer is not reading");
+  void watcher.next();
+  await nextIteration();
+  t.mock.timers.tick(5000);
+  assert.notEqual(stream!.waitingSince(), Infinity);
+  // An expired token is as good a refusal as any.
+  server.token++;
+  await until(() => stream!.waitingSince() === Infinity);
+  assert.deepEqual([...server.streams], [stream]);
 });

@@ -4,7 +4,9 @@ import {
   type Event,
   isTransient,
   KV,
+  MEMORY_REFUSAL,
   type ResponseHeader,
+  type WatchCreateRequest,
   type WatchInput,
   type WatchResponse,
 } from "@kvorum/proto";
@@ -18,7 +20,10 @@ import { RestoreDetector } from "./restore-detector.ts";
 import { OUTAGE_ERRORS, RETRY_DELAY_MS } from "./retry.ts";
 import { WatchPosition } from "./watch-position.ts";
 import { checkWatchOptions, toWatchRequest } from "./watch-request.ts";
-import { WatchSubscription } from "./watch-subscription.ts";
+import { WatchStream } from "./watch-stream.ts";
+
+/** The delay before a watch returns to a member that has had no room for it. */
+const RESTART_DELAY_MS = 1000;
 
 /** Options of a watch. Key, range and most other fields are those of the protocol. */
 export type WatchOptions = WatchInput &
@@ -55,9 +60,7 @@ export class WatchCompactedError extends EtcdError {
  * The watch starts on the first `next()`. The first response has `created` set. Later responses carry events, always
  * for complete revisions, even with `fragment`. Progress notifications have no events. Iteration stops after `cancel()`
  * or an abort. It throws WatchCompactedError after a compaction or a restore, and EtcdError on any other failure.
- *
- * The watches of a client share a stream. A watch whose consumer is slow stops receiving at a few megabytes of
- * responses, and continues when they have been read.
+ * Each watch has its own stream. A slow consumer applies backpressure to the server, and delays no other watch.
  */
 export class Watcher implements AsyncIterable<WatchResponse> {
   readonly #invoker: Invoker;
@@ -68,9 +71,13 @@ export class Watcher implements AsyncIterable<WatchResponse> {
   readonly #restores: RestoreDetector;
   readonly #scope: CallScope;
   readonly #responses: AsyncGenerator<WatchResponse, void, void>;
-  readonly #subscription: WatchSubscription;
+  readonly #request: WatchCreateRequest;
+  readonly #stream: WatchStream;
   readonly #advanceListeners = new Set<() => void>();
   #isRestored = false;
+  #wasCreated = false;
+  /** The error of the last cancellation after which the watch can continue. */
+  #temporaryError: EtcdError | undefined;
 
   /** @internal */
   constructor(invoker: Invoker, prefix: KeyPrefix, options: WatchOptions) {
@@ -79,19 +86,22 @@ export class Watcher implements AsyncIterable<WatchResponse> {
     this.#prefix = prefix;
     this.#options = options;
     const { after, startRevision = after ? after.revision + 1 : 0, signal, parent } = options;
-    const request = toWatchRequest({ ...options, startRevision }, prefix);
+    this.#request = toWatchRequest({ ...options, startRevision }, prefix);
     const origin =
       options.endpoint === undefined ? invoker.findOrigin(startRevision - 1) : undefined;
     this.#restores = new RestoreDetector(after ?? (origin && { ...origin, raftTerm: 0 }));
-    this.#position = new WatchPosition(request.startRevision);
+    this.#position = new WatchPosition(this.#request.startRevision);
     this.#scope = invoker.scope({ signal, parent }).fork(this.#canceled);
-    this.#subscription = new WatchSubscription(invoker, request, options, this.#scope);
+    this.#stream = new WatchStream(invoker, options, {
+      resume: () => ({ ...this.#request, startRevision: this.#position.resume() }),
+      errorOf: (response) => this.#errorOf(response),
+    });
     this.#responses = cancelable(this.#run(), () => this.cancel());
   }
 
   /** True while a member serves the watch. @internal */
   get isOpen(): boolean {
-    return this.#subscription.isOpen;
+    return this.#stream.isOpen;
   }
 
   /**
@@ -105,10 +115,10 @@ export class Watcher implements AsyncIterable<WatchResponse> {
     let listener!: () => void;
     const reached = new Promise<void>((resolve) => (listener = () => hasReached() && resolve()));
     this.#advanceListeners.add(listener);
-    this.#subscription.awaitRevision(revision);
+    this.#stream.awaitRevision(revision);
     await scope.race(reached).catch(() => undefined);
     this.#advanceListeners.delete(listener);
-    if (this.#advanceListeners.size === 0) this.#subscription.awaitRevision(0);
+    if (this.#advanceListeners.size === 0) this.#stream.awaitRevision(0);
     return hasReached();
   }
 
@@ -128,7 +138,7 @@ export class Watcher implements AsyncIterable<WatchResponse> {
 
   /** Requests a progress notification, which reports the revision that the watch has reached. */
   requestProgress(): void {
-    this.#subscription.requestProgress();
+    this.#stream.requestProgress();
   }
 
   cancel(): void {
@@ -157,12 +167,12 @@ export class Watcher implements AsyncIterable<WatchResponse> {
 
   async *#deliver(): AsyncGenerator<WatchResponse, void, void> {
     try {
-      for await (const update of this.#subscription.updates(() => this.#position.resume())) {
-        if ("idleRevision" in update) {
-          if (update.header?.clusterId) this.#restores.record(update.header, false);
-          this.#position.markIdle(update.idleRevision);
+      for await (const update of this.#stream.updates(this.#scope)) {
+        if ("idleHeader" in update) {
+          if (update.idleHeader?.clusterId) this.#restores.record(update.idleHeader, false);
+          this.#position.markIdle(update.idleHeader?.revision ?? 0);
         } else {
-          if (update.canceled) throw this.#errorOf(update);
+          this.#wasCreated = true;
           if (update.created) await this.#checkHistory(update.header);
           if (this.#scope.isAborted) return;
           const delivered = this.#accept(update);
@@ -171,13 +181,23 @@ export class Watcher implements AsyncIterable<WatchResponse> {
         for (const listener of this.#advanceListeners) listener();
       }
     } catch (error) {
+      if (error === this.#temporaryError) return await this.#scope.sleep(RESTART_DELAY_MS);
       const isCompacted = error instanceof WatchCompactedError && !error.isRestored;
       if (!isCompacted || !this.#position.skipIdle()) throw error;
     }
   }
 
   #errorOf({ compactRevision, cancelReason, header }: WatchResponse): EtcdError {
-    if (compactRevision <= 0) return parseCancelReason(cancelReason);
+    if (compactRevision <= 0) {
+      const error = parseCancelReason(cancelReason);
+      if (this.#wasCreated && isTransient(error, "overloaded")) this.#temporaryError = error;
+      return error;
+    }
+    // A member that is short of memory cancels watchers as compacted, with the first revision that they may lack.
+    if (cancelReason.startsWith(MEMORY_REFUSAL)) {
+      this.#position.markIdle(compactRevision - 1);
+      return (this.#temporaryError = new WatchCompactedError(compactRevision));
+    }
     const isBumped =
       header !== undefined && this.#restores.isBumped({ ...header, revision: compactRevision });
     return new WatchCompactedError(compactRevision, this.#isRestored || isBumped);
@@ -198,7 +218,7 @@ export class Watcher implements AsyncIterable<WatchResponse> {
   /** Resolves to undefined if the watch has ended, or the member serves no linearizable reads. */
   async #readCurrentHeader(): Promise<ResponseHeader | undefined> {
     const { endpoint, hasLeader } = this.#options;
-    const request = { key: this.#subscription.request.key, countOnly: true };
+    const request = { key: this.#request.key, countOnly: true };
     while (!this.#scope.isAborted) {
       try {
         const options = { endpoint, hasLeader, parent: this.#scope };

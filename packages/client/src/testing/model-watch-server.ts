@@ -17,7 +17,6 @@ export interface ModelStream {
   readonly responses: ResponseQueue<rpc.WatchResponse>;
   readonly watchers: Map<number, ModelWatcher>;
   readonly waitingSince: () => number;
-  nextId: number;
 }
 
 export class ModelWatchServer {
@@ -27,8 +26,7 @@ export class ModelWatchServer {
   /** A stream that was opened with a lower token cannot create watchers. */
   token = 0;
   compactRevision = 0;
-  responseBytesMax: number = Infinity;
-  /** Like grpc-proxy, chooses its own IDs, reorders create responses, and ignores progress requests. */
+  /** Like grpc-proxy, ignores progress requests. */
   readonly #isProxy: boolean;
 
   constructor(isProxy = false) {
@@ -80,10 +78,7 @@ export class ModelWatchServer {
   /** Handles the waiting requests, and sends each watcher its next revision. */
   step(): void {
     for (const stream of this.streams) {
-      const requests = stream.requests.splice(0);
-      for (const request of this.#isProxy ? requests.reverse() : requests) {
-        this.#handle(stream, request);
-      }
+      for (const request of stream.requests.splice(0)) this.#handle(stream, request);
       for (const [watchId, watcher] of stream.watchers) this.#catchUp(stream, watchId, watcher);
     }
   }
@@ -98,12 +93,15 @@ export class ModelWatchServer {
         responses,
         watchers,
         waitingSince: handler.waitingSince,
-        nextId: 0,
       };
       this.streams.add(stream);
-      const unsubscribe = scope.onAbort(() => responses.end());
+      const unsubscribe = scope.onAbort(() => {
+        responses.end();
+        this.streams.delete(stream);
+      });
       try {
-        handler.onOpen({ write: (request) => stream.requests.push(request), abandon: () => {} });
+        const path = { isDirect: false, balancesRequests: true };
+        handler.onOpen({ write: (request) => stream.requests.push(request), abandon() {}, path });
         for await (const response of responses) {
           const error = handler.errorOf?.(response);
           if (error?.is(rpc.EtcdErrors.invalidAuthToken) === true) break;
@@ -123,13 +121,8 @@ export class ModelWatchServer {
     responses.push(rpc.WatchResponse.create({ header, ...fields }));
   }
 
-  #handle(stream: ModelStream, { createRequest, cancelRequest }: rpc.WatchRequest): void {
+  #handle(stream: ModelStream, { createRequest }: rpc.WatchRequest): void {
     if (createRequest !== undefined) return this.#create(stream, createRequest);
-    if (cancelRequest !== undefined) {
-      const { watchId } = cancelRequest;
-      if (stream.watchers.delete(watchId)) this.#send(stream, { watchId, canceled: true });
-      return;
-    }
     const isSynced = ({ request, nextRevision }: ModelWatcher): boolean =>
       nextRevision > this.revision && request.startRevision <= this.revision;
     if (!this.#isProxy && [...stream.watchers.values()].every(isSynced)) {
@@ -138,17 +131,13 @@ export class ModelWatchServer {
   }
 
   #create(stream: ModelStream, request: rpc.WatchCreateRequest): void {
-    const isStale = stream.token < this.token;
-    if (isStale || rpc.toText(request.key) === "forbidden") {
-      const { message } = rpc.EtcdErrors[isStale ? "invalidAuthToken" : "permissionDenied"];
-      return this.#send(stream, {
-        watchId: -1,
-        created: true,
-        canceled: true,
-        cancelReason: message,
-      });
+    const refuse = (cancelReason: string): void =>
+      this.#send(stream, { watchId: -1, created: true, canceled: true, cancelReason });
+    if (stream.token < this.token) return refuse(rpc.EtcdErrors.invalidAuthToken.message);
+    if (Buffer.compare(request.key, request.rangeEnd) === 0) {
+      return refuse("mvcc: watcher range is empty");
     }
-    const watchId = this.#isProxy ? stream.nextId++ : request.watchId;
+    const { watchId } = request;
     const nextRevision = request.startRevision || this.revision + 1;
     stream.watchers.set(watchId, { request, nextRevision });
     this.#send(stream, { watchId, created: true });
@@ -167,10 +156,6 @@ export class ModelWatchServer {
       events = all.filter(({ kv }) => Buffer.compare(kv!.key, watcher.request.key) === 0);
     }
     for (const [i, event] of events.entries()) {
-      if (event.kv!.value.length > this.responseBytesMax) {
-        const message = "grpc: received message larger than max";
-        return stream.responses.fail(new rpc.EtcdError(rpc.GrpcCode.ResourceExhausted, message));
-      }
       this.#send(stream, { watchId, events: [event], fragment: i < events.length - 1 });
     }
   }

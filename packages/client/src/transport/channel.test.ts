@@ -4,7 +4,7 @@ import http2, { type ServerHttp2Stream } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { test, type TestContext } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { KV, Watch } from "@kvorum/proto";
+import { KV, Lease, Watch } from "@kvorum/proto";
 import { CallScope } from "./call-scope.ts";
 import { ConnectionPool } from "./connection-pool.ts";
 import { readStream } from "./read-stream.ts";
@@ -82,14 +82,52 @@ test("calls beyond the stream limit wait for their turn", async (t) => {
 test("if streams hold the whole limit, they go on, and other calls move to a new connection", async (t) => {
   const { connection, connect, put, accept } = await setUp(t, 1);
   await connect();
-  const responses = readStream(connection.bidiStream(Watch.watch, {}, scope), scope);
-  const watch = await accept();
+  const responses = readStream(connection.bidiStream(Lease.leaseKeepAlive, {}, scope), scope);
+  const stream = await accept();
   await assert.rejects(put(), NOT_SENT);
   await connect();
   await Promise.all([put(), accept().then(respond)]);
-  respond(watch);
+  respond(stream);
   assert.equal((await responses.next()).done, false);
   await responses.return();
+});
+
+test("watches beyond half of the stream limit get further connections, which close after them", async (t) => {
+  const { connection, connect, put, accept } = await setUp(t, 4);
+  t.mock.timers.enable({ apis: ["setInterval"] });
+  await connect();
+  const watches = Array.from({ length: 11 }, () => connection.bidiStream(Watch.watch, {}, scope));
+  const sessions: http2.Http2Session[] = [];
+  for (const _ of watches) sessions.push((await accept()).session!);
+  const distinct = [...new Set(sessions)];
+  const counts = distinct.map((session) => sessions.filter((each) => each === session).length);
+  assert.deepEqual(
+    counts.toSorted((a, b) => a - b),
+    [1, 2, 4, 4],
+  );
+  const response = put();
+  const stream = await accept();
+  const further = distinct.filter((session) => session !== stream.session);
+  assert.equal(further.length, 3);
+  respond(stream);
+  await response;
+  for (const watch of watches) watch.cancel();
+  await Promise.all(further.map((session) => once(session, "close")));
+});
+
+test("a new watch joins no connection that is older than the one for other calls", async (t) => {
+  const { connection, connect, put, accept } = await setUp(t, 2);
+  await connect();
+  const watch = async () => {
+    connection.bidiStream(Watch.watch, {}, scope);
+    return (await accept()).session!;
+  };
+  const old = [await watch(), await watch()];
+  old[0]!.goaway(0, 1);
+  while (connection.isReady) await nextTurn();
+  await connect();
+  for (const session of [await watch(), await watch()]) assert.ok(!old.includes(session));
+  await Promise.all([put(), accept().then(respond)]);
 });
 
 test("a GOAWAY ends the calls that wait for a stream as not sent", async (t) => {

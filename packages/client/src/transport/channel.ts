@@ -17,7 +17,7 @@ const BLOCKED_MS = 500;
 /** The last three states are final. "failed" follows "connecting", and "lost" follows "connected". */
 export type ChannelState = "idle" | "connecting" | "connected" | "failed" | "lost" | "closed";
 
-type AnyCall = Pick<Call, "scope" | "start" | "refuse" | "onRelease">;
+export type AnyCall = Pick<Call, "scope" | "start" | "refuse" | "onRelease">;
 
 export class Channel {
   readonly position: LogPosition = new LogPosition();
@@ -41,10 +41,20 @@ export class Channel {
   #blockedTimer: NodeJS.Timeout | undefined;
   #stopKeepalive: (() => void) | undefined;
 
-  /** Calls `onChange` when the channel has connected or failed, and when a connected one ends. */
+  /** Calls `onChange` when the channel has connected or failed, and when it ends with calls or a connection. */
   constructor(options: TransportOptions, onChange: (channel: Channel) => void) {
     this.#options = options;
     this.#onChange = onChange;
+  }
+
+  /** The calls that are running or waiting. */
+  get calls(): number {
+    return this.#running.size + this.#waiting.size;
+  }
+
+  /** True while it accepts calls, if only through `enqueue`. */
+  get isOpen(): boolean {
+    return this.state === "connected" || this.state === "connecting";
   }
 
   connect(dialer: Dialer): void {
@@ -52,36 +62,44 @@ export class Channel {
     this.since = performance.now();
     this.#dialer = dialer;
     dialer.start((dialed) => {
-      this.state = dialed === undefined ? "failed" : "connected";
-      if (dialed !== undefined) this.#adopt(dialed);
+      if (dialed === undefined) return this.#end("failed");
+      this.state = "connected";
+      this.#adopt(dialed);
+      this.#startWaiting();
       this.#onChange(this);
     });
   }
 
   start(call: AnyCall): void {
-    if (this.state !== "connected") return call.refuse();
+    if (this.state === "connected") this.enqueue(call);
+    else call.refuse();
+  }
+
+  /** Like `start`, but also waits for a connection that is being opened. */
+  enqueue(call: AnyCall): void {
     this.callsLeft--;
     this.#countForeground(call, 1);
     call.onRelease = () => this.#release(call);
     this.#waiting.add(call);
-    this.#startWaiting();
+    if (this.state === "connected") this.#startWaiting();
   }
 
   close(): void {
     this.#dialer?.cancel();
-    if (this.state === "connected") this.#end("closed");
+    if (this.state === "connected" || this.#waiting.size > 0) this.#end("closed");
     else if (this.dialed === undefined) this.state = "closed";
   }
 
   /** Accepts calls until none is left, and then closes. */
   drain(): void {
     this.#isDraining = true;
-    if (this.#running.size === 0) this.close();
+    if (this.calls === 0) this.close();
   }
 
   #adopt(dialed: Dialed): void {
     this.dialed = dialed;
     this.since = performance.now();
+    dialed.session.setKeepsProcessAlive(this.#foregroundCalls > 0);
     this.#stopKeepalive = startKeepalive(dialed, this.#options, () => this.#running.size > 0);
     dialed.session.onDisconnect((hadTooManyPings) => {
       this.hadTooManyPings = hadTooManyPings;
@@ -124,19 +142,20 @@ export class Channel {
   #countForeground({ scope }: AnyCall, change: number): void {
     if (scope.isBackground) return;
     this.#foregroundCalls += change;
-    this.dialed!.session.setKeepsProcessAlive(this.#foregroundCalls > 0);
+    this.dialed?.session.setKeepsProcessAlive(this.#foregroundCalls > 0);
   }
 
   #release(call: AnyCall): void {
     this.#countForeground(call, -1);
     this.#running.delete(call);
+    if (this.state === "connecting" && this.calls === 1) this.close();
     this.#waiting.delete(call);
     if (this.state !== "connected") return this.#closeSessionIfIdle();
     this.#startWaiting();
-    if (this.callsLeft <= 0 || (this.#isDraining && this.#running.size === 0)) this.close();
+    if (this.callsLeft <= 0 || (this.#isDraining && this.calls === 0)) this.close();
   }
 
-  #end(state: "lost" | "closed"): void {
+  #end(state: "failed" | "lost" | "closed"): void {
     this.state = state;
     clearInterval(this.#blockedTimer);
     for (const call of this.#waiting) call.refuse();

@@ -32,6 +32,7 @@ import { hasReachedHandler, type LogPosition } from "./log-position.ts";
 import type { DialOptions } from "./options.ts";
 import { readStream } from "./read-stream.ts";
 import { toEtcdError } from "./to-etcd-error.ts";
+import { WatchChannels } from "./watch-channels.ts";
 
 const HEDGE_MS_MIN = 1000;
 /** The time that gRPC's connection backoff protocol gives an attempt. */
@@ -77,6 +78,7 @@ export class Connection {
   #channel: Channel;
   /** Replaces `#channel` if it connects first. */
   #hedge: Channel | undefined;
+  readonly #watchChannels = new WatchChannels((onChange) => this.#dialAgain(onChange));
   #dialTimer: NodeJS.Timeout | undefined;
   #connectingSince: number | undefined;
   #wantedAt = 0;
@@ -117,6 +119,11 @@ export class Connection {
   /** True if the server has no health service. Every member has one, but etcd's grpc-proxy does not. */
   get isProxy(): boolean {
     return this.#channel.lacksHealthService;
+  }
+
+  /** True if the watches have outgrown the server's stream limit. */
+  get hasManyWatches(): boolean {
+    return this.#watchChannels.areInUse;
   }
 
   get handshakeMs(): number {
@@ -235,7 +242,8 @@ export class Connection {
     const isWatch = method.path === Watch.watch.path;
     const extra = { ...metadata.extra, ...(isWatch && { [WATCHER_REFUSAL_METADATA]: "true" }) };
     const stream = new CallStream(method, this.#settings({ ...metadata, extra }, scope));
-    this.#channel.start(stream.call);
+    if (isWatch && !this.#isClosed) this.#watchChannels.start(stream.call, this.#channel);
+    else this.#channel.start(stream.call);
     return stream;
   }
 
@@ -290,6 +298,7 @@ export class Connection {
     clearTimeout(this.#dialTimer);
     this.#diagnosis?.abort();
     this.#hedge?.close();
+    this.#watchChannels.close();
     this.#channel.drain();
     this.#notify();
   }
@@ -352,6 +361,14 @@ export class Connection {
     this.#dialAfter(Math.min(Math.max(HEDGE_MS_MIN, elapsedMs / 2), HEDGE_MS_MAX));
   }
 
+  /** Dials the address of the current connection, because the client checks the health of that one alone. */
+  #dialAgain(onChange: () => void): Channel {
+    const options = { ...this.#options, ip: this.remoteAddress, expectsWrites: undefined };
+    const channel = new Channel(options, onChange);
+    channel.connect(new this.#module.Dialer(this.endpoint, options, channel.position));
+    return channel;
+  }
+
   #dialAfter(delayMs: number): void {
     clearTimeout(this.#dialTimer);
     this.#dialTimer = setTimeout(() => this.#dial(), delayMs).unref();
@@ -387,6 +404,7 @@ export class Connection {
     if (hadTooManyPings) {
       this.#options = { ...this.#options, keepaliveTimeMs: 2 * getPingIntervalMs(this.#options) };
     }
+    this.#watchChannels.close();
     this.#publish(state);
     this.#id = ++lastId;
     if (!this.#isClosed) this.#channel = this.#createChannel();

@@ -73,7 +73,8 @@ export class Dialer {
     this.#host = address.host;
     const proxy = proxyFor(address.host, address.port);
     if (proxy) this.#openTunnel = (to) => requestTunnel(to, proxy, address.host, address.port);
-    const { host, port } = proxy ?? address;
+    const { port } = proxy ?? address;
+    const host = this.#options.ip ?? (proxy ?? address).host;
     const found = isIP(host) ? [{ address: host }] : await lookUp(host);
     const ips = found.map((record) => record.address);
     const ordered = rotation && !proxy ? rotate(ips, rotation) : ips;

@@ -109,6 +109,8 @@ export interface Rotation {
 export interface DialOptions extends TransportOptions {
   /** Default: the addresses of a name are tried in the order of the system's resolver. */
   readonly rotation?: Rotation | undefined;
+  /** The address of the host, or of its proxy, in place of a lookup. */
+  readonly ip?: string | undefined;
 }
 
 /**
