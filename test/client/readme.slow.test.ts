@@ -7,7 +7,7 @@ import { readExamples, runExample } from "../harness/code-examples.ts";
 const examples = readExamples("packages/client/README.md").filter(({ isRun }) => isRun);
 
 const OUTPUTS: Readonly<Record<string, string>> = {
-  "Keys and values": "wash\n2 [ 'jobs/1', 'jobs/2' ]\n",
+  "Keys and values": "wash\n2 [ 'jobs/1', 'jobs/2' ]\nyes undefined\n",
   Transactions: "mine\n1\n",
   Watches: "seen/1 a\n",
   "Live cache": "red\nsettings/color red -> blue\n",
