@@ -30,7 +30,8 @@ export class EtcdError extends Error {
   constructor(code: number, message: string, options?: ErrorOptions) {
     super(message, options);
     this.code = code;
-    this.status = findEtcdStatus(code, message);
+    // The client's other recipes report the errors of a mutex without its name.
+    this.status = findEtcdStatus(code, message) ?? findEtcdStatus(code, `mutex: ${message}`);
   }
 
   static from(status: EtcdStatus, options?: ErrorOptions): EtcdError {

@@ -17,6 +17,7 @@ import type { CallOptions } from "../transport/options.ts";
 import { Lifetime } from "./lifetime.ts";
 import type { Session } from "./session.ts";
 import { waitForChange } from "./wait.ts";
+import { recipeError } from "./recipe-error.ts";
 
 /** A key that is held for less than this needs no watch. A later watch misses nothing, because it starts at a revision. */
 const WATCH_DELAY_MS = 20;
@@ -55,6 +56,7 @@ export interface HeldKeyOptions {
   readonly header?: ResponseHeader | undefined;
   /** Counts the key as lost if a put detaches it from the session's lease. */
   readonly needsLease?: boolean;
+  readonly isMutex?: boolean;
   /** A restore can bring back older keys, and so put the holder back in the wait queue. */
   readonly isAtHead?: (options: CallOptions) => Promise<boolean>;
   /** The same as a transaction condition, if one can express it. */
@@ -93,8 +95,9 @@ export class HeldKey {
   }
 
   /** Returns the signal of `held`, or an aborted one if nothing is held. */
-  static signalOf(held: HeldKey | undefined): AbortSignal {
-    return held?.lifetime.signal ?? AbortSignal.abort(EtcdError.from(EtcdErrors.lockReleased));
+  static signalOf(held: HeldKey | undefined, isMutex = false): AbortSignal {
+    if (held !== undefined) return held.lifetime.signal;
+    return AbortSignal.abort(recipeError(EtcdErrors.lockReleased, undefined, isMutex));
   }
 
   get isHeld(): boolean {
@@ -105,9 +108,8 @@ export class HeldKey {
   throwIfLost(): void {
     const cause = this.lifetime.reason;
     if (cause === undefined || cause.is(EtcdErrors.lockReleased)) return;
-    throw cause.is(EtcdErrors.sessionExpired)
-      ? cause
-      : EtcdError.from(EtcdErrors.sessionExpired, { cause });
+    if (cause.is(EtcdErrors.sessionExpired)) throw cause;
+    throw recipeError(EtcdErrors.sessionExpired, cause, this.#options.isMutex);
   }
 
   /** Returns an error of the holder's work, and lets `isSessionLost` recognize it if the key was lost. */
@@ -119,7 +121,10 @@ export class HeldKey {
 
   /** Stops holding the key, but does not delete it. */
   release(): void {
-    this.lifetime.end(this.lifetime.reason ?? EtcdError.from(EtcdErrors.lockReleased));
+    this.lifetime.end(
+      this.lifetime.reason ??
+        recipeError(EtcdErrors.lockReleased, undefined, this.#options.isMutex),
+    );
   }
 
   lose(): void {
@@ -129,7 +134,7 @@ export class HeldKey {
     );
     this.wasDeleted = true;
     this.#options.onLost?.();
-    this.lifetime.end(EtcdError.from(EtcdErrors.sessionExpired, { cause }));
+    this.lifetime.end(recipeError(EtcdErrors.sessionExpired, cause, this.#options.isMutex));
   }
 
   /** Reads the key, because the watch may not have reported its deletion yet. Resolves to the header of the read. */

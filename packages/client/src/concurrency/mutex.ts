@@ -13,6 +13,6 @@ import type { Session } from "./session.ts";
  */
 export class Mutex extends QueueLock {
   constructor(session: Session, name: Bytes) {
-    super(session, new QueueWaiter(session, name));
+    super(session, new QueueWaiter(session, name, { isMutex: true }));
   }
 }

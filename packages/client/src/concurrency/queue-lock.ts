@@ -1,7 +1,8 @@
-import { type Compare, EtcdError, EtcdErrors, type ResponseHeader } from "@kvorum/proto";
+import { type Compare, EtcdErrors, type ResponseHeader } from "@kvorum/proto";
 import type { CallScope } from "../transport/call-scope.ts";
 import { type Fence, HeldKey } from "./held-key.ts";
 import type { QueueWaiter } from "./queue-waiter.ts";
+import { recipeError } from "./recipe-error.ts";
 import type { Session } from "./session.ts";
 import type { WaitOptions } from "./wait.ts";
 
@@ -31,7 +32,7 @@ export class QueueLock {
 
   /** Aborts when the lock that is now held is released or lost, also by the deletion of its key. */
   get signal(): AbortSignal {
-    return HeldKey.signalOf(this.#waiter.acquired);
+    return HeldKey.signalOf(this.#waiter.acquired, this.#waiter.isMutex);
   }
 
   /** The fencing token of the lock, or undefined while it is not held. */
@@ -85,7 +86,8 @@ export class QueueLock {
    * in the background, and another `unlock` waits for that. If the session has expired, the lock is already released.
    */
   async unlock(options: WaitOptions = {}): Promise<void> {
-    if (this.#waiter.acquired === undefined) throw EtcdError.from(EtcdErrors.lockReleased);
+    if (this.#waiter.acquired === undefined)
+      throw recipeError(EtcdErrors.lockReleased, undefined, this.#waiter.isMutex);
     await this.#waiter.release(options);
   }
 

@@ -9,7 +9,6 @@ import {
   compare,
   type Compare,
   enterQueue,
-  EtcdError,
   EtcdErrors,
   type Event,
   isInQueue,
@@ -35,6 +34,7 @@ import { KeyCleaner } from "./key-cleaner.ts";
 import { keyToString } from "./keys.ts";
 import { checkSession, CLEANUP_WAIT_MS, type Session } from "./session.ts";
 import { type Change, ONLY_DELETES, type WaitOptions, waitUntil } from "./wait.ts";
+import { recipeError } from "./recipe-error.ts";
 
 /** Makes `attempt` enter the queue again, because the key or its position may be gone. */
 class RestoredError extends Error {}
@@ -44,11 +44,13 @@ export interface QueueOptions {
   readonly competitors?: Uint8Array | undefined;
   /** The waiter is at the head when fewer than this many older keys remain. Default: 1. */
   readonly limit?: number | undefined;
+  readonly isMutex?: boolean;
 }
 
 export class QueueWaiter {
   readonly key: Uint8Array;
   readonly prefix: Uint8Array;
+  readonly isMutex: boolean;
   readonly #session: Session;
   readonly #competitors: Uint8Array;
   readonly #limit: number;
@@ -59,11 +61,13 @@ export class QueueWaiter {
   /** Resolves when the last attempt has succeeded, or its key is deleted. */
   #settled: Promise<unknown> | undefined;
 
-  constructor(session: Session, name: Bytes, { competitors, limit = 1 }: QueueOptions = {}) {
+  constructor(session: Session, name: Bytes, options: QueueOptions = {}) {
+    const { competitors, limit = 1, isMutex = false } = options;
     this.#session = checkSession(session);
     this.prefix = queuePrefix(checkName(name));
     this.#competitors = competitors ?? this.prefix;
     this.#limit = limit;
+    this.isMutex = isMutex;
     this.key = queueKey(this.prefix, session.leaseId);
   }
 
@@ -97,15 +101,16 @@ export class QueueWaiter {
     checkWaitOptions(options);
     const attempt = {};
     this.#cleaner.reserve(attempt);
-    const outcome = this.#session.run(options, async (sessionScope) => {
+    const run = async (sessionScope: CallScope): Promise<Result> => {
       const scope = sessionScope.fork(this.#disposed);
       await this.#cleaner.finishCleanup(scope, requestMs);
-      const result = await repeatAfterRestore(() => work(scope));
+      const result = await repeatAfterRestore(() => work(scope), this.isMutex);
       // The lease may have expired while the last response waited for the event loop.
       const { reason } = this.#session.lifetime;
       if (reason !== undefined) throw reason;
       return result;
-    });
+    };
+    const outcome = this.#session.run(options, run, this.isMutex);
     this.#settled = outcome.catch(async () => {
       if (this.#cleaner.isSuperseded(attempt)) return;
       this.#forget();
@@ -165,7 +170,7 @@ export class QueueWaiter {
       const own = await client.kv.range({ key: this.key }, scope.callOptions());
       this.checkHistory(own.header);
       if (own.kvs[0]?.createRevision !== createRevision)
-        throw EtcdError.from(EtcdErrors.sessionExpired);
+        throw recipeError(EtcdErrors.sessionExpired, undefined, this.isMutex);
       return { result: own.header };
     });
   }
@@ -198,6 +203,7 @@ export class QueueWaiter {
         key: this.key,
         createRevision,
         header,
+        isMutex: this.isMutex,
         isAtHead: async (options) => !isExclusive || this.#isAtHead(createRevision, options),
         headCondition: isExclusive ? this.#headCondition(createRevision) : undefined,
         onLost: () => void this.#cleaner.clean(createRevision),
@@ -271,7 +277,10 @@ export class QueueWaiter {
   }
 }
 
-async function repeatAfterRestore<Result>(work: () => Promise<Result>): Promise<Result> {
+async function repeatAfterRestore<Result>(
+  work: () => Promise<Result>,
+  isMutex: boolean,
+): Promise<Result> {
   for (let isRestored = false; ; isRestored = true) {
     try {
       return await work();
@@ -279,7 +288,7 @@ async function repeatAfterRestore<Result>(work: () => Promise<Result>): Promise<
       if (cause instanceof RestoredError) continue;
       // The session learns only from its next renewal that the backup lacks its lease.
       const isLost = isRestored && toEtcdError(cause).is(EtcdErrors.leaseNotFound);
-      throw isLost ? EtcdError.from(EtcdErrors.sessionExpired, { cause }) : cause;
+      throw isLost ? recipeError(EtcdErrors.sessionExpired, cause, isMutex) : cause;
     }
   }
 }

@@ -1,4 +1,4 @@
-import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { type EtcdError, EtcdErrors } from "@kvorum/proto";
 import { type KeepAliveOptions, leaseExpiredError } from "../rpc/keep-alive.ts";
 import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
 import { retryThroughOutage } from "../rpc/retry.ts";
@@ -13,6 +13,7 @@ import { Listeners } from "./listeners.ts";
 import { type GrantedLease, obtainLease, type SessionOptions } from "./obtain-lease.ts";
 import { RestoreSweeper } from "./restore-sweeper.ts";
 import type { WaitOptions } from "./wait.ts";
+import { recipeError } from "./recipe-error.ts";
 
 /** Cleanup is awaited for this long, which covers an election, and then continues in the background. */
 export const CLEANUP_WAIT_MS = 4000;
@@ -107,7 +108,7 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
    */
   async orphan(): Promise<void> {
     this.#isOrphaned ||= this.isAlive;
-    this.lifetime.end(EtcdError.from(EtcdErrors.sessionExpired));
+    this.lifetime.end(recipeError(EtcdErrors.sessionExpired));
     await this.done;
   }
 
@@ -166,13 +167,14 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
   async run<Result>(
     options: WaitOptions,
     work: (scope: CallScope) => Promise<Result>,
+    isMutex = false,
   ): Promise<Result> {
     const scope = this.scope(options);
     try {
       scope.throwIfDone();
       return await work(scope);
     } catch (error) {
-      if (!this.isAlive) throw EtcdError.from(EtcdErrors.sessionExpired, { cause: error });
+      if (!this.isAlive) throw recipeError(EtcdErrors.sessionExpired, error, isMutex);
       throw error;
     }
   }

@@ -21,6 +21,7 @@ import { checkClient, checkName, checkWaitOptions } from "../check-recipe.ts";
 import type { Session } from "../session.ts";
 import { type WaitOptions, waitUntil } from "../wait.ts";
 import { acquireInSession } from "../with-session.ts";
+import { recipeError } from "../recipe-error.ts";
 
 const TEMP_LEASE_TTL_SECONDS = 10;
 
@@ -125,7 +126,7 @@ export class Barrier {
     const { TTL } = await retryThroughOutage(scope, (options) =>
       this.#client.lease.timeToLive({ ID: held.lease }, options),
     );
-    if (TTL <= 0) throw EtcdError.from(EtcdErrors.sessionExpired);
+    if (TTL <= 0) throw recipeError(EtcdErrors.sessionExpired);
     return true;
   }
 

@@ -26,6 +26,7 @@ import { QueueWaiter } from "../queue-waiter.ts";
 import { retryThroughOutage } from "../../rpc/retry.ts";
 import { checkSession, type Session } from "../session.ts";
 import { type Change, type WaitOptions, waitUntil } from "../wait.ts";
+import { recipeError } from "../recipe-error.ts";
 
 /** The state of the barrier at one revision. */
 interface BarrierState {
@@ -124,7 +125,7 @@ export class DoubleBarrier {
       const state = await this.#readState(scope);
       const { entered, filledRevision, lastArrivalRevision } = state;
       const position = entered.findIndex((kv) => kv.createRevision === createRevision);
-      if (position < 0) throw EtcdError.from(EtcdErrors.sessionExpired);
+      if (position < 0) throw recipeError(EtcdErrors.sessionExpired);
       if (createRevision <= lastArrivalRevision) return { result: state };
       // The barrier filled up without this session, and that round has not finished.
       if ((entered[0]?.createRevision ?? 0) <= lastArrivalRevision) throw this.#barrierFullError();
