@@ -176,8 +176,7 @@ const API: readonly (readonly [object, Record<string, readonly unknown[] | null>
 ];
 
 const BAD_OPTIONS = [
-  5000,
-  "k",
+  Promise.resolve({}),
   new AbortController().signal,
   { timeout: 5 },
   { timeoutMS: 5 },
@@ -214,7 +213,20 @@ test("the error names the argument and the remedy", async () => {
     [lease, "grant", [{ TTL: NaN }], /TTL must be a number, got NaN/],
     [lease, "revoke", [7], /ID must be a bigint/],
     [lease, "revoke", ["694d7a"], /BigInt\("0x" \+ hex\)/],
-    [lease, "revoke", [undefined], /ID must be a bigint.*got undefined/],
+    [cluster, "memberRemove", [undefined], /ID must be a bigint.*got undefined/],
+    [lease, "keepAlive", [1], /ID must be a bigint/],
+    [lease, "keepAlive", ["1f"], /ID must be a bigint/],
+    [lease, "keepAlive", [undefined], /ID must be a bigint/],
+    [kv, "range", [{ key: "k", limit: "10k" }], /limit must be a number/],
+    [client, "watch", ["k"], /watch takes an object/],
+    [client, "watch", [Buffer.of(1)], /watch takes an object/],
+    [client, "watch", [undefined], /watch takes an object/],
+    [client, "watch", [{ prefix: "p" }], /prefixRange/],
+    [client, "watch", [{ key: "p", prefix: true }], /prefixRange/],
+    [client, "watch", [{ key: 1 }], /must be a string/],
+    [client, "watch", [{ key: "k", startRevision: "1st" }], /startRevision must be a number/],
+    [client, "watch", [{ key: "k", filters: 1n }], /invalid watch options/],
+    [lib, "putOp", ["k", "v", 1n], /\{ lease \}/],
     [kv, "get", [undefined], /key must be a string or a Uint8Array/],
     [kv, "get", ["k", { prefix: true }], /prefixRange/],
     [kv, "put", ["k", "v"], /\{ key, value, lease/],
@@ -226,13 +238,13 @@ test("the error names the argument and the remedy", async () => {
     [kv, "txn", [{ if: [lib.keyMissing("k")] }], /set compare/],
     [kv, "txn", [{ success: lib.getOp("k") }], /success must be an array/],
     [kv, "txn", [{ success: [{ requestPut: key }] }], /putOp/],
-    [client, "txn", [{}], /kv.txn/],
+    [client, "txn", [{ success: [] }], /kv.txn/],
     [client, "session", [{ ttl: 5 }], /set ttlSeconds/],
-    [client, "stm", [work, { isolation: "Serializable" }], /isolation must be one of/],
+    [client, "stm", [work, { isolation: "Serializable" }], /isolation must be spelled/],
     [cluster, "memberAdd", [{ peerUrls: ["http://a"] }], /set peerURLs/],
     [cluster, "invitationRevoke", ["id"], /ids must be an array/],
     [auth, "userDelete", [undefined], /name must be a string/],
-    [session, "onLost", [undefined], /listener must be a function/],
+    [session, "onLost", ["stop"], /listener must be a function/],
     [lib, "putOp", ["k", "v", { leaseId: 1n }], /set lease/],
     [lib, "deleteOp", [{ prefix: "p" }], /prefixRange/],
     [lib, "createClient", [{ endpoints: [endpoint], TLS: {} }], /set tls/],
@@ -262,8 +274,36 @@ test("untyped arguments that do what they appear to do are accepted", async () =
     [kv, "txn", { success: ["a", "b"].map(untyped(lib.deleteOp)) }],
     [lease, "grant", { TTL: "5", ID: 0 }],
     [lease, "revoke", "0x7f"],
+    [lease, "revoke", 1n, 1n, new Set([1n])],
+    [lease, "timeToLive", { ID: undefined }],
+    [kv, "get", "k", { endpoints: [endpoint] }],
+    [client.cluster, "memberAdd", { peerURLs: new Set(["http://a"]) }],
+    [kv, "get", "k", 1, ["j", "k"]],
+    [kv, "get", "k", { host: "h", prefix: "app/", timeout: 5 }],
+    [kv, "range", { key: "k", limit: NaN, revision: "latest", sortOrder: "asc" }],
+    [kv, "range", { key: undefined, rangeEnd: "z" }],
+    [kv, "put", { key: "k", owner: "me", ttl: 5 }],
+    [kv, "txn", { compare: false, success: [lib.putOp("k", "v", untyped({ value: 5 }))] }],
   ];
   for (const [target, method, ...args] of cases) {
     await assert.rejects(invoke(target, method, args), (error) => error === SENT);
   }
+});
+
+test("watches, keep-alives and clients accept what an unset variable or JSON gives", async (t) => {
+  const loose = connect(t, members, untyped({ maxSendBytes: null, AUTH_TOKEN: "own" }));
+  const { ID } = await loose.lease.grant({ TTL: 60 });
+  await using renewals = loose.lease.keepAlive(untyped(String(ID)));
+  assert.equal((await renewals.next()).value?.ID, ID);
+
+  const { header } = await loose.kv.range(key);
+  await loose.kv.put({ key: "k", value: "after" });
+  await using watcher = loose.watch({ key: "k", startRevision: NaN, after: header });
+  assert.equal(lib.toText((await watcher.events().next()).value?.kv?.value), "after");
+  for (const options of [{}, { key: "a", other: 1 }, { ...lib.prefixRange("p"), prefix: true }]) {
+    loose.watch(options).cancel();
+  }
+
+  await (await loose.session({ leaseId: ID })).close(untyped("SIGTERM"));
+  assert.equal((await loose.lease.timeToLive({ ID })).TTL, -1);
 });

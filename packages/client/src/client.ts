@@ -63,9 +63,12 @@ export class Client extends Namespace {
     const endpoints = options.endpoints.map(hideEndpointPasswords);
     const plaintext = new PlaintextPolicy(options.givenEndpoints ?? endpoints, {
       hasTls: options.tls !== undefined,
-      hasCredentials: options.authToken !== undefined,
+      hasCredentials: Boolean(options.authToken),
     });
-    const invoker = new Invoker({ ...options, endpoints, plaintext });
+    // A spread omits the getters and methods of a class.
+    const { tls, log, guard, failFast, onWait, onMembers, commandTimeoutMs } = options;
+    const inherited = { tls, log, guard, failFast, onWait, onMembers, commandTimeoutMs };
+    const invoker = new Invoker({ ...options, ...inherited, endpoints, plaintext });
     super(invoker, new Uint8Array());
     this.#invoker = invoker;
     this.#plaintext = plaintext;
@@ -75,12 +78,12 @@ export class Client extends Namespace {
     this.maintenance = new MaintenanceClient(invoker);
     this.backup = new BackupClient(invoker);
     this.traffic = new TrafficClient(invoker);
-    const { authToken, autoSyncIntervalMs = 0, log } = options;
+    const { authToken, autoSyncIntervalMs = 0 } = options;
     if (autoSyncIntervalMs > 0) {
       const intervalMs = Math.min(autoSyncIntervalMs, TIMER_MS_MAX);
       this.#syncTimer = setInterval(() => void this.#autoSync(log), intervalMs).unref();
     }
-    if (authToken !== undefined) invoker.useTokens((endpoint) => authToken(this, endpoint));
+    if (authToken) invoker.useTokens((endpoint) => authToken(this, endpoint));
   }
 
   /** The current endpoints: the configured ones, or the result of the last sync or `setEndpoints`. */

@@ -6,6 +6,7 @@ export class Listeners<Args extends unknown[]> {
 
   /** Returns a function that removes the listener. */
   add(listener: (...args: Args) => void): () => void {
+    if (!listener) return () => undefined;
     checkFunction("listener", listener);
     const entry = { listener };
     this.#entries.add(entry);

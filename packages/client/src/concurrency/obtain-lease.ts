@@ -41,13 +41,8 @@ export async function obtainLease(
   options: SessionOptions,
 ): Promise<GrantedLease> {
   checkCallOptions(options, [...CALL_OPTIONS, ...SESSION_OPTIONS, "leaseId"]);
-  const {
-    ttlSeconds = DEFAULT_TTL_SECONDS,
-    graceSeconds: grace,
-    leaseId,
-    timeoutMs,
-    ...rest
-  } = options;
+  const { ttlSeconds: ttl, graceSeconds: grace, leaseId, timeoutMs, ...rest } = options;
+  const ttlSeconds = Number.isNaN(Number(ttl)) ? DEFAULT_TTL_SECONDS : Number(ttl);
   // A string from the environment would be concatenated, and a negative grace period would outlive the lease.
   const graceSeconds = Math.max(0, Number(grace) || 0);
   const deadline = new CallScope(timeoutMs);
@@ -57,7 +52,7 @@ export async function obtainLease(
     const callOptions = { ...rest, timeoutMs: timeoutMs && deadline.callOptions().timeoutMs };
     const exchange =
       id === undefined
-        ? client.lease.grant({ TTL: Math.ceil(Number(ttlSeconds) + graceSeconds) }, callOptions)
+        ? client.lease.grant({ TTL: Math.ceil(ttlSeconds + graceSeconds) }, callOptions)
         : client.lease.keepAliveOnce(id, callOptions);
     const response = await exchange.catch((error: unknown) => {
       if (leaseId !== undefined || !toEtcdError(error).is(EtcdErrors.leaseNotFound)) throw error;

@@ -6,13 +6,6 @@ import { checkWaitOptions } from "./check-recipe.ts";
 import { type Isolation, type StmSnapshot, StmTransaction } from "./stm-transaction.ts";
 import type { WaitOptions } from "./wait.ts";
 
-const ISOLATIONS: readonly Isolation[] = [
-  "serializableSnapshot",
-  "serializable",
-  "repeatableReads",
-  "readCommitted",
-];
-
 export interface StmOptions extends WaitOptions {
   /** Default: "serializableSnapshot". */
   readonly isolation?: Isolation | undefined;
@@ -53,9 +46,11 @@ export async function runStm<Value>(
 ): Promise<StmResult<Value>> {
   checkFunction("apply", apply);
   checkWaitOptions(options, "isolation", "prefetch", "attemptsMax");
-  const { isolation = "serializableSnapshot", prefetch = [], attemptsMax = Infinity } = options;
-  if (!ISOLATIONS.includes(isolation)) {
-    throw new TypeError(`isolation must be one of ${ISOLATIONS.join(", ")}`);
+  const { prefetch = [], attemptsMax = Infinity } = options;
+  const isolation = options.isolation || "serializableSnapshot";
+  // An unknown level acts as "repeatableReads", which is too weak only in place of these two.
+  if (/serial|snapshot/i.test(isolation) && !/^serializable(Snapshot)?$/.test(isolation)) {
+    throw new TypeError('isolation must be spelled "serializable" or "serializableSnapshot"');
   }
   const scope = new CallScope(options.timeoutMs, options.signal);
   let snapshot: StmSnapshot | undefined;

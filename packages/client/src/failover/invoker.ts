@@ -84,7 +84,7 @@ export class Invoker {
   /** Describes the cluster from which the application may have learned `revision`, or returns undefined. @internal */
   findOrigin(revision: number): Pick<ResponseHeader, "clusterId" | "revision"> | undefined {
     const { clusterId, lastClusterId, revisionMax } = this.#router.endpoints;
-    if (revision < 1 || revision > revisionMax) return undefined;
+    if (!(revision >= 1 && revision <= revisionMax)) return undefined;
     return { clusterId: clusterId === lastClusterId ? lastClusterId : 0n, revision };
   }
 

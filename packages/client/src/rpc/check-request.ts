@@ -6,8 +6,9 @@ import {
   CALL_OPTIONS,
   checkBytes,
   checkCallOptions,
-  checkExtraField,
+  checkExtraFields,
   checkId,
+  checkNumber,
   describeRemedy,
   type Fields,
   hasFields,
@@ -21,13 +22,13 @@ interface Schema {
   readonly names: readonly string[];
   /** Only the outermost message gets defaults, and the encoder fails on a nested one without these fields. */
   readonly needsWhenNested: readonly string[];
-  /** Matches the fields that say what the request acts on, for which undefined cannot mean the default. */
+  /** Matches the fields that say what the request acts on, for which undefined or NaN cannot mean the default. */
   readonly subject: RegExp | undefined;
 }
 
 const SUBJECTS: readonly (readonly [typeName: RegExp, field: RegExp])[] = [
   [/\.(Range|Put|DeleteRange|Purge)Request$/, /^key$/],
-  [/\.(Lease(Revoke|KeepAlive|TimeToLive)|Member(Remove|Promote|Update))Request$/, /^ID$/],
+  [/\.Member(Remove|Promote|Update)Request$/, /^ID$/],
   [/\.(LeaseGrant|Compaction)Request$/, /^(TTL|revision)$/],
   [/\.MoveLeaderRequest$/, /^targetID$/],
   [/\.ProtectionUnsetRequest$/, /^prefix$/],
@@ -44,16 +45,17 @@ export function checkCall(
 ): void {
   checkRequest(requestType, request);
   checkCallOptions(options);
-  const [fields, given] = [request as Fields, (options || undefined) as Fields | undefined];
-  const schema = schemaOf(requestType);
-  for (const name in given) {
-    if (!given[name] || CALL_OPTIONS.includes(name)) continue;
-    const field = schema.fields.has(name) ? name : findSynonym(name, schema.names);
-    if (field === undefined || fields[field] !== undefined) continue;
-    throw new TypeError(
-      `${name} is not an option of the call; in the request, ${describeRemedy(field)}`,
-    );
+  if (!hasFields(options)) return;
+  const { fields, names } = schemaOf(requestType);
+  let mistake: string | undefined;
+  for (const name in options) {
+    if (CALL_OPTIONS.includes(name)) continue;
+    const field = fields.has(name) ? name : findSynonym(name, names);
+    if (field === undefined) return;
+    if (options[name] && (request as Fields)[field] === undefined)
+      mistake ??= `${name} is not an option of the call; in the request, ${describeRemedy(field)}`;
   }
+  if (mistake !== undefined) throw new TypeError(mistake);
 }
 
 /** `label` names the argument in an error. */
@@ -64,10 +66,14 @@ export function checkRequest(type: AnyMessage, request: unknown, label = "the re
   }
   for (const name in request) {
     const [field, value] = [fields.get(name), request[name]];
-    if (field === undefined) checkExtraField(request, name, names);
-    else if (value !== undefined && value !== null) checkField(field, value);
-    else if (subject?.test(name)) checkValue(field, value);
+    if (field === undefined) continue;
+    // A range without a key begins at the start of its namespace.
+    const isNeeded = subject?.test(name) === true && !request["rangeEnd"];
+    if (isNeeded && !field.bigint && /int/.test(field.kind) && Number.isNaN(Number(value ?? NaN)))
+      throw argumentError(name, "a number", value);
+    if (isNeeded || (value !== undefined && value !== null)) checkField(field, value);
   }
+  checkExtraFields(request, names);
 }
 
 /** @internal */
@@ -80,10 +86,7 @@ export function withChecks(invoker: Invoker): CheckedInvoker {
       checkMethod(method, request, options);
       return invoker.unary(method, request, policy, options);
     },
-    async read(path, options, send) {
-      checkCallOptions(options);
-      return invoker.read(path, options, send);
-    },
+    read: (path, options, send) => invoker.read(path, options, send),
     async *serverStream(method, request, options, headers) {
       checkMethod(method, request, options);
       yield* invoker.serverStream(method, request, options, headers);
@@ -106,7 +109,10 @@ function checkMethod<Request, Response>(
 
 function checkField(field: FieldInfo, value: unknown): void {
   if (!field.repeated) return checkValue(field, value);
-  if (!Array.isArray(value)) throw argumentError(field.localName, "an array", value);
+  if (!value) return;
+  // The encoder indexes messages, but iterates over other items.
+  const isList = Array.isArray(value) || (value instanceof Set && field.messageType === undefined);
+  if (!isList) throw argumentError(field.localName, "an array", value);
   for (const item of value) checkValue(field, item);
 }
 
@@ -115,18 +121,16 @@ function checkValue(field: FieldInfo, value: unknown): void {
   if (kind === "bytes") return checkBytes(name, value);
   if (field.bigint) return checkId(name, value ?? undefined);
   if (messageType !== undefined) return checkNested(messageType, value, field);
-  if (kind === "string") {
-    if (typeof value !== "string") throw argumentError(name, "a string", value);
-  } else if (kind === "bool") {
-    if (value === "false") throw argumentError(name, "true or false", value);
-  } else if (typeof value === "bigint" || Number.isNaN(Number(value ?? NaN))) {
-    if (enumType === undefined) throw argumentError(name, "a number", value);
-    // A name is sent as 0. That is right for the first one, and for the order that a range has by default.
-    const upper = typeof value === "string" ? value.toUpperCase() : "";
-    if (enumType[upper] === 0 || upper === "ASCEND") return;
-    const choices = Object.entries(enumType).map(([key, number]) => `${number} (${key})`);
-    throw argumentError(name, `one of the numbers ${choices.join(", ")}`, value);
-  }
+  if (kind === "string" && typeof value !== "string") throw argumentError(name, "a string", value);
+  if (kind === "bool" && value === "false") throw argumentError(name, "true or false", value);
+  if (kind === "string" || kind === "bool") return;
+  if (typeof value === "bigint") throw argumentError(name, "a number", value);
+  const isName = typeof value === "string" && Number.isNaN(Number(value));
+  if (enumType === undefined || !isName) return checkNumber(name, value);
+  // A name is sent as 0. That is right for the first one, and for the order that a range has by default.
+  if (enumType[value.toUpperCase()] === 0 || /^asc/i.test(value)) return;
+  const choices = Object.entries(enumType).map(([key, number]) => `${number} (${key})`);
+  throw argumentError(name, `one of the numbers ${choices.join(", ")}`, value);
 }
 
 function checkNested(type: AnyMessage, value: unknown, { localName, repeated }: FieldInfo): void {

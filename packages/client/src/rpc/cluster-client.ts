@@ -24,13 +24,7 @@ import {
   Watch,
 } from "@kvorum/proto";
 import type { Invoker } from "../failover/invoker.ts";
-import {
-  argumentError,
-  checkCallOptions,
-  checkFields,
-  hasFields,
-  toArray,
-} from "../transport/check-argument.ts";
+import { checkCallOptions, checkFields, toArray } from "../transport/check-argument.ts";
 import type { CallOptions, RetryPolicy } from "../transport/options.ts";
 import { readClusterId, readHeaderAnonymously } from "../failover/member-probe.ts";
 import { type CheckedInvoker, withChecks } from "./check-request.ts";
@@ -172,7 +166,6 @@ export class ClusterClient {
   ): Promise<SettingsChangeResponse> {
     checkFields("the change", change, ["set", "unset"]);
     const { set = {}, unset = [] } = change;
-    if (!hasFields(set)) throw argumentError("set", "an object of flags and their values", set);
     const pairs = Object.entries(set).map(([flag, value]) => Setting.create({ flag, value }));
     const request = { set: pairs, unset: toArray("unset", unset) };
     return this.#invoker.unary(Settings.change, request, "nonRepeatable", options);

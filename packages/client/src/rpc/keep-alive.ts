@@ -23,6 +23,7 @@ import { runInPollPhase } from "../transport/poll-phase.ts";
 import type { Invoker } from "../failover/invoker.ts";
 import type { OpenStream, ResumingStream } from "../failover/resuming-stream.ts";
 import { cancelable, type DisposableGenerator } from "./cancelable.ts";
+import { checkId } from "../transport/check-argument.ts";
 import { ResponseQueue } from "./response-queue.ts";
 
 const REOPEN_MS = 500;
@@ -86,13 +87,10 @@ export class KeepAliveLoop {
   }
 
   /** Starts renewing immediately. Stops when the generator is closed or `signal` aborts. */
-  keepAlive(ID: bigint, options: KeepAliveOptions): DisposableGenerator<LeaseKeepAliveResponse> {
-    // An ID that does not encode would break the stream of all leases, and one that wraps would match no response.
-    if (typeof ID !== "bigint" || BigInt.asIntN(64, ID) !== ID) {
-      throw new TypeError(
-        `a lease ID must be a signed 64-bit bigint, such as the ID from lease.grant, got the ${typeof ID} ${String(ID)}`,
-      );
-    }
+  keepAlive(id: bigint, options: KeepAliveOptions): DisposableGenerator<LeaseKeepAliveResponse> {
+    checkId("ID", id);
+    // Responses are matched by their signed ID.
+    const ID = BigInt.asIntN(64, id);
     const {
       signal,
       firstAnswerMs = FIRST_RESPONSE_TIMEOUT_MS,

@@ -45,8 +45,9 @@ export class KeyspaceClient {
   }
 
   txn(): TxnBuilder;
-  txn(request?: unknown): TxnBuilder {
-    if (request !== undefined) throw new TypeError("txn() takes no request; pass it to kv.txn");
+  txn(request?: { readonly success?: unknown }): TxnBuilder {
+    if (typeof request === "function" || request?.success)
+      throw new TypeError("txn() takes no request; pass it to kv.txn");
     return new TxnBuilder((request, options) => this.kv.txn(request, options));
   }
 }

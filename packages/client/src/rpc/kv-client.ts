@@ -48,15 +48,8 @@ export class KvClient {
     checkCallOptions(options, GET_OPTIONS);
     const { revision = 0, serializable = false, ...callOptions } = options ?? {};
     // With these defaults, a range's options that are harmless for one key are ignored instead of rejected.
-    const request = {
-      key,
-      revision,
-      serializable,
-      limit: 0,
-      keysOnly: false,
-      sortOrder: 0,
-      sortTarget: 0,
-    } as const;
+    const harmless = { limit: 0, keysOnly: false, sortOrder: 0, sortTarget: 0 };
+    const request = { key, revision, serializable, ...harmless };
     const { kvs } = await this.range(request, callOptions);
     return kvs[0];
   }

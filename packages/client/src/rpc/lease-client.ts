@@ -56,8 +56,8 @@ export class LeaseClient {
     request: Partial<LeaseGrantRequest>,
     options?: WriteOptions,
   ): Promise<LeaseGrantResponse> {
-    // The number 0 asks for a new ID too.
-    const hasZeroId = (request?.ID as unknown) === 0;
+    // The number 0 or NaN asks for a new ID too.
+    const hasZeroId = typeof request?.ID === "number" && !request.ID;
     checkCall(Lease.leaseGrant, hasZeroId ? { ...request, ID: 0n } : request, options);
     const ID = request.ID || randomLeaseId();
     const policy = options?.retry ?? (request.ID ? "nonRepeatable" : "repeatable");

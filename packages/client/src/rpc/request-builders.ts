@@ -1,6 +1,6 @@
 /** The builders of `@kvorum/proto`, with checks of the arguments that they would drop or misread. */
 import * as proto from "@kvorum/proto";
-import { checkBytes, hasFields } from "../transport/check-argument.ts";
+import { argumentError, checkBytes, hasFields } from "../transport/check-argument.ts";
 import { checkRequest } from "./check-request.ts";
 
 /** A range operation. It sees earlier writes of the same transaction. */
@@ -8,8 +8,7 @@ export function getOp(
   target: proto.KeyTarget,
   options?: Omit<proto.RangeInput, "key" | "rangeEnd">,
 ): proto.RequestOp {
-  checkTarget(target);
-  if (hasOptions(options)) checkRequest(proto.RangeRequest, withTarget(options, target), "options");
+  checkRequest(proto.RangeRequest, withTarget(options, target));
   return proto.getOp(target, options);
 }
 
@@ -19,8 +18,8 @@ export function putOp(
   value: proto.Bytes,
   options?: Omit<proto.PutInput, "key" | "value">,
 ): proto.RequestOp {
-  checkBytes("key", key);
-  if (options) checkRequest(proto.PutRequest, options, "options");
+  if (typeof options === "bigint") throw argumentError("options", "{ lease }", options);
+  checkRequest(proto.PutRequest, { ...options, key, value });
   return proto.putOp(key, value, options);
 }
 
@@ -28,9 +27,7 @@ export function deleteOp(
   target: proto.KeyTarget,
   options?: Omit<proto.DeleteRangeInput, "key" | "rangeEnd">,
 ): proto.RequestOp {
-  checkTarget(target);
-  if (hasOptions(options))
-    checkRequest(proto.DeleteRangeRequest, withTarget(options, target), "options");
+  checkRequest(proto.DeleteRangeRequest, withTarget(options, target));
   return proto.deleteOp(target, options);
 }
 
@@ -42,16 +39,10 @@ export function prefixRange(prefix: proto.Bytes): proto.KeyRange {
 
 /** Checks a key, or a range such as `prefixRange("a/")`. */
 export function checkTarget(target: unknown): void {
-  if (hasFields(target)) checkRequest(proto.DeleteRangeRequest, target);
-  else checkBytes("key", target);
-}
-
-/** `keys.map(getOp)` passes an index in place of the options. */
-function hasOptions(options: unknown): boolean {
-  return Boolean(options) && typeof options !== "number";
+  checkRequest(proto.DeleteRangeRequest, withTarget(undefined, target));
 }
 
 /** An extra field such as `prefix` is harmless if the target already is a range. */
-function withTarget(options: unknown, target: unknown): unknown {
-  return hasFields(options) && hasFields(target) ? { ...options, ...target } : options;
+function withTarget(options: object | undefined, target: unknown): object {
+  return { ...options, ...(hasFields(target) ? target : { key: target }) };
 }

@@ -1,4 +1,5 @@
-import { isBytes, toRangeFields, WatchCreateRequest, type WatchInput } from "@kvorum/proto";
+import { toRangeFields, WatchCreateRequest, type WatchInput } from "@kvorum/proto";
+import { checkNumber, hasFields } from "../transport/check-argument.ts";
 import type { KeyPrefix } from "./key-prefix.ts";
 
 /** The key that servers watch when a request's key is empty. */
@@ -11,25 +12,25 @@ const OPTION_NAMES: ReadonlySet<string> = new Set([
 
 /** Throws a TypeError for options that would watch other keys than they appear to. */
 export function checkWatchOptions(options: unknown): void {
-  if (typeof options !== "object" || !options || isBytes(options) || Array.isArray(options)) {
-    throw new TypeError(`watch takes an object of options; ${USAGE}`);
-  }
-  const { key, rangeEnd, prefix } = options as WatchInput & { readonly prefix?: unknown };
+  if (!hasFields(options)) throw new TypeError(`watch takes an object of options; ${USAGE}`);
+  const { key, rangeEnd, prefix } = options;
   if (rangeEnd !== undefined) return;
   const unknown = Object.keys(options).find((name) =>
-    key === undefined ? !OPTION_NAMES.has(name) : name === "prefix" && Boolean(prefix),
+    key === undefined ? !OPTION_NAMES.has(name) : name === "prefix" && prefix === true,
   );
   if (unknown !== undefined) throw new TypeError(`watch has no option "${unknown}"; ${USAGE}`);
 }
 
-/** Returns a copy that is known to encode, because a request that does not would break the stream of other watches. */
-export function toWatchRequest(input: WatchInput, prefix: KeyPrefix): WatchCreateRequest {
+/** Returns a copy that is known to encode, so that a bad option throws at once. */
+export function toWatchRequest(
+  input: WatchInput & { readonly after?: { readonly revision: number } | undefined },
+  prefix: KeyPrefix,
+): WatchCreateRequest {
   const { key, rangeEnd } = toRangeFields(input);
   const range = prefix.add({ key: key.length === 0 ? FIRST_KEY : key, rangeEnd });
-  const startRevision = Number(input.startRevision);
-  if (!Number.isInteger(startRevision)) {
-    throw new TypeError(`startRevision must be an integer, got ${input.startRevision}`);
-  }
+  checkNumber("startRevision", input.startRevision);
+  const given = Number(input.startRevision ?? NaN);
+  const startRevision = Number.isNaN(given) ? (input.after?.revision ?? -1) + 1 : given;
   try {
     const request = WatchCreateRequest.create({ ...input, ...range, startRevision });
     return WatchCreateRequest.decode(Buffer.from(WatchCreateRequest.encode(request)));

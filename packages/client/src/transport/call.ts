@@ -90,7 +90,7 @@ export class Call<Request = never, Response = unknown> {
   }
 
   write(request: Request): void {
-    const { maxSendBytes = SEND_BYTES_MAX } = this.#settings;
+    const maxSendBytes = this.#settings.maxSendBytes ?? SEND_BYTES_MAX;
     let message: Uint8Array;
     try {
       message = this.#method.requestType.encode(request);

@@ -1,6 +1,6 @@
 /**
  * JavaScript callers get no type errors. These checks reject an argument that would fail obscurely or change the meaning
- * of a call, and accept every other: numeric strings, and extra fields that resemble no missing one.
+ * of a call. They accept every other, because programs rely on how earlier releases converted or ignored it.
  */
 import { isBytes, isPromise } from "@kvorum/proto";
 import { findIntendedField } from "./find-intended-field.ts";
@@ -39,7 +39,7 @@ export function hasFields(value: unknown): value is Fields {
 
 export function checkBytes(name: string, value: unknown): void {
   if (typeof value === "string" || isBytes(value)) return;
-  if (Array.isArray(value) && value.every((byte: number) => byte === (byte & 0xff))) return;
+  if ((value as number[] | undefined)?.every?.((byte) => byte === (byte & 0xff))) return;
   throw argumentError(
     name,
     "a string or a Uint8Array, for example from String or JSON.stringify",
@@ -51,10 +51,16 @@ export function checkFunction(name: string, value: unknown): void {
   if (typeof value !== "function") throw argumentError(name, "a function", value);
 }
 
-/** Accepts any iterable but a string, which would be split into characters. */
+/** Accepts any iterable but a text, which would be split into characters. */
 export function toArray<Item>(name: string, items: Iterable<Item>): Item[] {
-  if (typeof items === "object" && items !== null && Symbol.iterator in items) return [...items];
+  if (Symbol.iterator in Object(items) && !(items && typeof items === "string")) return [...items];
   throw argumentError(name, "an array", items);
+}
+
+/** NaN, as from an unset variable, and a word such as "latest" mean the default. A text such as "5s" does not. */
+export function checkNumber(name: string, value: unknown): void {
+  if (typeof value === "number" || !Number.isNaN(Number(value ?? 0))) return;
+  if (typeof value !== "string" || /\d/.test(value)) throw argumentError(name, "a number", value);
 }
 
 /** Accepts what the encoder converts exactly. A number cannot hold the 64 bits of an ID. */
@@ -67,11 +73,20 @@ export function checkId(name: string, value: unknown): void {
   }
 }
 
-/** Throws if `name`, which is none of `known`, stands for one that `input` lacks. A falsy value asks for nothing. */
-export function checkExtraField(input: Fields, name: string, known: readonly string[]): void {
-  const intended = input[name] ? findIntendedField(name, known) : undefined;
-  if (intended === undefined || input[intended] !== undefined) return;
-  throw new TypeError(`unknown field ${name}; ${describeRemedy(intended)}`);
+/**
+ * Throws if a field of `input` stands for one of `known` that it lacks. An object with an unrelated field is the
+ * program's own, such as its configuration, in which a similar name proves nothing. A falsy value asks for nothing.
+ */
+export function checkExtraFields(input: Fields, known: readonly string[]): void {
+  let mistake: string | undefined;
+  for (const name in input) {
+    if (known.includes(name)) continue;
+    const intended = findIntendedField(name, known);
+    if (intended === undefined) return;
+    if (input[name] && input[intended] === undefined)
+      mistake ??= `unknown field ${name}; ${describeRemedy(intended)}`;
+  }
+  if (mistake !== undefined) throw new TypeError(mistake);
 }
 
 export function describeRemedy(field: string): string {
@@ -79,12 +94,13 @@ export function describeRemedy(field: string): string {
   return field === "lease" ? "set lease to the ID from lease.grant({ TTL })" : `set ${field}`;
 }
 
-/** Checks the options of a call or a recipe. `known` lists their names. */
+/**
+ * Checks the options of a call or a recipe. `known` lists their names. A method that serves as a callback gets an index
+ * or the name of a signal in their place.
+ */
 export function checkCallOptions(options: unknown, known: readonly string[] = CALL_OPTIONS): void {
-  if (!options) return;
-  if (!hasFields(options)) {
-    throw argumentError("options", "an object, such as { timeoutMs: 5000 }", options);
-  }
+  if (isPromise(options)) throw argumentError("options", "an object", options);
+  if (!hasFields(options)) return;
   if ("throwIfAborted" in options)
     throw new TypeError("options must be { signal }, not the signal");
   checkFields("options", options, known);
@@ -95,33 +111,17 @@ export function checkFields(label: string, input: unknown, known: readonly strin
   if (!hasFields(input)) {
     throw argumentError(label, `an object with fields of { ${known.join(", ")} }`, input);
   }
-  for (const name in input) {
-    if (known.includes(name)) checkOption(name, input[name]);
-    else checkExtraField(input, name, known);
-  }
+  for (const name of known) checkOption(name, input[name]);
+  checkExtraFields(input, known);
 }
 
 function checkOption(name: string, value: unknown): void {
-  if (value === undefined || value === null) return;
-  // `Number(process.env.TIMEOUT)` is NaN if the variable is unset, which means no timeout.
-  if (name === "timeoutMs" && Number.isNaN(value)) return;
-  switch (name) {
-    case "timeoutMs":
-    case "ttlSeconds":
-    case "attemptsMax":
-      if (Number.isNaN(Number(value))) throw argumentError(name, "a number", value);
-      return;
-    case "signal":
-      if (typeof (value as AbortSignal).addEventListener === "function") return;
-      throw argumentError(name, "an AbortSignal, such as controller.signal", value);
-    case "endpoint":
-      if (typeof value === "string") return;
-      throw argumentError(name, 'a string, such as "127.0.0.1:2379"', value);
-    case "lease":
-    case "leaseId":
-      return checkId(name, value);
-    case "value":
-      return checkBytes(name, value);
-    default:
-  }
+  if (name === "endpoint" && typeof (value ?? "") !== "string")
+    throw argumentError(name, 'a string, such as "127.0.0.1:2379"', value);
+  if (!value) return;
+  if (name === "signal" && typeof (value as AbortSignal).addEventListener !== "function")
+    throw argumentError(name, "an AbortSignal, such as controller.signal", value);
+  if (/^(timeoutMs|ttlSeconds|attemptsMax)$/.test(name)) checkNumber(name, value);
+  else if (name === "lease" || name === "leaseId") checkId(name, value);
+  else if (name === "value") checkBytes(name, value);
 }

@@ -1,4 +1,4 @@
-import { checkExtraField } from "./check-argument.ts";
+import { findIntendedField } from "./find-intended-field.ts";
 import type { TransportOptions } from "./options.ts";
 
 /** A client without one of these still works, but with no protection or no time limit. */
@@ -15,8 +15,11 @@ export function checkOptions(
   if (!Array.isArray(endpoints) || endpoints.some((each) => typeof each !== "string")) {
     throw new TypeError('endpoints must be an array, such as ["127.0.0.1:2379"]');
   }
-  for (const name of Object.keys(options ?? {})) {
-    if (!CRITICAL_OPTIONS.includes(name)) checkExtraField({ ...options }, name, CRITICAL_OPTIONS);
+  for (const [name, value] of Object.entries(options ?? {})) {
+    const intended = findIntendedField(name, CRITICAL_OPTIONS);
+    // A text is a setting of the program's own, such as the variable AUTH_TOKEN.
+    if (!value || typeof value === "string" || intended === undefined) continue;
+    if (!(intended in options!)) throw new TypeError(`unknown field ${name}; set ${intended}`);
   }
   if (typeof tls === "string" && /[./]/.test(tls)) {
     throw new TypeError('tls must be an object, such as { caFile: "ca.pem" }');

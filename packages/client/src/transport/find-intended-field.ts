@@ -35,8 +35,6 @@ export function findSynonym(name: string, fields: readonly string[]): string | u
 
 /** Returns the one of `fields` that the unknown `name` was meant to be, if any. */
 export function findIntendedField(name: string, fields: readonly string[]): string | undefined {
-  // Programs pass the client's configuration as the options of a call.
-  if (name === "endpoints") return undefined;
   const given = normalize(name);
   return (
     fields.find((field) => normalize(field) === given) ??
@@ -54,6 +52,8 @@ function isTypo(given: string, field: string): boolean {
   let start = 0;
   while (start < field.length && given[start] === field[start]) start++;
   const [a, b] = [given.slice(start), field.slice(start)];
+  // Programs have plurals of their own, such as `endpoints` in the client's configuration.
+  if (a === "s" && b === "") return false;
   const isSwap = a[0] === b[1] && a[1] === b[0] && a.slice(2) === b.slice(2);
   return isSwap || a.slice(1) === b.slice(1) || a.slice(1) === b || a === b.slice(1);
 }

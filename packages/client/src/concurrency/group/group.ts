@@ -1,7 +1,6 @@
 import { type Bytes, queuePrefix } from "@kvorum/proto";
 import type { DisposableGenerator } from "../../rpc/cancelable.ts";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
-import { argumentError } from "../../transport/check-argument.ts";
 import type { CallOptions } from "../../transport/options.ts";
 import { observePrefix } from "../cache/prefix-view.ts";
 import { checkClient, checkName, checkWaitOptions, SESSION_OPTIONS } from "../check-recipe.ts";
@@ -53,7 +52,7 @@ export class Group {
    * on abort, after cleaning up.
    */
   async join(name: string, joinOptions: JoinOptions = {}): Promise<Membership> {
-    if (typeof name !== "string") throw argumentError("name", "a string", name);
+    checkName(name);
     checkWaitOptions(joinOptions, ...SESSION_OPTIONS, "value", "sequential");
     const { timeoutMs, signal, ...options } = joinOptions;
     assertMemberName(name);

@@ -12,7 +12,6 @@ import type { DisposableGenerator } from "../../rpc/cancelable.ts";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import { retryThroughOutage } from "../../rpc/retry.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
-import { argumentError } from "../../transport/check-argument.ts";
 import type { CallOptions } from "../../transport/options.ts";
 import { isSameVersion } from "../cache/key-set.ts";
 import { observePrefix } from "../cache/prefix-view.ts";
@@ -48,13 +47,8 @@ export class Election {
 
   /** Resumes leadership with a session on the same lease, for example after a restart. */
   static resume(session: Session, name: Bytes, createRevision: number): Election {
-    if (!(createRevision > 0)) {
-      throw argumentError(
-        "createRevision",
-        "the number from election.createRevision",
-        createRevision,
-      );
-    }
+    if (!(createRevision > 0))
+      throw new TypeError("createRevision must be the number from election.createRevision");
     const election = new Election(session, name);
     election.#waiter.hold(createRevision, undefined);
     return election;
