@@ -131,12 +131,8 @@ export class Client extends Namespace {
     request: Partial<Request>,
     options?: CallOptions & { readonly retry?: RetryPolicy },
   ): Promise<Response> {
-    return withChecks(this.#invoker).unary(
-      method,
-      request,
-      options?.retry ?? "nonRepeatable",
-      options,
-    );
+    const policy = options?.retry ?? "nonRepeatable";
+    return withChecks(this.#invoker).unary(method, request, policy, options);
   }
 
   /** Invokes any server-streaming RPC, such as `ElectionService.observe`. */

@@ -147,12 +147,8 @@ export class ClusterClient {
     ids: readonly string[],
     options?: CallOptions,
   ): Promise<InvitationRevokeResponse> {
-    return this.#invoker.unary(
-      Invitations.revoke,
-      { ids: toArray("ids", ids) },
-      "repeatable",
-      options,
-    );
+    const request = { ids: toArray("ids", ids) };
+    return this.#invoker.unary(Invitations.revoke, request, "repeatable", options);
   }
 
   /**

@@ -70,7 +70,9 @@ export class GrpcSession {
     const created = connector.createSession({ socket, secure: "encrypted" in socket }, TARGET, {
       "grpc.enable_channelz": 0,
       "grpc.max_receive_message_length": options.maxRecvBytes ?? -1,
-      "grpc-node.flow_control_window": options.receiveWindowBytes ?? RECEIVE_WINDOW_BYTES,
+      "grpc-node.flow_control_window": Math.trunc(
+        Number(options.receiveWindowBytes ?? RECEIVE_WINDOW_BYTES),
+      ),
     });
     this.http2 = connector.session!;
     this.ready = created.then((transport) => this.#adopt(transport));
