@@ -64,6 +64,12 @@ test("a short stall redirects nobody, however long the member then lags", async 
   assert.equal(await pass(10_000), undefined);
 });
 
+test("a member that lags with a full disk redirects as soon as its peers have answered", async () => {
+  const { member, pass } = setUp("serving", "serving");
+  member.faults = [FULL];
+  assert.match((await pass(200))!, /the disk is full; try m2 or m3$/);
+});
+
 test("a member that is current serves despite a fault", async () => {
   const { member, pass } = setUp("serving", "serving");
   member.isLagging = false;

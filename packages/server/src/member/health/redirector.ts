@@ -44,8 +44,8 @@ const CUT_OFF = "the links to the other members do not carry log entries";
  *
  * Requests that need current data are redirected while both of these hold:
  *
- * 1. The member has lagged with a fault that stops its apply for two election timeouts, and has not caught up since. Load
- *    alone never redirects, because the other members would get that load next.
+ * 1. The member has lagged with a fault that stops its apply for two election timeouts, and has not caught up since. A full
+ *    disk needs no such delay, because it is no pause. Load alone never redirects, because the others would get that load next.
  * 2. A quorum of other voters reports no such fault and serves a linearizable read. So members never redirect to each other,
  *    and one that is alone or no worse off serves what it can.
  *
@@ -55,6 +55,7 @@ const CUT_OFF = "the links to the other members do not carry log entries";
 export class Redirector {
   #error: RedirectError | undefined;
   readonly #options: RedirectorOptions;
+  readonly #delayTicks: number;
   readonly #listeners = new Set<(error: RedirectError) => void>();
   /** The last answer of each voter to the question whether it serves, since the lag began. */
   readonly #isServing = new Map<bigint, boolean>();
@@ -66,6 +67,7 @@ export class Redirector {
 
   constructor(options: RedirectorOptions) {
     this.#options = options;
+    this.#delayTicks = Math.max(2 * options.electionTicks, DELAY_MS_MIN / options.tickMs);
   }
 
   /** Set while requests that need current data are redirected. */
@@ -78,8 +80,8 @@ export class Redirector {
    * without the delay.
    */
   get spaceError(): RedirectError | undefined {
-    const { faults, voters, needsSpaceAlarm } = this.#options;
-    if (!faults().some(({ kind }) => kind === "diskFull") || needsSpaceAlarm()) return undefined;
+    const { voters, needsSpaceAlarm } = this.#options;
+    if (!this.#isDiskFull || needsSpaceAlarm()) return undefined;
     const { others, count } = voters();
     if (others.length < quorumSize(count)) return undefined;
     const reason = `${FAILOVER_REFUSAL}the disk is full: ${EtcdErrors.noSpace.message}`;
@@ -93,9 +95,8 @@ export class Redirector {
 
   /** Call on every tick. */
   tick(nowMs: number): void {
-    const { electionTicks, tickMs } = this.#options;
     this.#countFaultyTicks();
-    if (this.#ticks < Math.max(2 * electionTicks, DELAY_MS_MIN / tickMs)) {
+    if (this.#ticks < this.#delayTicks) {
       this.#isServing.clear();
       return this.#setMessage(undefined);
     }
@@ -104,6 +105,10 @@ export class Redirector {
       for (const { id } of this.#options.voters().others) void this.#query(id);
     }
     this.#setMessage(this.#describe());
+  }
+
+  get #isDiskFull(): boolean {
+    return this.#options.faults().some(({ kind }) => kind === "diskFull");
   }
 
   #countFaultyTicks(): void {
@@ -117,7 +122,7 @@ export class Redirector {
       : faults().find(({ kind }) => STOPS_APPLY.has(kind))?.message;
     if (cause === undefined) return;
     this.#cause = cause;
-    this.#ticks++;
+    this.#ticks += this.#isDiskFull ? this.#delayTicks : 1;
   }
 
   #describe(): string | undefined {
