@@ -4,7 +4,6 @@
  */
 import assert from "node:assert/strict";
 import { rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Lease } from "etcd3";
@@ -12,12 +11,9 @@ import { longTest } from "../../packages/server/src/testing/long-test.ts";
 import { Cluster } from "../harness/cluster.ts";
 import type { Member } from "../harness/member.ts";
 import { serverKind } from "../harness/server-kind.ts";
+import { STALLED_DISK_COMMAND } from "../harness/stalled-disk.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
-const STALLED_DISK_COMMAND = [
-  process.execPath,
-  join(import.meta.dirname, "../harness/member-on-stalled-disk.js"),
-];
 /** Short enough to expire during the fault unless it is renewed. */
 const TTL_SECONDS = 4;
 const FREEZE_MS = 10_000;

@@ -8,12 +8,9 @@ import { Cluster, type ClusterOptions } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
 import { serverKind } from "../harness/server-kind.ts";
+import { STALLED_DISK_COMMAND } from "../harness/stalled-disk.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
-const STALLED_DISK_COMMAND = [
-  process.execPath,
-  join(import.meta.dirname, "../harness/member-on-stalled-disk.js"),
-];
 const skip = serverKind() === "etcd" && "etcd has other files";
 
 async function start(t: TestContext, options: ClusterOptions): Promise<Cluster> {

@@ -7,7 +7,7 @@
  * - jetcd never repeats a failed write, but grpc-java repeats a stream that a GOAWAY has refused.
  * - Reads and watches of the Go client, and all other clients, get Unavailable.
  */
-import { findMethod, GrpcCode } from "@kvorum/proto";
+import { findMethod, GrpcCode, Maintenance } from "@kvorum/proto";
 import type { Clock } from "../base/env/env.ts";
 import { forEachSliced } from "../base/lib/for-each-sliced.ts";
 import type { MemberInterface } from "../member/interfaces.ts";
@@ -20,6 +20,9 @@ export function toRedirection({ code, message, reason }: RedirectError, call: Ca
   if (agent.includes("grpc-java")) return new Redirection(GrpcCode.Unavailable, reason, "refuse");
   const isGoClient = agent.includes("grpc-go") && call.get("client-api-version") !== undefined;
   if (!isGoClient) return new RpcError(code, message);
+  // `etcdctl snapshot save` has one endpoint and no timeout, so it would retry there instead of naming another member.
+  if (call.path === Maintenance.snapshot.path)
+    return new RpcError(GrpcCode.FailedPrecondition, reason);
   // A login that ends as Canceled would end the watch that needs it.
   const isRepeated = call.isStream || findMethod(call.path)?.options.traffic === "login";
   return new Redirection(isRepeated ? GrpcCode.Unavailable : GrpcCode.Canceled, reason, "drain");
