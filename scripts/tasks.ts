@@ -198,9 +198,9 @@ const test: Tasks = {
   },
   safeguards: {
     usage:
-      "[--seed N] [--filled] [--limit-mib N] [--release VERSION] [--combinations N [--compare-all]] [DISTURBANCE | FACTOR ...]",
+      "[--seed N] [--filled] [--limit-mib N] [--release VERSION] [--combinations N [--compare-all]] [DISTURBANCE | FACTOR | STATE ...]",
     summary:
-      "applications on etcd and Kvorum, through leaks, stalls and restarts; needs root, Go, strace, kube-apiserver",
+      "applications on etcd and Kvorum, through leaks, stalls and restarts; needs root, Go, Maven, strace, nft, kube-apiserver",
     needs: "bundle",
     programs: [["test/safeguards/main.ts"]],
   },

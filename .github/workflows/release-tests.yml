@@ -64,6 +64,7 @@ jobs:
       - run: |
           case $PART in
             clients) packages=(libprotobuf-dev maven protobuf-compiler) ;;
+            safeguards) packages=(maven) ;;
             install) packages=(wine wine64) ;;
             deploy) packages=(ansible-core debian-archive-keyring debootstrap) ;;
             vm) packages=(debian-archive-keyring debootstrap qemu-system-x86 qemu-user) ;;

@@ -33,6 +33,7 @@ const PACKAGES = {
   noisy: "./cmd/noisy",
   metricshape: "./cmd/metricshape",
   application: "./cmd/application",
+  availability: "./cmd/availability",
   workload: "./cmd/workload",
   leak: "./cmd/leak",
   informer: "./cmd/informer",

@@ -97,6 +97,6 @@ export async function installJava(): Promise<Installed> {
     }
     writeFileSync(installedPom, pom);
   }
-  await compile(dir, "javac", JAVA_CLASS_PATH, "-d", "bin", "Driver.java");
+  await compile(dir, "javac", JAVA_CLASS_PATH, "-d", "bin", "Driver.java", "Availability.java");
   return { command: [...JAVA_COMMAND, "Driver"] };
 }

@@ -29,20 +29,21 @@ export interface WriteLoad {
 }
 
 export class Applications {
+  readonly kubernetes: KubernetesWorkload;
   readonly #bed: Testbed;
   readonly #failures: Failure[] = [];
-  readonly #kubernetes: KubernetesWorkload;
+  #excused: Member | undefined;
   #go: GoProgram<Report[]> | undefined;
 
   constructor(bed: Testbed) {
     this.#bed = bed;
-    this.#kubernetes = new KubernetesWorkload(bed, (failure) => this.record(failure));
+    this.kubernetes = new KubernetesWorkload(bed, (failure) => this.record(failure));
   }
 
   async start(): Promise<void> {
     const { workload, apiserver } = await findPrograms();
     const { endpoints, tlsFlags, slowdown } = this.#bed;
-    await this.#kubernetes.start(apiserver);
+    await this.kubernetes.start(apiserver);
     this.#go = new GoProgram(workload, [
       ...tlsFlags,
       `--endpoints=${endpoints.join()}`,
@@ -99,6 +100,17 @@ export class Applications {
     );
   }
 
+  /** Runs `task`, during which the application that has only this member's endpoint may fail, but not see wrong events. */
+  async excusing<T>(member: Member, task: () => Promise<T>): Promise<T> {
+    await this.#poll();
+    this.#excused = member;
+    try {
+      return await task();
+    } finally {
+      this.#excused = undefined;
+    }
+  }
+
   record(failure: Failure): void {
     this.#failures.push(failure);
   }
@@ -110,18 +122,21 @@ export class Applications {
 
   stop(): void {
     this.#go?.kill();
-    this.#kubernetes.stop();
+    this.kubernetes.stop();
   }
 
   async #poll(): Promise<Report[]> {
     const reports = await this.#go!.report(this.#bed.patienceMs);
-    for (const { failures } of reports) this.#failures.push(...failures);
+    for (const [i, { failures }] of reports.entries()) {
+      const isExcused = this.#excused !== undefined && this.#bed.voters[i] === this.#excused;
+      this.#failures.push(...failures.filter(({ kind }) => !isExcused || kind === "wrong event"));
+    }
     return reports;
   }
 
   async #readProgress(down: Member | undefined): Promise<Map<string, number>> {
     const counts = new Map<string, number>();
-    if (down === undefined) counts.set("updates through kube-apiserver", this.#kubernetes.progress);
+    if (down === undefined) counts.set("updates through kube-apiserver", this.kubernetes.progress);
     for (const [i, { progress }] of (await this.#poll()).entries()) {
       const member = this.#bed.voters[i];
       if (down !== undefined && (member === undefined || member === down)) continue;

@@ -1,5 +1,6 @@
 /** Every failure that Kvorum may cause in a run in which its references do not. */
 import type { Failure } from "./failure.ts";
+import { STATES } from "./states/states.ts";
 
 interface Exception {
   /** The names of disturbances, or of the factors of a combination. */
@@ -15,7 +16,8 @@ const OUTAGES = [
   "scan-after-restart",
   "rolling-restart",
   "restart-with-other-limits",
-] as const;
+  ...Object.keys(STATES),
+];
 
 export const EXCEPTIONS: readonly Exception[] = [
   {

@@ -12,6 +12,9 @@ export interface Failure {
     | "retry loop"
     /** The detail begins with the name of the operator's command and a colon. */
     | "failed command"
+    /** A client that has all endpoints got an error in a state. The detail begins with the client's name and a colon. */
+    | "failed call"
+    | "silent watch"
     | "exceeded memory"
     | "member exited"
     /** The disturbance has not taken effect, or the applications have stopped making progress. */

@@ -15,14 +15,19 @@ export interface Host {
   takePeakBytes(): Promise<number>;
 }
 
+/** Returns the arguments with which strace applies `action` to a process's writes and syncs. */
+export function toStraceArgs(pid: number, action: string, calls: string = DISK_CALLS): string[] {
+  const inject = `-e trace=${calls} -e inject=${calls}:${action}`;
+  return `-f -qq -o /dev/null ${inject} -p ${pid}`.split(" ");
+}
+
 /** Call it before the members start. */
 export function createLocalHost(members: readonly Member[], limitMib: number): Host {
   const limit = emulateLimit(members, limitMib);
   return {
     signal: async ({ pid }, signal) => process.kill(pid, `SIG${signal}`),
     stallDisk: async ({ pid }, seconds) => {
-      const inject = `-e trace=${DISK_CALLS} -e inject=${DISK_CALLS}:delay_enter=${seconds}s`;
-      const args = `${seconds} strace -f -qq -o /dev/null ${inject} -p ${pid}`.split(" ");
+      const args = [String(seconds), "strace", ...toStraceArgs(pid, `delay_enter=${seconds}s`)];
       const { code, stderr } = await runCommand("timeout", args, { timeoutMs: seconds * 4000 });
       assert.equal(code, TIMED_OUT, stderr);
     },

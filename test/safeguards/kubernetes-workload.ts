@@ -2,6 +2,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { type Informer, KubeApiserver } from "../soak/kube-apiserver.ts";
 import type { Failure } from "./failure.ts";
+import type { Availability } from "./states/availability.ts";
 import type { Testbed } from "./testbed.ts";
 
 const NAME = "counter";
@@ -21,6 +22,9 @@ export class KubernetesWorkload {
   #informer: Informer | undefined;
   #isStopped = false;
   #second = { startMs: 0, errors: 0 };
+  #seen = { calls: 0, errors: [] as string[], silenceMs: 0 };
+  /** The acknowledged updates that the watch has not delivered, from the oldest on. */
+  #undelivered: { payload: number; atMs: number }[] = [];
 
   constructor(bed: Testbed, record: (failure: Failure) => void) {
     this.#apiserver = new KubeApiserver(bed);
@@ -32,6 +36,16 @@ export class KubernetesWorkload {
   /** The number of updates that have come back through the watch cache. */
   get progress(): number {
     return Number(this.#informer?.payloads[NAME] ?? 0);
+  }
+
+  /**
+   * Returns what the client of kube-apiserver has seen since the last call. It sends one update at a time, so its watch counts
+   * as silent only while an acknowledged update is missing.
+   */
+  takeAvailability(): Availability {
+    const seen = this.#seen;
+    this.#seen = { calls: 0, errors: [], silenceMs: 0 };
+    return { client: "kube-apiserver", ...seen };
   }
 
   async start(program: string): Promise<void> {
@@ -48,15 +62,19 @@ export class KubernetesWorkload {
   async #write(informer: Informer): Promise<void> {
     let resourceVersion: string | undefined;
     for (let updates = 0, lists = 1; !this.#isStopped; await pause(this.#intervalMs)) {
+      this.#measureSilence();
+      this.#seen.calls++;
       const object = {
         metadata: { name: NAME, resourceVersion },
         data: { payload: String(updates) },
       };
       try {
         ({ resourceVersion } = (await this.#apiserver.store(object)).metadata);
-        updates++;
+        this.#undelivered.push({ payload: updates++, atMs: performance.now() });
       } catch (error) {
-        const detail = `kube-apiserver: ${(error as Error).message.trim()}`;
+        const message = (error as Error).message.trim();
+        this.#seen.errors.push(message);
+        const detail = `kube-apiserver: ${message}`;
         this.#record({
           kind: UNAVAILABLE.test(detail) ? "unavailable" : "rejected request",
           detail,
@@ -69,6 +87,13 @@ export class KubernetesWorkload {
         });
       }
     }
+  }
+
+  #measureSilence(): void {
+    this.#undelivered = this.#undelivered.filter(({ payload }) => payload > this.progress);
+    const [oldest] = this.#undelivered;
+    if (oldest === undefined) return;
+    this.#seen.silenceMs = Math.max(this.#seen.silenceMs, performance.now() - oldest.atMs);
   }
 
   #inspect(line: string): void {

@@ -3,6 +3,7 @@
  *
  * Usage: `pnpm test safeguards [--seed 1] [--filled] [--limit-mib N] [--release VERSION] [DISTURBANCE …]`
  *        `pnpm test safeguards --combinations N [--seed 1] [--compare-all] [--release VERSION] [FACTOR …]`
+ *        `pnpm test safeguards [--release VERSION] STATE …`
  *
  * The first form runs one disturbance at a time, beside etcd. The seed draws the data, the order and the targets. `--filled`
  * runs only Kvorum, at two thirds of its data budget, and allows no failure but the listed exceptions. The limit is 256 MiB,
@@ -10,6 +11,8 @@
  *
  * The second form runs the combinations of N seeds that have the named factors, beside etcd and 0.7.0. The references can
  * only excuse failures, so they run a combination only if it has any, or with `--compare-all`.
+ *
+ * The third form runs the named states of `states/states.ts` beside etcd, without the other factors of a combination.
  *
  * `--release` tests an earlier release instead of the checkout.
  */
@@ -25,6 +28,8 @@ import { fillForComparison, fillTwoThirds } from "./fill.ts";
 import { findReached, formatReached } from "./probes.ts";
 import { findPrograms } from "./programs.ts";
 import { drawPlan, runPlan, type Step } from "./run-plan.ts";
+import { runStates } from "./states/run-states.ts";
+import { STATES } from "./states/states.ts";
 import { Testbed, type TestbedOptions } from "./testbed.ts";
 import { findRegressions, findViolations } from "./verdict.ts";
 
@@ -45,8 +50,9 @@ const { values, positionals: names } = parseArgs({
   },
 });
 const isCombined = values.combinations !== undefined;
+const hasOnlyStates = !isCombined && names.length > 0 && names.every((name) => name in STATES);
 const known = Object.keys(isCombined ? FACTORS : DISTURBANCES);
-if (!names.every((name) => known.includes(name))) {
+if (!hasOnlyStates && !names.every((name) => known.includes(name))) {
   console.error(`a ${isCombined ? "factor" : "disturbance"} must be one of: ${known.join(", ")}`);
   process.exit(2);
 }
@@ -94,6 +100,14 @@ async function compareDisturbances(): Promise<void> {
   }
 }
 
+async function compareStates(): Promise<void> {
+  const kvorum = await runTested((options) => runStates(names, options));
+  const etcd = await runStates(names, await findEtcd());
+  for (const [i, name] of names.entries()) {
+    results.push({ name, violations: findViolations(name, kvorum[i]!, etcd[i]!) });
+  }
+}
+
 async function compareCombinations(): Promise<void> {
   for (const combination of drawCombinations(seed, Number(values.combinations), names)) {
     const failures = await runTested((options) => runCombination(combination, options));
@@ -110,7 +124,8 @@ async function compareCombinations(): Promise<void> {
 }
 
 await findPrograms();
-await (isCombined ? compareCombinations() : compareDisturbances());
+if (hasOnlyStates) await compareStates();
+else await (isCombined ? compareCombinations() : compareDisturbances());
 for (const { name, violations } of results) {
   const verdict = violations.length > 0 ? "not ok" : "ok    ";
   console.log([`${verdict} ${name}`, ...formatFailures(violations)].join("\n"));

@@ -39,3 +39,13 @@ test("a failed command excuses only the same command", () => {
   const compact: Failure = { kind: "failed command", detail: "compact: deadline exceeded" };
   assert.deepEqual(findRegressions(["slow-watch"], [defrag, compact], [[compact]]), [defrag]);
 });
+
+test("a client may have as many failed calls as on etcd, and no silent watch", () => {
+  const go: Failure = { kind: "failed call", detail: "Go: put: context deadline exceeded" };
+  const java: Failure = { kind: "failed call", detail: "jetcd: put: TimeoutException" };
+  const silent: Failure = { kind: "silent watch", detail: "Go: 15.0 s" };
+  const name = "frozen-disk-on-leader";
+  assert.deepEqual(findViolations(name, [go, go], [go, go]), []);
+  assert.deepEqual(findViolations(name, [go, go, java], [go, java, java]), [go, go]);
+  assert.deepEqual(findViolations(name, [silent], [silent]), [silent]);
+});

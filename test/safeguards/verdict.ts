@@ -7,6 +7,7 @@ import type { Failure } from "./failure.ts";
  */
 const NEVER_EXCUSED: readonly Failure["kind"][] = [
   "wrong event",
+  "silent watch",
   "exceeded memory",
   "member exited",
   "incomplete",
@@ -21,41 +22,37 @@ function isException(names: readonly string[], { kind, detail }: Failure): boole
   );
 }
 
-/** Returns what fails the test: Kvorum's failures of a kind that etcd did not have, and an incomplete run of etcd. */
-export function findViolations(
-  name: string,
-  kvorum: readonly Failure[],
-  etcd: readonly Failure[],
-): Failure[] {
-  const isUnlisted = (failure: Failure): boolean => !isException([name], failure);
-  const excused = new Set(etcd.filter(isUnlisted).map(({ kind }) => kind));
-  for (const kind of NEVER_EXCUSED) excused.delete(kind);
-  return [
-    ...kvorum.filter((failure) => isUnlisted(failure) && !excused.has(failure.kind)),
-    ...etcd
-      .filter(({ kind }) => kind === "incomplete")
-      .map(({ kind, detail }) => ({ kind, detail: `on etcd: ${detail}` })),
-  ];
-}
-
-/** One command's failure does not excuse another's. */
+/** One command's failure does not excuse another's, nor one client's failed call another's. */
 const classify = ({ kind, detail }: Failure): string =>
-  kind === "failed command" ? detail.split(":")[0]! : kind;
+  kind === "failed command" || kind === "failed call" ? detail.split(":")[0]! : kind;
 
-/**
- * Returns what fails a combination with these factors. Bystanders must fare as well as on the better reference, so a failure
- * is excused only if every reference had one like it.
- */
+/** Returns Kvorum's failures, except those of which every reference had one like it, or as many in the case of failed calls. */
 export function findRegressions(
   names: readonly string[],
   failures: readonly Failure[],
   references: readonly (readonly Failure[])[],
 ): Failure[] {
   const isUnlisted = (failure: Failure): boolean => !isException(names, failure);
-  const classes = references.map((each) => new Set(each.filter(isUnlisted).map(classify)));
-  const isExcused = (failure: Failure): boolean =>
-    !NEVER_EXCUSED.includes(failure.kind) &&
-    classes.length > 0 &&
-    classes.every((each) => each.has(classify(failure)));
+  const countLike = (failure: Failure, run: readonly Failure[]): number =>
+    run.filter((each) => isUnlisted(each) && classify(each) === classify(failure)).length;
+  const isExcused = (failure: Failure): boolean => {
+    if (NEVER_EXCUSED.includes(failure.kind) || references.length === 0) return false;
+    const needed = failure.kind === "failed call" ? countLike(failure, failures) : 1;
+    return references.every((run) => countLike(failure, run) >= needed);
+  };
   return failures.filter((failure) => isUnlisted(failure) && !isExcused(failure));
+}
+
+/** Returns what fails a single disturbance: the regressions from etcd, and an incomplete run of etcd. */
+export function findViolations(
+  name: string,
+  kvorum: readonly Failure[],
+  etcd: readonly Failure[],
+): Failure[] {
+  return [
+    ...findRegressions([name], kvorum, [etcd]),
+    ...etcd
+      .filter(({ kind }) => kind === "incomplete")
+      .map(({ kind, detail }) => ({ kind, detail: `on etcd: ${detail}` })),
+  ];
 }

@@ -90,7 +90,8 @@ async function restartWithOtherLimit({ bed, target, names }: Run): Promise<strin
   return `${limitBytes / MIB} MiB`;
 }
 
-function once(task: (run: Run) => Promise<string>): Factor {
+/** Runs a task at the onset, or as soon as the operator's earlier tasks allow. */
+export function once(task: (run: Run) => Promise<string>): Factor {
   return { run: (run) => run.onset.then(() => run.operator.inTurn(() => task(run))) };
 }
 

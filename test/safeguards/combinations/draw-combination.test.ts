@@ -2,14 +2,20 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ACTIVITIES } from "./activities.ts";
 import { CAUSES } from "./causes.ts";
-import { drawCombination, drawCombinations } from "./draw-combination.ts";
+import { drawCombination, drawCombinations, FACTORS } from "./draw-combination.ts";
 import { LIMITS } from "./limits.ts";
+import { MEMBER_STATES } from "./member-states.ts";
 
-test("the draws pair every cause with every activity and limit", () => {
-  const drawn = drawCombinations(1, 1000);
+test("the draws pair every cause with every activity and limit, and with every state if etcd has the cause", () => {
+  const drawn = drawCombinations(1, 5000);
   for (const cause of Object.keys(CAUSES)) {
     const names = drawn.flatMap((each) => (each.names[0] === cause ? each.names.slice(1) : []));
-    assert.deepEqual(new Set(names), new Set(Object.keys({ ...ACTIVITIES, ...LIMITS })), cause);
+    const states = FACTORS[cause]!.isKvorumOnly ? {} : MEMBER_STATES;
+    assert.deepEqual(
+      new Set(names),
+      new Set(Object.keys({ ...ACTIVITIES, ...LIMITS, ...states })),
+      cause,
+    );
   }
 });
 

@@ -5,8 +5,14 @@ import { ACTIVITIES } from "./activities.ts";
 import { CAUSES } from "./causes.ts";
 import { type Factor, RUN_SECONDS } from "./factor.ts";
 import { LIMITS } from "./limits.ts";
+import { MEMBER_STATES } from "./member-states.ts";
 
-export const FACTORS: Readonly<Record<string, Factor>> = { ...CAUSES, ...ACTIVITIES, ...LIMITS };
+export const FACTORS: Readonly<Record<string, Factor>> = {
+  ...CAUSES,
+  ...ACTIVITIES,
+  ...LIMITS,
+  ...MEMBER_STATES,
+};
 
 const VALUE_BYTES = [100, 4000, 64_000, 400_000, 1_400_000];
 
@@ -34,6 +40,11 @@ export function drawCombination(seed: number): Combination {
   if (prng.chance(1 / 2)) names.add(pick(Object.keys(LIMITS)));
   // Without compactions, the bystanders themselves would exceed the quota.
   if (names.has("near-quota")) names.add("frequent-compactions");
+  // A state is judged by etcd's errors. The writes that fill a disk would exceed a nearly reached quota.
+  const allowsState = [...names].every(
+    (name) => !FACTORS[name]!.isKvorumOnly && name !== "near-quota",
+  );
+  if (allowsState && prng.chance(2 / 3)) names.add(pick(Object.keys(MEMBER_STATES)));
   return { seed, names: [...names], ...sizes };
 }
 

@@ -1,17 +1,15 @@
 /** The limits that a combination may nearly reach. Each leaves room for what the bystanders write. */
-import assert from "node:assert/strict";
 import { statfsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { AgedStore } from "../../growth/aged-store.ts";
-import { SmallDisk } from "../../harness/small-disk.ts";
 import { measureDataShare } from "../fill.ts";
+import { useSmallDisk } from "../states/faults.ts";
 import { clientUrlOf, MIB } from "../testbed.ts";
 import { rewrittenBytesPerSecond, writeValues } from "./data.ts";
 import { type Factor, RUN_SECONDS, type Setup } from "./factor.ts";
 
 const QUOTA_BYTES = 160 * MIB;
-const DISK_MIB = 512;
 /** kube-apiserver's objects and the small writes fit in this. */
 const SPARE_BYTES = 8 * MIB;
 /** This exceeds the threshold at which a member with a small disk is low on space. */
@@ -61,12 +59,5 @@ export const LIMITS: Readonly<Record<string, Factor>> = {
     prepare: approachQuota,
   },
   "near-memory-limit": { isKvorumOnly: true, prepare: approachMemoryLimit },
-  "near-full-disk": {
-    configure: ({ flags }) => {
-      const disk = SmallDisk.create(DISK_MIB);
-      assert.ok(typeof disk !== "string", disk as string);
-      flags["data-dir"] = join(disk.dir, "data");
-    },
-    prepare: approachFullDisk,
-  },
+  "near-full-disk": { configure: useSmallDisk, prepare: approachFullDisk },
 };
