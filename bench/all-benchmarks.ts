@@ -1,5 +1,6 @@
 import { agedStoreBenchmark } from "./rows/aged-store.ts";
 import { backupBenchmarks } from "./rows/backup.ts";
+import { badDiskBenchmark } from "./rows/bad-disk.ts";
 import { bulkCommandsBenchmark } from "./rows/bulk-commands.ts";
 import { cliBenchmark } from "./rows/cli.ts";
 import { compactionBenchmarks } from "./rows/compaction.ts";
@@ -32,6 +33,7 @@ export const benchmarks: readonly Benchmark[] = [
   failoverBenchmark,
   clientFailoverBenchmark,
   failedMemberBenchmark,
+  badDiskBenchmark,
   migrationBenchmark,
   distanceBenchmark,
   fleetBenchmark,
