@@ -6,7 +6,7 @@ import type { RpcError } from "./status.ts";
 const STATUS_CODES = 17;
 /**
  * The third argument is the `pin`, a unique id that lets a field enter the HPACK dynamic table. Content-type has pin 0,
- * and each `grpc-status` field has its code plus 1.
+ * each `grpc-status` field has its code plus 1, and the empty message comes next.
  */
 const CONTENT_TYPE = new OutgoingField("content-type", "application/grpc", 0);
 const HTTP_OK = new OutgoingField(":status", "200");
@@ -14,6 +14,8 @@ const STATUS: readonly OutgoingField[] = Array.from(
   { length: STATUS_CODES },
   (_, code) => new OutgoingField("grpc-status", String(code), code + 1),
 );
+/** grpc-go sends the field even if it is empty, and Erlang's eetcd ignores a response that lacks it. */
+const EMPTY_MESSAGE = new OutgoingField("grpc-message", "", STATUS_CODES + 1);
 
 export type Fields = readonly OutgoingField[];
 
@@ -23,7 +25,7 @@ export const GZIP_RESPONSE_HEADERS: Fields = [
   ...RESPONSE_HEADERS,
   new OutgoingField("grpc-encoding", "gzip"),
 ];
-export const OK_TRAILERS: Fields = [STATUS[GrpcCode.OK]!];
+export const OK_TRAILERS: Fields = [STATUS[GrpcCode.OK]!, EMPTY_MESSAGE];
 
 const NEEDS_NO_ESCAPING = /^[\x20-\x24\x26-\x7e]*$/;
 
@@ -45,11 +47,8 @@ function statusField(code: number): OutgoingField {
 }
 
 export function errorTrailers(error: RpcError): OutgoingField[] {
-  const fields = [statusField(error.code)];
-  if (error.message !== "") {
-    fields.push(new OutgoingField("grpc-message", encodeStatusMessage(error.message)));
-  }
-  return fields;
+  const message = new OutgoingField("grpc-message", encodeStatusMessage(error.message));
+  return [statusField(error.code), message];
 }
 
 /** Returns a Trailers-Only response, for a call that fails before it has sent any headers. */

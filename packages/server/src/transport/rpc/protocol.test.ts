@@ -177,6 +177,18 @@ test("a status sent before the client half-closes resets the stream with NO_ERRO
     { receiveBytesMax: 1000 },
   ));
 
+test("every successful call ends with its status and an empty message", () =>
+  withRawClient(async (client) => {
+    for (const id of [1, 3]) {
+      client.headers(id);
+      client.data(id, grpcMessage("hello"));
+      assert.deepEqual(Object.entries(await client.waitForTrailers(id)), [
+        ["grpc-status", "0"],
+        ["grpc-message", ""],
+      ]);
+    }
+  }));
+
 test("messages are reassembled regardless of frame boundaries", () =>
   withRawClient(async (client) => {
     const message = grpcMessage("the quick brown fox");
@@ -206,9 +218,9 @@ test("gzip: requests are decompressed, and oversized or invalid ones are rejecte
   withRawClient(
     async (client) => {
       const gzipped = { ...GRPC_HEADERS, "grpc-encoding": "gzip" };
-      const table: [Buffer, Record<string, string>, string, string | undefined][] = [
-        [grpcMessage(gzipSync("small"), 1), gzipped, "0", undefined],
-        [grpcMessage("plain"), gzipped, "0", undefined],
+      const table: [Buffer, Record<string, string>, string, string][] = [
+        [grpcMessage(gzipSync("small"), 1), gzipped, "0", ""],
+        [grpcMessage("plain"), gzipped, "0", ""],
         [
           grpcMessage(gzipSync(Buffer.alloc(100_000)), 1),
           gzipped,
@@ -304,20 +316,20 @@ const MULTIPLE_REQUESTS_ERROR =
 const ONE_MESSAGE = grpcMessage("1234");
 
 /** The expected statuses are those of grpc-go 1.82. */
-const CARDINALITY: [what: string, path: string, body: Buffer, status: [string, string?]][] = [
+const CARDINALITY: [what: string, path: string, body: Buffer, status: [string, string]][] = [
   ["unary without a request", Toy.echo.path, Buffer.alloc(0), ["2", "EOF"]],
-  ["unary with two", Toy.echo.path, Buffer.concat([ONE_MESSAGE, ONE_MESSAGE]), ["0"]],
+  ["unary with two", Toy.echo.path, Buffer.concat([ONE_MESSAGE, ONE_MESSAGE]), ["0", ""]],
   [
     "unary with one and a part",
     Toy.echo.path,
     Buffer.concat([ONE_MESSAGE, ONE_MESSAGE.subarray(1)]),
-    ["0"],
+    ["0", ""],
   ],
   [
     "unary with one and noise",
     Toy.echo.path,
     Buffer.concat([ONE_MESSAGE, Buffer.alloc(9, 9)]),
-    ["0"],
+    ["0", ""],
   ],
   ["unary with a part of one", Toy.echo.path, ONE_MESSAGE.subarray(0, 7), ["2", "unexpected EOF"]],
   ["unary cut in a prefix", Toy.echo.path, ONE_MESSAGE.subarray(0, 3), ["2", "EOF"]],
