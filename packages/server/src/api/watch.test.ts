@@ -203,6 +203,33 @@ for (const [ending, endWatcher] of Object.entries(LAST_WATCHER_ENDINGS)) {
     }));
 }
 
+test("a client has time to reset its stream after it has canceled the last watcher", () => {
+  const timers = new Set<() => void>();
+  const setTimer = (_: number, callback: () => void) => {
+    timers.add(callback);
+    return { cancel: () => void timers.delete(callback) };
+  };
+  return withWatch(
+    async ({ api, watch, memberStream }) => {
+      create(watch);
+      await watch.next();
+      watch.send({ cancelRequest: { watchId: 0 } });
+      await once(watch.duplex.end(), "finish");
+      assert.equal((await watch.next()).canceled, true);
+      // A later stream on the connection shows that the half-close has arrived.
+      await once(api.stream(Watch.watch).duplex, "metadata");
+      assert.equal(memberStream.isClosed, false);
+      const pending = timers.size;
+      await new Promise<void>((resolve) => {
+        memberStream.onClose = resolve;
+        watch.duplex.cancel();
+      });
+      assert.equal(timers.size, pending - 1);
+    },
+    { clock: { ...nodeClock, setTimer } },
+  );
+});
+
 test("a client disconnect closes the member's stream", () =>
   withWatch(async ({ watch, memberStream }) => {
     const closed = new Promise<void>((resolve) => {

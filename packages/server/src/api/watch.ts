@@ -20,7 +20,7 @@ import {
   type WatchRequest,
   WatchResponse,
 } from "@kvorum/proto";
-import type { Clock } from "../base/env/env.ts";
+import type { Clock, Timer } from "../base/env/env.ts";
 import { sleep } from "../base/env/sleep.ts";
 import { createDeferred, type Deferred } from "../base/lib/deferred.ts";
 import { WATCH_STREAM_BYTES } from "../base/memory/memory-sizes.ts";
@@ -42,6 +42,8 @@ import { getCredentials } from "./caller-scope.ts";
 const NO_WATCH_ID = -1;
 /** kube-apiserver and Patroni retry a refused watch without a pause. */
 const REFUSAL_DELAY_MS = 1_000;
+/** eetcd resets its stream after the last response, and passes trailers that arrive before that to the application. */
+const END_DELAY_MS = 1_000;
 const TOO_MANY_WATCHERS = new RpcError(GrpcCode.Unavailable, WATCHER_REFUSAL);
 /** A stream reads no further requests while its held ones take this much. */
 const HELD_BYTES_MAX = 256 * 1024;
@@ -107,6 +109,7 @@ class WatchSession implements RequestReceiver<WatchRequest> {
   /** The watchers that the member has canceled. As in etcd, the client's cancel request still gets a response. */
   #endedIds: Set<WatchId> | undefined;
   #isHalfClosed = false;
+  #endTimer: Timer | undefined;
 
   constructor({ member, clock, headers, budget }: SharedState, { call, sink }: Stream) {
     this.#member = member.withCredentials(getCredentials(call), call.client);
@@ -198,8 +201,11 @@ class WatchSession implements RequestReceiver<WatchRequest> {
   /** jetcd opens a stream for each watcher and never resets it, so such streams would fill its connection. */
   #endIfExhausted(): void {
     if (!this.#isHalfClosed || this.#watcherCount > 0 || this.#held.length > 0) return;
-    this.#close();
-    this.#sink.end();
+    if (this.#endTimer !== undefined || this.#call.isCanceled) return;
+    this.#endTimer = this.#clock.setTimer(END_DELAY_MS, () => {
+      this.#close();
+      this.#sink.end();
+    });
   }
 
   #create(request: WatchCreateRequest, admitted: Promise<void> | undefined): void {
@@ -302,6 +308,7 @@ class WatchSession implements RequestReceiver<WatchRequest> {
   }
 
   #close(): void {
+    this.#endTimer?.cancel();
     this.#watchers.close();
     if (this.#charge !== undefined) this.#call.client.account!.release(this.#charge);
     this.#drained?.resolve();
