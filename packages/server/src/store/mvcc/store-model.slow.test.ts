@@ -262,9 +262,7 @@ class Harness {
     const found = this.model
       .at(revision)
       .filter((version) => version.key >= start && (to === undefined || version.key < to));
-    const formatted = keysOnly
-      ? found.map((version) => ({ ...version, value: "", lease: 0n }))
-      : found;
+    const formatted = keysOnly ? found.map((version) => ({ ...version, value: "" })) : found;
     const expected = {
       kvs: formatted.slice(0, limit === 0 ? undefined : limit).map(describeVersion),
       count: found.length,

@@ -86,13 +86,25 @@ test("count ignores limit and filters; more reports that the limit truncated the
   assert.deepEqual([counted.kvs.length, counted.count, counted.more], [0, 4, false]);
 });
 
-test("keys_only omits the value and lease, but keeps the lease when sorting by value", async () => {
-  const t = await TestStore.open();
-  t.put("a", "1", 7n);
-  assert.deepEqual(formatKvs(t.range("a", "z", { keysOnly: true }).kvs), ["a=@2,2,1"]);
-  const byValue = { keysOnly: true, sortTarget: RangeRequest_SortTarget.VALUE };
-  assert.deepEqual(formatKvs(t.range("a", "z", byValue).kvs), ["a=@2,2,1#7"]);
-});
+for (const count of [2, 300]) {
+  test(`keys_only omits only the values of ${count} keys, in any order and at any revision`, async () => {
+    const t = await TestStore.open();
+    for (let i = 0; i < count; i++) t.put(`k${i}`, `old ${i}`, i % 3 === 1 ? 0n : 7n);
+    const past = t.store.currentRevision;
+    for (let i = 0; i < count; i += 2) t.put(`k${i}`, `new ${i}`, i % 4 === 0 ? 0n : 8n);
+    const { KEY, MOD, VALUE } = RangeRequest_SortTarget;
+    for (const revision of [past, 0]) {
+      for (const sortTarget of [KEY, MOD, VALUE]) {
+        const request = rangeRequest("k", "l", { revision, sortTarget, keysOnly: true });
+        const results = [t.range("k", "l", request), await t.store.range(request)];
+        const full = formatKvs(t.range("k", "l", { revision, sortTarget }).kvs);
+        const expected = full.map((kv) => kv.replace(/=(old|new) \d+@/, "=@"));
+        assert.notDeepEqual(expected, full);
+        for (const { kvs } of results) assert.deepEqual(formatKvs(kvs), expected);
+      }
+    }
+  });
+}
 
 test("sorting works for each target, and order NONE sorts ascending", async () => {
   const t = await TestStore.open();

@@ -47,9 +47,10 @@ export function readRangeSync(state: StoreState, plan: RangePlan): RangeResponse
   runToEnd(select({ state, plan, memory: undefined }, selection, UNMETERED));
   const { keys, mains, subs, records } = selection;
   for (const i of selection.missing) {
-    records[i] = state.readRecord(keys[i]!, mains[i]!, subs[i]!);
+    const record = state.readRecord(keys[i]!, mains[i]!, subs[i]!);
+    records[i] = plan.needsRecords ? record : withoutValue(record);
   }
-  cacheSmallResult(state, selection);
+  if (plan.needsRecords) cacheSmallResult(state, selection);
   if (plan.order !== "values") return selection.toResponse();
   return runToEnd(sortByValue(selection, new Selection(plan, state.cache), plan, UNMETERED));
 }
@@ -86,7 +87,7 @@ async function finishRead(
   } finally {
     state.pins.unpin(pinned);
   }
-  cacheSmallResult(state, selection);
+  if (plan.needsRecords) cacheSmallResult(state, selection);
   if (plan.order !== "values") return selection.toResponse();
   const sorted = new Selection(plan, state.cache, state.slabs);
   return runSliced(sortByValue(selection, sorted, plan, slicer), slicer);
@@ -148,9 +149,7 @@ function* sortByValue(
     if (ranking.hasExcess) yield* ranking.sort(meter);
   }
   for (const { position, record } of yield* ranking.sort(meter)) {
-    const copy = request.keysOnly
-      ? KeyValue.encode({ ...KeyValue.decode(record), value: EMPTY })
-      : copyBytes(record);
+    const copy = request.keysOnly ? withoutValue(record) : copyBytes(record);
     sorted.add("", selection.mains[position]!, selection.subs[position]!, copy);
     meter.count(1, copy.length);
     yield;
@@ -161,8 +160,13 @@ function* sortByValue(
   return sorted.toResponse();
 }
 
+function withoutValue(record: Uint8Array): Uint8Array {
+  return KeyValue.encode({ ...KeyValue.decode(record), value: EMPTY });
+}
+
 async function readMissing(read: Read, selection: Selection): Promise<void> {
   const { state, slicer } = read;
+  const keepsValues = read.plan.needsRecords;
   const missing = new Uint32Array(selection.missing);
   const positions =
     missing.length > MAX_BATCH_RECORDS
@@ -175,7 +179,7 @@ async function readMissing(read: Read, selection: Selection): Promise<void> {
   // A large selection may take over this memory. Otherwise it is released after each batch.
   const memory = selection.buffer === undefined ? undefined : new SlabArena(state.slabs);
   const firstBytes = estimateBatch(state, selection, positions.subarray(0, MAX_BATCH_RECORDS));
-  if (firstBytes !== undefined) reserve(read.memory, selection, firstBytes);
+  if (firstBytes !== undefined && keepsValues) reserve(read.memory, selection, firstBytes);
   let count = firstBytes === undefined ? INITIAL_BATCH_RECORDS : MAX_BATCH_RECORDS;
   let readBytes = 0;
   for (let start = 0, end = 0; start < positions.length; start = end) {
@@ -192,12 +196,13 @@ async function readMissing(read: Read, selection: Selection): Promise<void> {
       throw state.corruptRecords.report(version);
     }
     const records = fetched as Uint8Array[];
-    selection.setRecords(batch, records, memory);
+    selection.setRecords(batch, keepsValues ? records : records.map(withoutValue), memory);
     memory?.release();
     const bytes = records.reduce((sum, { length }) => sum + length, 0);
     slicer.count(0, Math.max(0, bytes - expectedBytes));
     readBytes += bytes;
-    reserve(read.memory, selection, (readBytes / end) * (positions.length - end));
+    const unreadBytes = (readBytes / end) * (positions.length - end);
+    reserve(read.memory, selection, keepsValues ? unreadBytes : 0);
     count = nextBatchSize(records.length, bytes);
     const { valueRanking } = selection;
     if (valueRanking?.hasExcess === true) await runSliced(valueRanking.sort(slicer), slicer);

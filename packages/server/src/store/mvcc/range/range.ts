@@ -2,9 +2,8 @@
  * Plans a Range. The index selects, filters and orders the versions, and only the records of the result are read,
  * unless it is sorted by value. `count` comes from the index and ignores filters and limit.
  *
- * Two etcd quirks are preserved on purpose. With a sort target other than KEY and order NONE, the limit is applied
- * before the result is sorted ascending. And keys_only is served from the index alone (with lease 0), unless sorting by
- * value.
+ * One etcd quirk is preserved on purpose: with a sort target other than KEY and order NONE, the limit is applied
+ * before the result is sorted ascending.
  */
 import {
   EtcdError,
@@ -33,6 +32,7 @@ export interface RangePlan {
   readonly hasFilters: boolean;
   /** True if `count` must include the keys beyond the limit. */
   readonly withTotal: boolean;
+  /** If false, only the records of replaced versions are read, for their leases, which the index lacks. */
   readonly needsRecords: boolean;
 }
 

@@ -11,6 +11,8 @@ import type { KeyVersion } from "../index/packed-revisions.ts";
 
 export interface Row extends KeyVersion {
   readonly key: string;
+  /** Undefined if the version has been replaced. */
+  readonly lease: bigint | undefined;
 }
 
 export interface ValueRow {

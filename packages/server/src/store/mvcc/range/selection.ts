@@ -176,21 +176,23 @@ export class Selection implements Visitor {
     this.#selected++;
     const main = keyIndex.mainAt(position);
     const sub = keyIndex.subAt(position);
+    const isNewest = position === keyIndex.length - 1;
     if (this.ranking === undefined && this.#plan.needsRecords) {
-      const record = position === keyIndex.length - 1 ? this.#cache.get(keyIndex) : undefined;
+      const record = isNewest ? this.#cache.get(keyIndex) : undefined;
       step.count(0, record?.length);
       return this.add(key, main, sub, record);
     }
     const created = keyIndex.createdAt(position);
-    const row = { key, main, sub, created, version: keyIndex.versionAt(position) };
+    const lease = isNewest ? keyIndex.lease : undefined;
+    const row = { key, main, sub, created, version: keyIndex.versionAt(position), lease };
     if (this.ranking === undefined) this.addRow(row, undefined);
     else this.ranking.add(row);
   }
 
   /** Appends a version to the result. `record` is its stored form, if that is in memory. */
-  addRow({ key, main, sub, created, version }: Row, record: Uint8Array | undefined): void {
-    if (this.#plan.needsRecords) return this.add(key, main, sub, record);
-    const kv = { createRevision: created, modRevision: main, version, value: EMPTY, lease: 0n };
+  addRow({ key, main, sub, created, version, lease }: Row, record: Uint8Array | undefined): void {
+    if (this.#plan.needsRecords || lease === undefined) return this.add(key, main, sub, record);
+    const kv = { createRevision: created, modRevision: main, version, value: EMPTY, lease };
     this.add(key, main, sub, KeyValue.encode({ key: keyToBytes(key), ...kv }));
   }
 

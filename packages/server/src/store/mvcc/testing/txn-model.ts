@@ -79,10 +79,9 @@ export class TxnModel {
       .filter((kv) => isBetween(kv.modRevision, minModRevision, maxModRevision))
       .filter((kv) => isBetween(kv.createRevision, minCreateRevision, maxCreateRevision))
       .sort((a, b) => sign * BY_TARGET[sortTarget]!(a, b));
-    const keepsLease = sortTarget === RangeRequest_SortTarget.VALUE;
     const kvs = sorted
       .slice(0, limit > 0 ? limit : Infinity)
-      .map((kv) => (keysOnly ? { ...kv, value: EMPTY, lease: keepsLease ? kv.lease : 0n } : kv));
+      .map((kv) => (keysOnly ? { ...kv, value: EMPTY } : kv));
     const more = kvs.length < sorted.length;
     return RangeResponse.create({ header: this.#header(), kvs, more, count: all.length });
   }
