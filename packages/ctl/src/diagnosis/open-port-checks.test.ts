@@ -44,6 +44,22 @@ test("an open peer port is a warning with auth or after securing in place, and o
   assert.deepEqual([findings.length, notes?.length], [0, 1]);
 });
 
+test("no advice for a peer port cuts off the first member that restarts", () => {
+  const advise = (cause: "plaintext" | "unverified"): string => {
+    const about = { ...member(1).about!, openPeerPort: { cause, hasAuth: true } };
+    const members = [1, 2, 3].map((i) =>
+      member(i, { about, peerUrls: [`http://10.0.0.${i}:2380`] }),
+    );
+    return diagnose(cluster(members), [peerPort]).findings[0]!.next.join("\n");
+  };
+  assert.match(
+    advise("plaintext"),
+    /both http:.*\n.* roll [^]*member update[^]*only https:.*\n.* roll /,
+  );
+  assert.match(advise("unverified"), /at the same time/);
+  assert.doesNotMatch(advise("unverified"), /cluster roll/);
+});
+
 test("a member that cannot be queried is judged by its client URLs", () => {
   const members = [
     member(1, { about: { ...member(1).about!, ...inMode("required"), listeners: [] } }),

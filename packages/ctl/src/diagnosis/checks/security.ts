@@ -124,6 +124,9 @@ const OPEN_RISKS: Readonly<Record<ListenerDetails["kind"], string>> = {
   peer: "act as a member, and read and write all keys",
 };
 
+const PEER_ORDER_STEP =
+  "a member that changes alone is cut off; for the order, see docs/guides/troubleshooting.md#the-peer-port-accepts-applications";
+
 function describeExposure(
   { kind, url, requiresCertificate }: ListenerDetails,
   isAuthEnabled: boolean,
@@ -155,6 +158,7 @@ function describeExposure(
     choice,
     ...(hasTls ? [] : [`${flag}cert-file=FILE ${flag}key-file=FILE, and https: in its URLs`]),
     ...(isAuthenticated ? [] : [authenticate]),
+    ...(kind === "peer" ? [PEER_ORDER_STEP] : []),
   ];
   return { problem, next };
 }

@@ -1,4 +1,5 @@
 /** Reports plaintext and unverified ports beside mTLS, so that the cluster's certificates are not mistaken for protection. */
+import { isLoopbackHost } from "@kvorum/proto";
 import { step } from "../../advice/step.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
@@ -23,30 +24,47 @@ function requiresTls(members: readonly MemberState[]): boolean {
   return members.some(({ about }) => about?.tls?.mode === "required" || about?.requiresTls);
 }
 
-/** Returns the URLs at which a member serves plaintext against its cluster's requirement. */
+/** A cluster from `kvorum init` records no requirement, so its members start with whichever URLs they are given. */
+function isCreatedSecure(members: readonly MemberState[]): boolean {
+  return members.some(
+    ({ about }) =>
+      about?.pki?.isManaged === true &&
+      about.tls?.mode === "off" &&
+      about.listeners?.some(
+        ({ kind, requiresCertificate }) => kind === "client" && requiresCertificate,
+      ),
+  );
+}
+
+const isLoopback = (url: string): boolean =>
+  URL.canParse(url) && isLoopbackHost(new URL(url).hostname);
+
+/** Returns the URLs at which a member serves plaintext, although its cluster requires TLS or was created with it. */
 export function listPlaintextUrls(
   { about, clientUrls }: MemberState,
   members: readonly MemberState[],
 ): string[] {
-  if (!requiresTls(members) || about?.tls?.mode === "allowed") return [];
+  const isRequired = requiresTls(members);
+  if (!(isRequired || isCreatedSecure(members)) || about?.tls?.mode === "allowed") return [];
   const isChanging = members.some((other) => other.about?.tls?.mode === "allowed");
   // A client with TLS cannot query a plaintext member. During a change of mode, a silent member may just be restarting.
   const known = about?.listeners?.flatMap(({ kind, url }) => (kind === "metrics" ? [] : url));
   const urls = known ?? (about === undefined && !isChanging ? clientUrls : []);
-  return urls.filter((url) => url.startsWith("http:"));
+  return urls.filter((url) => url.startsWith("http:") && (isRequired || !isLoopback(url)));
 }
 
 /** The finding is advisory, because its remedy is a restart. */
 function findPlaintextMembers(state: ClusterState): Finding[] {
+  const isRequired = requiresTls(state.members);
   return state.members.flatMap((member) => {
     const urls = listPlaintextUrls(member, state.members);
     // The last member to restart in the mode `required` is listed with its old URLs while it is down.
     if (urls.length === 0 || !isPresumedRunning(member, state)) return [];
     const verb = member.about?.listeners === undefined ? "advertises" : "accepts";
-    const problem = `${verb} plaintext at ${urls.join(", ")}, although the cluster requires TLS`;
+    const problem = `${verb} plaintext at ${urls.join(", ")}, although the cluster ${isRequired ? "requires" : "was set up with"} TLS`;
     return {
       where: member.name,
-      severity: "critical",
+      severity: isRequired ? "critical" : "warning",
       isAdvisory: true,
       problem,
       next: [USE_HTTPS_STEP],
