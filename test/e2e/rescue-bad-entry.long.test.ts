@@ -16,6 +16,7 @@ import { connect, startCluster } from "../client/connect.ts";
 import type { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
+import { expectDryRun } from "../startup/operator.ts";
 import { memberFromCommand, waitForPromotion } from "./invitation-helpers.ts";
 
 const encode = (kind: RaftRequest["kind"], message: object): Uint8Array =>
@@ -38,6 +39,7 @@ async function plant(
 
 /** Starts the member, and returns the arguments of the command that it advises as it fails. */
 async function readAdvice(member: Member, dataDirs: readonly string[]): Promise<string[]> {
+  await expectDryRun(member, {}, 1, /FAILED +entries +log entry \d+ cannot be applied/);
   const start = member.log.length;
   member.spawn();
   assert.equal((await member.exited(60_000)).code, 1);

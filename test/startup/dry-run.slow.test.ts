@@ -3,6 +3,8 @@ import assert from "node:assert/strict";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { createNodeEnv } from "../../packages/server/src/base/env/node-env.ts";
+import { appendCommitted } from "../../packages/server/src/consensus/wal/testing/append-committed.ts";
 import { startMember } from "../../packages/server/src/daemon/embed/index.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
@@ -48,6 +50,15 @@ test("a dry run changes nothing before, beside or after a member's run", async (
   const before = fingerprint(cluster.dir);
   await expectDryRun(member, files, 0, /Plan: restart[^]*The member can start\./);
   assert.deepEqual(fingerprint(cluster.dir), before);
+
+  const env = createNodeEnv({ logLevel: "error" });
+  await appendCommitted(env, join(member.dataDir, "member/wal"), [Buffer.of(0x22, 9, 0)]);
+  await expectDryRun(
+    member,
+    {},
+    1,
+    /FAILED +entries +log entry \d+ cannot be applied.*--drop-from/,
+  );
 });
 
 test("a dry run names an invalid setting, and the flags that a configuration file overrides", async (t) => {

@@ -49,6 +49,15 @@ function getRejection(argv: string[], overrides: Partial<ConfigInput> = {}): unk
   return last.fields["error"];
 }
 
+test("--config does not pass for --config-file, and stops no member that has data", () => {
+  for (const argv of [["--config=a.yml"], ["--config", "a.yml"]]) {
+    assert.match(String(getRejection(argv)), /use --config-file$/);
+  }
+  const restart = parse(["--config=a.yml"], { exists: (path) => path === "default.etcd/member" });
+  assert.equal(restart.kind, "run");
+  assert.ok(restart.notices.some(({ msg }) => msg.endsWith("use --config-file")));
+});
+
 test("a corrupt saved join file is rejected with a one-line error", () => {
   const record = {
     invitation: "ab",

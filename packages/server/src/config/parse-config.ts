@@ -62,6 +62,7 @@ type Exit = Extract<ConfigResult, { kind: "exit" }>;
 
 const LARGE_QUOTA_BYTES = 8 * 1024 ** 3;
 const LARGE_REQUEST_BYTES = 10 * 1024 ** 2;
+const USE_CONFIG_FILE = "--config reads no file; use --config-file";
 /** `version` is here because images keep a release number in its variable. */
 const READ_BESIDE_FILE: ReadonlySet<string> = new Set([
   "config-file",
@@ -135,7 +136,8 @@ export function parseConfig(input: ConfigInput): ConfigResult {
   if ("kind" in rest) return rest;
   const stray = redactArguments(input.argv)[input.argv.length - rest.length];
   if (stray !== undefined) {
-    const failure = verifyFailure(input, `${quote(stray)} is not a valid flag`);
+    const hint = flags.isSet("config") ? `: ${USE_CONFIG_FILE}` : "";
+    const failure = verifyFailure(input, `${quote(stray)} is not a valid flag${hint}`);
     return { ...failure, isDryRun: asksForDryRun(input, flags) };
   }
   if (flags.get("version", "bool")) {
@@ -178,6 +180,12 @@ function resolve(commandLine: FlagSet, input: ConfigInput): ConfigResult {
     applyAutoJoinUrls(flags);
     const tlsMode = applyTlsMode(flags, input.readSaved, explicit);
     const config = { ...buildConfig(flags, hasConfigFile, joining), tlsMode };
+    // etcd ignores this flag. A member that has data still starts, but none is created without the intended settings.
+    if (!hasConfigFile && !["true", "", undefined].includes(commandLine.getRaw("config"))) {
+      if (input.exists?.(`${config.dataDir}/member`) !== true)
+        throw new ValueError(USE_CONFIG_FILE);
+      notices.push(warn(USE_CONFIG_FILE));
+    }
     validateConfig(config, flags);
     return {
       kind: "run",

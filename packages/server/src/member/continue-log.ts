@@ -32,7 +32,7 @@ export function checkStoreNotStale(
     throw new StartError(
       `the store (${store.directory}) is missing or older than the write-ahead log (${walDirectory}) expects: ` +
         `it ends at entry ${applied.index}, but the log requires ${checkpoint.index}: ` +
-        'correct --data-dir or --wal-dir, or run "kvorumctl member replace"',
+        'correct --data-dir or --wal-dir, or run "kvorumctl member replace"; if the log is left from an earlier member, move it aside',
     );
   }
 }

@@ -1,5 +1,6 @@
 /** Subcommands of the daemon, such as `kvorum gateway start` and `kvorum dev`. */
-import { redact } from "../../base/lib/redact.ts";
+import { quote } from "@kvorum/proto/go";
+import { redact, redactArguments } from "../../base/lib/redact.ts";
 import { nearestName } from "../nearest-name.ts";
 import type { FlagDefinition } from "./definition.ts";
 import { FlagSet, FlagSyntaxError, HelpRequested } from "./flag-set.ts";
@@ -71,5 +72,12 @@ export function parseSubcommand(command: Subcommand, argv: readonly string[]): F
   }
   if (words.join(" ") === command.words) return flags;
   const isIncomplete = `${command.words} `.startsWith(`${words.join(" ")} `);
-  throw new UsageRequested(isIncomplete ? 0 : 1, formatUsage(command));
+  if (isIncomplete) throw new UsageRequested(0, formatUsage(command));
+  const expected = command.words.split(" ");
+  const stray = words.find((word, index) => word !== expected[index]) ?? "";
+  const isCount = /^\d+$/.test(stray) && command.flags.some(({ name }) => name === "members");
+  const hint = isCount ? `\nDid you mean --members=${stray}?` : "";
+  const shown = redactArguments(argv)[argv.indexOf(stray)] ?? "";
+  const error = new FlagSyntaxError(`unexpected argument ${quote(shown)}${hint}`);
+  throw new UsageRequested(1, `Error: ${formatSyntaxError(error, command)}`);
 }

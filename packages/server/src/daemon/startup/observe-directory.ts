@@ -30,8 +30,9 @@ import {
 import type { EtcdMember } from "../../features/migration/adopt/etcd-directory.ts";
 import { checkNoMismatch } from "../../features/migration/start-checks.ts";
 import { checkNotFenced } from "../../member/bootstrap/fence.ts";
+import { findEntryError } from "../../features/rescue/dropped-entries.ts";
 import { wasForced } from "../../features/rescue/force-new-cluster.ts";
-import { committedMembers } from "../../member/log/logged-members.ts";
+import { committedMembers, entriesAfter } from "../../member/log/logged-members.ts";
 import { withDirectory } from "../../store/state/opened-directory.ts";
 import type { StartupContext } from "./context.ts";
 import { isUnusedRestore } from "../../member/bootstrap/repeated-restore.ts";
@@ -39,6 +40,8 @@ import { isUnusedRestore } from "../../member/bootstrap/repeated-restore.ts";
 export interface StoredState {
   readonly members: readonly Member[];
   readonly isUnusedRestore?: boolean;
+  /** Why the member would stop at an entry of its log. Only a dry run looks for that. */
+  readonly entryError?: Error | undefined;
   /** Set until a migration from etcd is finalized. */
   readonly migration?: { readonly version: string | undefined };
 }
@@ -116,7 +119,8 @@ async function observe(context: StartupContext): Promise<DirectoryState> {
     identity !== undefined && config.join === undefined && !config.flags["adopt-etcd-data"];
   if (isRestart) return { kind: "kvorum", identity, wasForced: false };
   throw new StartError(
-    `WAL directory ${walDir} already contains a log, but ${dataDir} has no data: correct --data-dir or --wal-dir`,
+    `WAL directory ${walDir} already contains a log, but ${dataDir} has no data: correct --data-dir or --wal-dir, ` +
+      "or move the log aside if it is left from an earlier member",
   );
 }
 
@@ -196,6 +200,10 @@ async function readStored(
     await checkRestoreRecord(env.fs, context, content);
     checkStoreNotStale(applied, content, { store, walDirectory: walDir });
     const { stableLog } = reconcileLog(content, applied);
+    const entryError = isDryRun
+      ? findEntryError(entriesAfter(stableLog, applied.index))
+      : undefined;
+    if (entryError !== undefined) return { members: cluster.members(), entryError };
     return {
       members: [...committedMembers(state, stableLog).values()],
       isUnusedRestore: isUnusedRestore(stableLog),

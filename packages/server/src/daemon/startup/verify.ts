@@ -74,6 +74,8 @@ function* listChecks(
   const { config, isDryRun } = context;
   const { directory, members, peers } = observation;
   yield ["disk", () => verifyDisk(context, plan)];
+  const entryError = directory.kind === "kvorum" ? directory.stored?.entryError : undefined;
+  if (entryError !== undefined) yield ["entries", () => Promise.reject(entryError)];
   yield ["keys", () => verifyKeys(context)];
   yield ["logs", () => verifyLogs(context)];
   if (isDryRun) yield ["systemd", () => verifyNotification(context)];

@@ -7,6 +7,7 @@ import { decodeMemberChange, toChangeKind } from "../../store/membership/member-
 import { formatId } from "../../store/membership/member.ts";
 import { decodeConfChangeV1 } from "../../consensus/raft/codec.ts";
 import type { Entry } from "../../consensus/raft/messages.ts";
+import { CannotApplyError } from "../../store/state/cannot-apply-error.ts";
 import {
   decodeRaftRequest,
   encodeRaftRequest,
@@ -65,6 +66,19 @@ function findSubject({ kind, message }: RaftRequest): string | undefined {
 
 export function findUndecodable(entries: readonly Entry[]): EntrySummary | undefined {
   return entries.map(summarizeEntry).find(({ error }) => error !== undefined);
+}
+
+/** Returns the error with which a member would stop at one of the entries, if that shows without applying them. */
+export function findEntryError(entries: readonly Entry[]): CannotApplyError | undefined {
+  for (const entry of entries) {
+    const { index, kind, error } = summarizeEntry(entry);
+    if (error !== undefined) return CannotApplyError.badEntry(index, error);
+    if (kind === "unknown") return CannotApplyError.unknownKind(index);
+    if (entry.type === "EntryConfChangeV2") {
+      return CannotApplyError.badEntry(index, "it is a joint membership change");
+    }
+  }
+  return undefined;
 }
 
 /** Returns the log as it was before the entry `first` was appended, except that the term stays. */

@@ -62,20 +62,32 @@ async function createFiles(): Promise<MemoryFileSystem> {
 const invalidFiles: [Partial<CertificateFiles>, string][] = [
   [{ certFile: "/nope" }, "open /nope: no such file or directory"],
   [{ trustedCaFile: "/nope" }, "open /nope: no such file or directory"],
-  [{ certFile: "/garbage" }, "tls: failed to find any PEM data in certificate input"],
-  [{ keyFile: "/garbage" }, "tls: failed to find any PEM data in key input"],
+  [
+    { certFile: "/garbage" },
+    "tls: failed to find any PEM data in certificate input: /garbage must hold a certificate in PEM format",
+  ],
+  [
+    { keyFile: "/garbage" },
+    "tls: failed to find any PEM data in key input: /garbage must hold an unencrypted key in PEM format",
+  ],
   [
     { certFile: "/key", keyFile: "/cert" },
     "certificate and key are swapped: /key holds the key, /cert the certificate",
   ],
-  [{ keyFile: "/other-key" }, "tls: private key does not match public key"],
+  [
+    { keyFile: "/other-key" },
+    "tls: private key does not match public key: /other-key must hold the key of /cert",
+  ],
   [
     { dialCertFile: "/other-cert", dialKeyFile: "/key" },
-    "tls: private key does not match public key",
+    "tls: private key does not match public key: /key must hold the key of /other-cert",
   ],
   [{ trustedCaFile: "/garbage" }, "there is no certificate in /garbage"],
   [{ trustedCaFile: "/truncated-ca" }, "certificate 2 in /truncated-ca is corrupt"],
-  [{ keyFile: "/encrypted-key" }, "tls: failed to parse private key: it is encrypted"],
+  [
+    { keyFile: "/encrypted-key" },
+    "tls: failed to parse private key: it is encrypted: /encrypted-key must hold an unencrypted key in PEM format",
+  ],
   [{ crlFile: "/ca" }, "there is no revocation list in /ca"],
 ];
 for (const [files, message] of invalidFiles) {
@@ -138,7 +150,9 @@ test("renewed files are loaded within a second; invalid ones are logged once and
 
   await write(fs, "/cert", other.cert);
   await waitForReload();
-  assert.deepEqual(lines.splice(0), ["tls: private key does not match public key"]);
+  assert.deepEqual(lines.splice(0), [
+    "tls: private key does not match public key: /key must hold the key of /cert",
+  ]);
   assert.equal(served(), one.cert);
 
   await write(fs, "/key", other.key);

@@ -4,7 +4,7 @@ import { createSecureContext } from "node:tls";
 import { pemToUtf8 } from "@kvorum/proto/text";
 import type { FileSystem } from "../../base/env/file-system.ts";
 import { readFile } from "../../base/env/file-io.ts";
-import { errorCode } from "../../base/lib/error-code.ts";
+import { errorCode, toError } from "../../base/lib/error-code.ts";
 import { type CertificateDates, getCertificateDates } from "./certificate-dates.ts";
 import { CertificateError } from "./certificate-error.ts";
 
@@ -133,7 +133,9 @@ function validateKeyPair(
       const details = `${certPath} holds the key, ${keyPath} the certificate`;
       throw new CertificateError(`certificate and key are swapped: ${details}`);
     }
-    throw new CertificateError("tls: failed to find any PEM data in certificate input");
+    throw new CertificateError(
+      `tls: failed to find any PEM data in certificate input: ${certPath} must hold a certificate in PEM format`,
+    );
   }
   let privateKey: KeyObject;
   try {
@@ -142,10 +144,15 @@ function validateKeyPair(
     const reason = key.includes("ENCRYPTED")
       ? "failed to parse private key: it is encrypted"
       : "failed to find any PEM data in key input";
-    throw new CertificateError(`tls: ${reason}`, { cause });
+    throw new CertificateError(
+      `tls: ${reason}: ${keyPath} must hold an unencrypted key in PEM format`,
+      { cause },
+    );
   }
   if (!certificate.checkPrivateKey(privateKey)) {
-    throw new CertificateError("tls: private key does not match public key");
+    throw new CertificateError(
+      `tls: private key does not match public key: ${keyPath} must hold the key of ${certPath}`,
+    );
   }
   return { cert, key };
 }
@@ -165,11 +172,19 @@ export async function parseRevokedSerials(
 }
 
 /** Lets OpenSSL validate everything together: the key may be too short, or an intermediate certificate corrupt. */
-function checkUsable(pair: CertificatePair | undefined, ca: Buffer | undefined): void {
+function checkUsable(
+  pair: CertificatePair | undefined,
+  ca: Buffer | undefined,
+  paths: readonly string[],
+): void {
   try {
     createSecureContext({ ...pair, ca });
   } catch (cause) {
-    throw new CertificateError("tls: certificates cannot be used", { cause });
+    const names = paths.filter((path) => path !== "").join(" and ");
+    throw new CertificateError(
+      `tls: certificates cannot be used (${toError(cause).message}): check ${names}`,
+      { cause },
+    );
   }
 }
 
@@ -206,8 +221,8 @@ export function toCertificates(
   const dialPaths = [files.dialCertFile, files.dialKeyFile] as const;
   const dialPair =
     validateKeyPair(contents.dialCertFile, contents.dialKeyFile, dialPaths) ?? serverPair;
-  checkUsable(serverPair, ca);
-  checkUsable(dialPair, ca);
+  checkUsable(serverPair, ca, [files.certFile, files.trustedCaFile]);
+  checkUsable(dialPair, ca, [files.dialCertFile, files.trustedCaFile]);
   const dates = collectDates(contents, files, caCertificates);
   return { serverPair, dialPair, ca, caCertificates, dates };
 }

@@ -44,7 +44,7 @@ export async function* download(
       );
     } catch (error) {
       if (hasCode(error, "AccessDenied") && (await isAbsent?.()) === true) {
-        throw new S3Failure("not-found", "the object does not exist");
+        throw new S3Failure("not-found", "does not exist");
       }
       await client.prepareRetry(error, attempts);
     } finally {

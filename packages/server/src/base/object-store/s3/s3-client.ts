@@ -270,6 +270,7 @@ export class S3Client {
     if (method === "PUT" || method === "POST") headers["content-length"] = String(body.length);
     const context = {
       bucket: this.#url.bucket,
+      endpoint: settings.endpoint,
       region,
       credentialSource: settings.credentialSource,
       secrets: [sessionToken, secretAccessKey, accessKeyId],

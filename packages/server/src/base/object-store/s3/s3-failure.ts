@@ -48,6 +48,8 @@ export interface ErrorResponse {
 
 export interface RequestContext {
   readonly bucket: string;
+  /** Undefined for AWS. */
+  readonly endpoint: string | undefined;
   readonly region: string;
   /** Where the credentials came from. */
   readonly credentialSource: string;
@@ -114,6 +116,15 @@ function kmsFailure(
   return undefined;
 }
 
+/** A server may also just be named like its bucket, so such an endpoint is not refused. */
+function endpointHint({ bucket, endpoint }: RequestContext): string {
+  if (endpoint === undefined) return "";
+  const { hostname, pathname } = new URL(endpoint);
+  return hostname.startsWith(`${bucket}.`) || pathname.split("/").includes(bucket)
+    ? `; if the endpoint ${endpoint} is the bucket's own address, remove the bucket's name from it`
+    : "";
+}
+
 export function responseFailure(response: ErrorResponse, context: RequestContext): S3Failure {
   const { status, headers, body } = response;
   const code = safeDetail(xmlText(body, "Code") ?? "", context.secrets);
@@ -122,11 +133,11 @@ export function responseFailure(response: ErrorResponse, context: RequestContext
   const failure = (kind: ObjectStoreErrorKind, text: string, hints?: RetryHints): S3Failure =>
     new S3Failure(kind, text, status === 501 ? "NotImplemented" : code, hints);
 
-  if (code === "NoSuchKey") return failure("not-found", "the object does not exist");
+  if (code === "NoSuchKey") return failure("not-found", `does not exist${endpointHint(context)}`);
   if (code === "NoSuchBucket") {
     return failure(
       "misconfigured",
-      `the bucket ${context.bucket} does not exist; create it or correct the URL`,
+      `the bucket ${context.bucket} does not exist; create it or correct the URL${endpointHint(context)}`,
     );
   }
   if (code === "RequestTimeTooSkewed") {

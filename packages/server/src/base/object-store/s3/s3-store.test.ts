@@ -127,6 +127,17 @@ test("errors name their remedy and hide credentials", async (t) => {
   }
 });
 
+test("an endpoint that includes the bucket's name is pointed out", async (t) => {
+  const { store, open, endpoint } = await mock(t, (_, response) =>
+    fail(response, 404, "NoSuchKey"),
+  );
+  await assert.rejects(readObject(store, "a"), { message: /\/a does not exist$/ });
+  const doubled = await open(`endpoint=${endpoint}/bucket`, KEYS);
+  const expected = { kind: "not-found", message: /does not exist; .* remove the bucket's name/ };
+  await assert.rejects(doubled.list(""), expected);
+  await assert.rejects(readObject(doubled, "a"), expected);
+});
+
 test("the bucket's region is adopted, unless another is configured", async (t) => {
   const { store, open, endpoint } = await mock(t, (request, response, count) =>
     request.headers.authorization?.includes("/eu-west-1/")

@@ -214,7 +214,7 @@ export class S3Store implements ObjectStore {
     const location = objectUrl(this.url, name);
     const message =
       error.kind === "not-found"
-        ? `${location} does not exist`
+        ? `${location} ${error.message}`
         : `cannot ${verb} ${location}: ${error.message}`;
     return new ObjectStoreError(error.kind, message);
   }
