@@ -44,6 +44,22 @@ test("only --range makes a mistaken word the end of a range", async () => {
   assert.equal(await out("del /a –prefix --range"), "1\n");
 });
 
+test("a txn may omit its last empty line, but no prefix of it applies some of its writes", async () => {
+  const { ctl, out } = inProcess((await getCluster()).endpoints);
+  await out("put counter -- -1");
+  const input = 'value("counter") = "41"\n\nput counter 42\n\nput counter 0\nput other 0\n\n';
+  for (let length = 0; length < input.length; length++) {
+    const { code, stderr } = await ctl("txn", input.slice(0, length));
+    assert.equal(code, 3);
+    assert.match(stderr, /^Error: EOF\nHint: .* empty line/);
+  }
+  const example = 'value("counter") = "41"\n\nput counter 42\n\nget counter\n';
+  assert.equal(await out("txn", example), "FAILURE\n\ncounter\n-1\n");
+  assert.match((await ctl("txn", example.trim())).stderr, /end its last line/);
+  assert.match((await ctl("txn", example.replace("=", "=="))).stderr, /\nHint: use =,/);
+  assert.equal(await out("txn", "\ndel counter\n\n"), "SUCCESS\n\n1\n");
+});
+
 test("operators inside keys and values stay text", async () => {
   const { out } = inProcess((await getCluster()).endpoints);
   const script = "put a;1 #fff\nput b&1 x;y&z\nget a c\ndel a;0 a;9 -y\ndel 'b&0' c -y\n";

@@ -58,6 +58,7 @@ test("both programs show their version, and start their help with its most usefu
     ["help", 0, /^Usage:/],
     ["help init", 0, /kvorum init \[flags]/],
     ["--data-dri x", 2, /^.*\nDid you mean --data-dir\?\n.*\n$/],
+    ["dev 3", 1, /^Error: unexpected argument "3"\nDid you mean --members=3\?\n/],
     ["inti", 1, /The commands are .*init/],
   ] as const) {
     const result = await runCommand(node!, [...script, ...line.split(" ")]);

@@ -156,7 +156,10 @@ describe("a snapshot", { skip }, () => {
 
     const intoUsedDir = await restore(file, source.member(0).dataDir);
     assert.equal(intoUsedDir.code, 1);
-    assert.match(intoUsedDir.stderr, /Error: data-dir ".*" not empty or could not be read/);
+    assert.match(
+      intoUsedDir.stderr,
+      /Error: data-dir ".*" not empty or could not be read\nHint: .*--data-dir.*--live/,
+    );
     assert.equal(await source.clientOf(source.member(0)).get("a").string(), "b");
   });
 });

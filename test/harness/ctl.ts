@@ -8,10 +8,11 @@ export type CtlName = "etcdctl" | "kvorumctl";
 
 /**
  * Matches the lines in which kvorumctl explains a failed connection or a refused member change before the final
- * error line. etcdctl prints some of this information in its client library's log lines.
+ * error line. etcdctl prints some of this information in its client library's log lines. It also matches the hint after
+ * that line.
  */
 export const CAUSE_LINES =
-  /^Error: (?:cannot (?:add|remove|promote|update|transfer leadership to) |\S+: (?:connection refused|no such|DNS server did not respond|no response|no member has|not a gRPC server|not of the form|the server (?:requires|does not use) TLS))[^\n]*\n(?=.)/gm;
+  /^Error: (?:cannot (?:add|remove|promote|update|transfer leadership to) |\S+: (?:connection refused|no such|DNS server did not respond|no response|no member has|not a gRPC server|not of the form|the server (?:requires|does not use) TLS))[^\n]*\n(?=.)|^Hint: [^\n]*\n/gm;
 
 export class Ctl {
   readonly name: CtlName;

@@ -1,12 +1,19 @@
 import { hideUrlPasswords } from "@kvorum/proto";
 
+interface CtlErrorOptions extends ErrorOptions {
+  /** What to do next, if the message must match etcdctl's. It is printed on the line after the message. */
+  readonly hint?: string | undefined;
+}
+
 /** Terminates the command with an exit status. The message is printed on stderr after "Error: ". */
 export class CtlError extends Error {
   override readonly name: string = "CtlError";
   readonly exitCode: number;
+  readonly hint: string | undefined;
 
-  constructor(exitCode: number, message: string, options?: ErrorOptions) {
+  constructor(exitCode: number, message: string, options?: CtlErrorOptions) {
     super(hideUrlPasswords(message), options);
+    this.hint = options?.hint;
     this.exitCode = exitCode;
   }
 }

@@ -56,6 +56,33 @@ const failures: readonly (readonly [string, number, string])[] = [
   ["hashkv /nonexistent", 1, "Error: stat /nonexistent: no such file or directory\n"],
 ];
 
+test("a first guess is answered with what to type", async () => {
+  for (const [line, expected] of [
+    ["set a 1", /this\?\n\tput\n\n/],
+    ["rm a", /\tdel\n/],
+    ["restore backup.db", /\tsnapshot restore\n/],
+    ["cluster-health", /\tstatus\n/],
+    ["member delete m2", /\tremove\n/],
+    ["user remove alice", /\tdelete\n/],
+    ["lease create 60", /\tgrant\n/],
+    ["get --all", /mean --prefix\?/],
+    ["del -r a", /mean --prefix\?/],
+    ["put k -5", /^Error: unknown shorthand flag: '5' in -5\n.* write -- before it/],
+    ["watch", /^Error: bad number of arguments\nHint: .*--prefix/],
+    ["member add m2", /^Error: member peer urls not provided\nHint: .*--peer-urls.* invite --name/],
+  ] as const) {
+    const { code, stderr } = await runCtl(line);
+    assert.notEqual(code, 0, line);
+    assert.match(stderr, expected);
+  }
+});
+
+test("under etcdctl's name, a script gets no hint", async () => {
+  const io = new MemoryIo(["watch"], "", {});
+  assert.equal(await run(io, "etcdctl"), 128);
+  assert.equal(io.stderr, "Error: bad number of arguments\n");
+});
+
 for (const [line, code, stderr] of failures) {
   test(`${line}: exit ${code}`, async () => {
     assert.deepEqual(await runCtl(line), { code, stdout: "", stderr });

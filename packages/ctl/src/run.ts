@@ -19,6 +19,7 @@ import {
 import { applyVariables } from "./grammar/environment.ts";
 import { expandPaths } from "./grammar/expand-paths.ts";
 import { countExtraArguments } from "./grammar/extra-arguments.ts";
+import { guessFlags } from "./grammar/guesses.ts";
 import { suggest } from "./grammar/suggest.ts";
 import { findCommand, unknownCommand } from "./grammar/find-command.ts";
 import { type ScannedArguments, toFlagValues, scanCommand } from "./grammar/scan-arguments.ts";
@@ -219,15 +220,17 @@ const usageHint = (path: CommandPath): string =>
 
 function suggestFlags(message: string, path: CommandPath): string {
   if (path.length === 1 && / in -v$/i.test(message)) return "Did you mean --version?\n";
-  const typed = /^unknown (?:flag: --|shorthand flag: .* in -)([^=]{2,})/.exec(message)?.[1];
-  const names =
-    typed === undefined
-      ? []
-      : suggest(
-          typed,
-          allFlags(path).map(({ name }) => name),
-        );
-  return names.length === 0 ? "" : `Did you mean --${names.join(" or --")}?\n`;
+  const typed = /^unknown (?:flag: --|shorthand flag: .* in -)([^=]+)/.exec(message)?.[1] ?? "";
+  const known = allFlags(path).map(({ name }) => name);
+  const guessed = guessFlags(typed, known);
+  const names = guessed.length > 0 || typed.length < 2 ? guessed : suggest(typed, known);
+  if (names.length > 0) return `Did you mean --${names.join(" or --")}?\n`;
+  // In a command that runs a program, `--` starts that program.
+  const { use } = leafCommand(path);
+  const mayBeData = /<key>|<value>/.test(use) && !use.includes("--]");
+  return mayBeData && /^(?:unknown shorthand|bad) flag/.test(message)
+    ? "If it is a key or a value, write -- before it, and all flags before that.\n"
+    : "";
 }
 
 async function createUsageError(message: string, path: CommandPath): Promise<UsageError> {
@@ -316,17 +319,22 @@ export async function run(rawIo: Io, programName = "kvorumctl", line?: ShellLine
   const io = escapingIo(rawIo, policy);
   const runLine = (next: ShellLine): Promise<number> =>
     run(deriveIo(rawIo, { args: next.args, env: next.env }, next.getStdin), programName, next);
+  const program = selectProgram(programName);
   try {
-    await dispatch(selectProgram(programName), { io, policy, line, runLine }, io.args);
+    await dispatch(program, { io, policy, line, runLine }, io.args);
     return ExitCode.success;
   } catch (error) {
     if (error instanceof SilentExit) return error.exitCode;
     const { message, code, usage } = describeError(error);
     const { bad } = await io.loadStyle("stderr");
-    const hint = io.stderrIsTTY && (await import("./session/hints.ts")).hintFor(error);
+    const { hintFor, hintForInput } = await import("./session/hints.ts");
+    const hint = io.stderrIsTTY && hintFor(error);
     const { withMemberAdvice } = await import("./advice/member-advice.ts");
     const text = hideUrlPasswords(withMemberAdvice(message, error));
     io.err(`${bad("Error:")} ${text}${hint ? `; ${hint}` : ""}\n`);
+    // Under the names of etcd's programs, scripts get exactly their output.
+    const inputHint = (program.isDropIn !== true || io.stderrIsTTY) && hintForInput(error);
+    if (inputHint) io.err(`Hint: ${inputHint}\n`);
     if (usage !== "") io.err(markLineBreaks(usage));
     return code;
   } finally {

@@ -12,6 +12,7 @@ import {
   isRunnable,
   fullCommandName,
 } from "./command-spec.ts";
+import { guessCommands } from "./guesses.ts";
 import { suggest } from "./suggest.ts";
 
 const SUGGESTION_DISTANCE_MAX = 2;
@@ -80,10 +81,21 @@ function suggestions(root: CommandSpec, name: string): string[] {
   return (extensions ?? []).filter((known) => distance(typed, known) <= known.length / 3);
 }
 
+/** Another tool's verb or a command without its group is more likely than a typo: `set` does not mean `get`. */
+function suggestCommands({ commands = [] }: CommandSpec, typed: string): string[] {
+  const names = commands.map(({ name }) => name);
+  const nested = commands
+    .filter((group) => group.commands?.some(({ name }) => name === typed))
+    .map(({ name }) => `${name} ${typed}`);
+  return (
+    [guessCommands(typed, names), nested].find(({ length }) => length > 0) ?? suggest(typed, names)
+  );
+}
+
 export function unknownCommand(path: CommandPath, name: string): string {
   const parent = leafCommand(path);
-  const names = (parent.commands ?? []).map((command) => command.name);
-  const known = path[0].isDropIn === true ? suggestions(parent, name) : suggest(name, names);
+  const known =
+    path[0].isDropIn === true ? suggestions(parent, name) : suggestCommands(parent, name);
   const hint = known.map((suggestion) => `\t${suggestion}\n`).join("");
   const text = `unknown command ${quote(name)} for ${quote(fullCommandName(path))}`;
   return hint === "" ? text : `${text}\n\nDid you mean this?\n${hint}`;

@@ -1,7 +1,8 @@
-/** Hints for common server errors. Printed only on terminals. */
+/** Hints for common errors whose messages are etcd's. */
 import { EtcdError, EtcdErrors, type EtcdStatus, GrpcCode } from "@kvorum/proto";
 import { type Step, step } from "../advice/step.ts";
 import { kvorumctl } from "../advice/suggested-command.ts";
+import { CtlError } from "../ctl-error.ts";
 
 const HINTS: ReadonlyMap<EtcdStatus, Step> = new Map<EtcdStatus, Step>([
   [EtcdErrors.userEmpty, "this cluster requires authentication: use --user NAME"],
@@ -26,6 +27,28 @@ const HINTS: ReadonlyMap<EtcdStatus, Step> = new Map<EtcdStatus, Step>([
   ],
 ]);
 
+/** The errors of restores into a data directory. */
+const OFFLINE_HINTS: readonly (readonly [RegExp, string])[] = [
+  [
+    /^data-dir .* not empty or could not be read$/,
+    "do not delete it, because it may hold a member's data; restore into a new directory with --data-dir, " +
+      "or into the running cluster with kvorumctl's --live",
+  ],
+  [
+    /^wal-dir .* exists$/,
+    "stop the member that uses it and move its log aside, or choose a new directory with --wal-dir",
+  ],
+];
+
+/** Returns the hint for a mistake in the input, which gets a line of its own. */
+export function hintForInput(error: unknown): string | undefined {
+  if (error instanceof CtlError && error.hint !== undefined) return error.hint;
+  return OFFLINE_HINTS.find(
+    ([pattern]) => error instanceof Error && pattern.test(error.message),
+  )?.[1];
+}
+
+/** Returns the hint for a server's error. It extends the message, so it is printed only on terminals. */
 export function hintFor(error: unknown): string | undefined {
   if (error instanceof EtcdError && error.code === GrpcCode.Unimplemented) {
     return "the server does not support this: use a newer server version";

@@ -9,6 +9,7 @@ import {
   quorumSize,
   sharesUrl,
 } from "@kvorum/proto";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { AddedNames, type NamedMember, nameOf } from "../../diagnosis/added-names.ts";
@@ -72,7 +73,10 @@ function previewExisting({ name }: Addition, { response }: Result): Report {
 function parseAddition({ args, flags }: CommandContext): Addition {
   const [name] = args;
   if (name === undefined || (name === "" && flags.bool("if-not-exists"))) {
-    throw badArguments("member name not provided");
+    throw badArguments(
+      "member name not provided",
+      "give the new member's name and its --peer-urls",
+    );
   }
   if (args.length > 1) {
     const urls = args.filter((argument) => argument.toLowerCase().startsWith("http"));
@@ -80,7 +84,13 @@ function parseAddition({ args, flags }: CommandContext): Addition {
     throw badArguments(`too many arguments${hints}`);
   }
   const peerUrls = flags.string("peer-urls");
-  if (peerUrls === "") throw badArguments(NO_PEER_URLS_MESSAGE);
+  if (peerUrls === "") {
+    const invite = kvorumctl("member invite", [], { name });
+    throw badArguments(
+      NO_PEER_URLS_MESSAGE,
+      `add --peer-urls with the new member's URL, such as http://HOST:2380, or invite it: ${invite}`,
+    );
+  }
   const isReadReplica = flags.bool("read-replica");
   if (isReadReplica && flags.bool("learner")) {
     throw badArguments(

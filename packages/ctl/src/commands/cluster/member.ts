@@ -19,7 +19,9 @@ export const memberUpdate: Command = explainingRefusal(
   async ({ args, flags, session }) => {
     const member = parseMemberArgument(args);
     const peerUrls = flags.string("peer-urls");
-    if (peerUrls === "") throw badArguments(NO_PEER_URLS_MESSAGE);
+    if (peerUrls === "") {
+      throw badArguments(NO_PEER_URLS_MESSAGE, "add --peer-urls with the member's new URL");
+    }
     const openSession = await session();
     const peerURLs = peerUrls.split(",");
     checkPeerUrls(peerURLs);

@@ -137,6 +137,7 @@ export const txn: CommandSpec = {
 The input has three sections, each ended by an empty line: the comparisons, the requests to run if every
 comparison holds, and the requests to run otherwise. A comparison tests a key's value, version, create
 revision, mod revision or lease, which is "0" if it has none. A request is a get, put or del command.
+The last empty line is optional if the third section has only get requests.
 
 This input increments a counter only if it is still 41, and reads it otherwise:
 

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Compare, Compare_CompareResult, Compare_CompareTarget } from "@kvorum/proto";
-import { CtlError } from "../../ctl-error.ts";
 import { parseCompare } from "./txn-parser.ts";
 
 const key = Buffer.from("k");
@@ -43,6 +42,6 @@ const invalidCases: readonly (readonly [string, number, string])[] = [
 
 for (const [line, code, message] of invalidCases) {
   test(`invalid comparison: ${line}`, () => {
-    assert.throws(() => parseCompare(line), new CtlError(code, message));
+    assert.throws(() => parseCompare(line), { exitCode: code, message });
   });
 }

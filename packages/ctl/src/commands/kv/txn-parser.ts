@@ -15,6 +15,10 @@ const OPERATORS: Readonly<Record<string, number>> = {
   "<": Compare_CompareResult.LESS,
 };
 
+const SYNTAX_HINT =
+  'a comparison has the form value("KEY") = "TEXT", with the quotes and spaces, and tests value, version, ' +
+  "create, mod or lease; if there is none, start with an empty line";
+
 interface ScannedComparison {
   key: string;
   operator: string;
@@ -49,8 +53,8 @@ function scanComparison(text: string): ScannedComparison {
   return scanned;
 }
 
-export function invalidInput(message: string): CtlError {
-  return new CtlError(ExitCode.invalidInput, message);
+export function invalidInput(message: string, hint?: string): CtlError {
+  return new CtlError(ExitCode.invalidInput, message, { hint });
 }
 
 function parseNumber(operand: string, line: string): number {
@@ -87,20 +91,23 @@ function parseTarget(target: string, operand: string, line: string): Partial<Com
 /** Parses one comparison. Throws an invalid-input error with etcdctl's message. */
 export function parseCompare(line: string, warn?: (text: string) => void): Compare {
   const paren = line.indexOf("(");
-  if (paren < 0) throw invalidInput(`malformed comparison: ${line}`);
+  if (paren < 0) throw invalidInput(`malformed comparison: ${line}`, SYNTAX_HINT);
   const target = line.slice(0, paren);
   const scanned = scanComparison(line.slice(paren + 1));
   if (scanned.count < 3) {
     const { key, operator, operand } = scanned;
     const got = `${target}(${quote(key)}) ${operator} ${quote(operand)}`;
-    throw invalidInput(`malformed comparison: ${line}; got ${got}`);
+    throw invalidInput(`malformed comparison: ${line}; got ${got}`, SYNTAX_HINT);
   }
   const targetFields = parseTarget(target, scanned.operand, line);
   if (targetFields === undefined) {
-    throw invalidInput(`malformed comparison: ${line} (unknown target ${target})`);
+    throw invalidInput(`malformed comparison: ${line} (unknown target ${target})`, SYNTAX_HINT);
   }
   const result = OPERATORS[scanned.operator];
-  if (result === undefined) throw new CtlError(ExitCode.badConnection, "Unknown result op");
+  if (result === undefined) {
+    const hint = `use =, !=, < or > in place of ${quote(scanned.operator)}`;
+    throw new CtlError(ExitCode.badConnection, "Unknown result op", { hint });
+  }
   if (scanned.rest !== "") {
     warn?.(
       `the text after the comparison of ${quote(scanned.key)} is ignored; write each comparison on a line of its own`,

@@ -37,14 +37,24 @@ function txnCommandSpec({ commands = [], isDropIn = false }: CommandSpec): Comma
   return { name: "", use: "", short: "", isDropIn, commands: operations };
 }
 
+/** `missing` names the empty lines that are still due. `mayEnd` decides whether EOF can replace this block's. */
 async function readBlock<T>(
   lines: StdinLines,
   parse: (line: string) => T | Promise<T>,
+  missing: string,
+  mayEnd: (parsed: readonly T[]) => boolean = () => false,
 ): Promise<T[]> {
   const parsed: T[] = [];
   for (;;) {
     const line = await lines.next();
-    if (line === undefined) throw invalidInput("EOF");
+    if (line === undefined) {
+      const isLineCut = (await lines.readLineOrRemainder()).trim() !== "";
+      if (!isLineCut && mayEnd(parsed)) return parsed;
+      throw invalidInput(
+        "EOF",
+        `nothing was run, because the input may be cut short: ${isLineCut ? "end its last line, and " : ""}add ${missing}`,
+      );
+    }
     const text = line.trim();
     if (text === "") return parsed;
     parsed.push(await parse(text));
@@ -65,7 +75,10 @@ async function parseOperation(
     io.err(markLineBreaks(`${formatUsage(found.path)}\n`));
   }
   if (found.error !== undefined || scanned.error !== undefined || found.path.length < 2) {
-    throw invalidInput(`invalid txn request: ${line}`);
+    throw invalidInput(
+      `invalid txn request: ${line}`,
+      "a request is a get, put or del command; comparisons go before the first empty line",
+    );
   }
   const flags = toFlagValues(localFlags(found.path), scanned);
   for (const [name, message] of UNSUPPORTED_FLAGS)
@@ -103,11 +116,30 @@ export const txn: Command = async ({ args, flags, io, path, session }) => {
   const parseLine = (line: string): Promise<RequestOp> =>
     parseOperation(line, operations, io, warn);
   prompt("compares:");
-  const compare: Compare[] = await readBlock(lines, (line) => parseCompare(line, warn));
+  const compare: Compare[] = await readBlock(
+    lines,
+    (line) => parseCompare(line, warn),
+    "an empty line after the comparisons, and one after each of the two blocks of requests",
+  );
   prompt("success requests (get, put, del):");
-  const success = await readBlock(lines, parseLine);
+  const success = await readBlock(
+    lines,
+    parseLine,
+    "an empty line after the success requests, and one after the failure requests, even if there are none",
+  );
   prompt("failure requests (get, put, del):");
-  const failure = await readBlock(lines, parseLine);
+  // A truncated input must not apply some of a block's writes, and Ctrl-D at a prompt cancels.
+  const mayEnd = (requests: readonly RequestOp[]): boolean =>
+    !flags.bool("interactive") &&
+    !io.stdinIsTerminal &&
+    (requests.length > 0 || compare.length === 0) &&
+    requests.every(({ requestRange }) => requestRange !== undefined);
+  const failure = await readBlock(
+    lines,
+    parseLine,
+    "an empty line after the failure requests, even if there are none",
+    mayEnd,
+  );
   const request = TxnRequest.create({ compare, success, failure });
   const response = await checkingUnread(
     io,

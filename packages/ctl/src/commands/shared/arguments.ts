@@ -3,8 +3,8 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { parseAnyLeaseId } from "../../input/ids.ts";
 
-export function badArguments(message: string): CtlError {
-  return new CtlError(ExitCode.badArgs, message);
+export function badArguments(message: string, hint?: string): CtlError {
+  return new CtlError(ExitCode.badArgs, message, { hint });
 }
 
 /** Returns the parsed value. Otherwise throws a "bad arguments" error, with the reason in place of `%s`. */

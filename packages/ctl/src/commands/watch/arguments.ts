@@ -25,6 +25,9 @@ export function keysFromEnvironment(env: NodeJS.ProcessEnv): readonly string[] {
   return key === "" ? [] : [key, end].filter((text) => text !== "");
 }
 
+const noKey = (): Error =>
+  badArguments("bad number of arguments", "name a key, or watch all keys with --prefix ''");
+
 /** `dashIndex` is the number of `args` before the `--`. The arguments after it are the command to run. */
 export function parseWatchTarget(
   args: readonly string[],
@@ -41,13 +44,12 @@ export function parseWatchTarget(
     throw badArguments("bad number of arguments (found conflicting environment key)");
   }
   const keys = envKeys.length > 0 ? envKeys : keyArgs;
-  if (keys.length === 0 && dashIndex === undefined && glob === undefined)
-    throw badArguments("bad number of arguments");
+  if (keys.length === 0 && dashIndex === undefined && glob === undefined) throw noKey();
   return { keys, command };
 }
 
 function parseKeyRange([key, end, ...extra]: readonly string[], prefix: boolean): KeyRange {
-  if (key === undefined) throw badArguments("bad number of arguments");
+  if (key === undefined) throw noKey();
   if (end === undefined || extra.length > 0) return prefix ? prefixRange(key) : singleKeyRange(key);
   if (prefix) throw badArguments("`range_end` and `--prefix` are mutually exclusive");
   return rangeBetween(key, end);
