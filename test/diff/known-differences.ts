@@ -3,6 +3,8 @@
  * entry has a row with the same name in docs/reference/compatibility.md.
  */
 import type { Mismatch } from "./compare.ts";
+import { methodPath } from "./methods.ts";
+import type { Envelope } from "./raw-grpc.ts";
 import type { Step } from "./sequence.ts";
 import type { Tree } from "./wire-tree.ts";
 
@@ -125,12 +127,72 @@ function isEarlierHeader({ path, left, right, results }: MismatchContext): boole
   return right < left && right >= Number((last?.["kv"] as Message | undefined)?.["mod_revision"]);
 }
 
+function isKeysOnlyLease({ path, left, step }: MismatchContext): boolean {
+  const isLease = /\bkvs\[\d+\]\.lease$/.test(path);
+  return isLease && left === undefined && JSON.stringify(step).includes('"keys_only":true');
+}
+
+function isEndOfWatchStream({ path, left, right }: MismatchContext): boolean {
+  if (!path.endsWith(", end") || left !== undefined) return false;
+  const [end] = right as readonly Message[];
+  return end?.["path"] === methodPath("Watch") && end["code"] === 0;
+}
+
+const BIDIRECTIONAL = [methodPath("Watch"), methodPath("LeaseKeepAlive")];
+
+/** Reports whether the same fields came as headers and trailers instead of a Trailers-Only response. */
+function isEarlyHeaders({ path, results }: MismatchContext): boolean {
+  const log = /^(\w+, end)\[0\]\.envelope\.(headers|trailers)$/.exec(path)?.[1];
+  if (log === undefined) return false;
+  const [left, right] = [results.left, results.right].map(
+    (logs) => listAt(logs, log)![0] as { path: string; envelope: Envelope },
+  );
+  const { headers, trailers } = right!.envelope;
+  return (
+    BIDIRECTIONAL.includes(left!.path) && left!.envelope.trailers === `${headers}, ${trailers}`
+  );
+}
+
 export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     name: "order of ties in sorted ranges",
     reason:
       "When a range is sorted by version, revision or value, the order of keys with an equal sort field is unspecified. Kvorum returns them in key order; etcd's sort is unstable.",
     matches: isSortTie,
+  },
+  {
+    name: "leases in keys-only reads",
+    reason:
+      "A keys-only read includes each key's lease, as in etcd 3.4 to 3.6, because Vitess recognizes a held lock by it. etcd 3.7.1 omits it.",
+    matches: isKeysOnlyLease,
+  },
+  {
+    name: "end of a watch stream without watchers",
+    reason:
+      "Kvorum ends a half-closed watch stream with OK a second after its last watcher, because jetcd never resets such streams. etcd leaves it open.",
+    matches: isEndOfWatchStream,
+  },
+  {
+    name: "headers of bidirectional streams",
+    reason:
+      "Watch and keep-alive streams get their headers when they open, so that a client can tell that the member has accepted them. etcd sends them with the first message, or with the status if there is none.",
+    matches: isEarlyHeaders,
+  },
+  {
+    name: "content type of responses",
+    reason:
+      "A response always has the content type `application/grpc`, which implies protobuf. etcd repeats the request's suffix, such as `+proto`, although it also responds in protobuf.",
+    matches: ({ path, left, right }) =>
+      path.startsWith("envelope.") &&
+      typeof left === "string" &&
+      left.replace(/(?<=application\/grpc)\+\w+/, "") === right,
+  },
+  {
+    name: "unknown compression",
+    reason:
+      "The error for an unknown `grpc-encoding` lists the supported ones in `grpc-accept-encoding`, as gRPC specifies. etcd omits the field.",
+    matches: ({ left, right }) =>
+      typeof left === "string" && right === `${left}, grpc-accept-encoding: identity,gzip`,
   },
   {
     name: "downgrades",

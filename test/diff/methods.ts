@@ -25,6 +25,8 @@ const methods = new Map<string, AnyMethod>(
   ),
 );
 
+export const METHOD_PATHS: readonly string[] = [...methods.keys()];
+
 /** Returns the method with this `:path`, if the schema defines it. */
 export function findMethod(path: string): AnyMethod | undefined {
   return methods.get(path);

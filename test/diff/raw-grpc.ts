@@ -16,6 +16,23 @@ export interface CallStatus {
   readonly text: string;
 }
 
+/** The fields around a call's messages, in their order, and how its stream ended. */
+export type Envelope = {
+  readonly headers: string;
+  readonly trailers: string;
+  readonly resetCode: number;
+};
+
+/** A status message is compared on its own, as text. */
+function formatFields(raw: readonly string[]): string {
+  return raw
+    .flatMap((name, i) => {
+      if (i % 2 === 1) return [];
+      return name === "grpc-message" ? name : `${name}: ${raw[i + 1]}`;
+    })
+    .join(", ");
+}
+
 /** Adds the gRPC length prefix to a message. */
 export function frame(message: Uint8Array): Buffer {
   const prefix = Buffer.alloc(PREFIX_BYTES);
@@ -42,17 +59,21 @@ export class RawCall {
   #buffered: Buffer = Buffer.alloc(0);
   #status = 0;
   #trailers: Headers = {};
+  readonly #fields = { headers: "", trailers: "" };
   #onMessage: (message: Buffer) => void;
   readonly finished: Promise<CallStatus>;
 
   constructor(stream: ClientHttp2Stream, onMessage: (message: Buffer) => void) {
     this.#stream = stream;
     this.#onMessage = onMessage;
-    stream.on("response", (headers) => {
+    stream.on("response", (headers, flags: number, raw: string[] = []) => {
+      const isLast = (flags & constants.NGHTTP2_FLAG_END_STREAM) !== 0;
+      this.#fields[isLast ? "trailers" : "headers"] = formatFields(raw);
       this.#status = headers[":status"] ?? 0;
       if (headers["grpc-status"] !== undefined) this.#trailers = headers;
     });
-    stream.on("trailers", (headers) => {
+    stream.on("trailers", (headers: Headers, _flags: number, raw: string[] = []) => {
+      this.#fields.trailers = formatFields(raw);
       this.#trailers = headers;
     });
     stream.on("data", (chunk: Buffer) => this.#onData(chunk));
@@ -60,6 +81,10 @@ export class RawCall {
     this.finished = new Promise((resolve) =>
       stream.once("close", () => resolve(this.#finalStatus())),
     );
+  }
+
+  get envelope(): Envelope {
+    return { ...this.#fields, resetCode: this.#stream.rstCode ?? 0 };
   }
 
   send(message: Uint8Array): void {

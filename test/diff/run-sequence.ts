@@ -52,6 +52,8 @@ export interface Outcome {
 export interface RunOptions {
   readonly left: ServerKind;
   readonly right: ServerKind;
+  /** Overrides the left server's command, for example with an earlier release of etcd. */
+  readonly leftCommand?: readonly string[];
   /** Test hook that alters a response of the right side, to check that the comparison detects it. */
   readonly inject?: (step: CallStep, response: CallResult) => CallResult;
   readonly knownDifferences?: readonly KnownDifference[];
@@ -273,7 +275,7 @@ class Run {
 /** Runs the sequence on two fresh servers. */
 export async function runSequence(sequence: Sequence, options: RunOptions): Promise<Outcome> {
   const started = await Promise.allSettled([
-    Side.start(options.left, sequence.flags),
+    Side.start(options.left, sequence.flags, options.leftCommand),
     Side.start(options.right, sequence.flags),
   ]);
   try {

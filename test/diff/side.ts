@@ -14,7 +14,7 @@ import { waitFor } from "../harness/wait-for.ts";
 import { findMethod, methodPath } from "./methods.ts";
 import { Placeholders, normalize, sortField } from "./normalize.ts";
 import { type CallStep, fieldsOf, type Request, type StreamStep } from "./sequence.ts";
-import { type CallStatus, RawChannel, type RawCall } from "./raw-grpc.ts";
+import { type CallStatus, type Envelope, RawChannel, type RawCall } from "./raw-grpc.ts";
 import type { Bindings, Fields } from "./value.ts";
 import { decodeTree, encodeTree, type Tree } from "./wire-tree.ts";
 
@@ -35,6 +35,7 @@ export type SharedBindings = Pick<Bindings, "revision" | "compacted">;
 export interface CallResult {
   readonly code: number | string;
   readonly text: string;
+  readonly envelope: Envelope;
   readonly messages: readonly Tree[];
 }
 
@@ -61,11 +62,6 @@ async function waitForStatus(call: RawCall): Promise<CallStatus> {
   const status = await call.finished;
   clearTimeout(timer);
   return status;
-}
-
-/** Drops the status message of a successful call, which clients ignore. */
-function normalizeStatus({ code, text }: CallStatus): { code: number | string; text: string } {
-  return { code, text: code === 0 ? "" : text };
 }
 
 /** Summarizes a snapshot by its completeness and chunking, because its bytes differ between servers. */
@@ -111,10 +107,15 @@ export class Side {
     this.#channel = new RawChannel(cluster.member(0).endpoint);
   }
 
-  static async start(kind: ServerKind, flags: Readonly<Record<string, string>>): Promise<Side> {
+  static async start(
+    kind: ServerKind,
+    flags: Readonly<Record<string, string>>,
+    command?: readonly string[],
+  ): Promise<Side> {
     const cluster = await Cluster.start({
       size: 1,
       kind,
+      ...(command === undefined ? {} : { command }),
       flags: { "unsafe-no-fsync": "true", ...flags },
     });
     const side = new Side(kind, cluster);
@@ -157,7 +158,7 @@ export class Side {
   async #exchange(
     step: CallStep,
     shared: SharedBindings,
-  ): Promise<CallStatus & { bodies: Buffer[] }> {
+  ): Promise<CallStatus & { bodies: Buffer[]; envelope: Envelope }> {
     const bodies: Buffer[] = [];
     const request = this.#encode(step.path, step.request, shared);
     const metadata = this.#withTokens(step.metadata);
@@ -165,7 +166,7 @@ export class Side {
     if ("$frames" in step.request) call.write(Buffer.from(step.request.$frames as string, "hex"));
     else call.send(request);
     call.halfClose();
-    return { ...(await waitForStatus(call)), bodies };
+    return { ...(await waitForStatus(call)), bodies, envelope: call.envelope };
   }
 
   /** Replaces `<token n>` in the metadata with the token from this server's n-th Authenticate response. */
@@ -179,8 +180,7 @@ export class Side {
 
   /** Makes a call and resolves to its result, with this server's IDs replaced by placeholders. */
   async call(step: CallStep, shared: SharedBindings): Promise<CallResult> {
-    const { bodies, ...status } = await this.#exchange(step, shared);
-    const { code, text } = normalizeStatus(status);
+    const { bodies, code, text, envelope } = await this.#exchange(step, shared);
     this.#recordIds(step, bodies);
     const trees =
       step.path === SNAPSHOT
@@ -189,6 +189,7 @@ export class Side {
     return {
       code,
       text: this.#placeholders.maskText(text),
+      envelope,
       messages: trees.map((tree) =>
         this.#maskUnstable(step.path, normalize(tree, this.#placeholders)),
       ),
@@ -251,8 +252,10 @@ export class Side {
   #open(name: string, path: string, metadata: Readonly<Record<string, string>>): void {
     this.#cancel(name);
     this.#watcherMetadata ??= metadata;
+    let messages = 0;
     const call = this.#channel.open(path, this.#withTokens(metadata), (body) => {
       if (this.#streams.get(name)?.call !== call) return;
+      if (messages++ === 0) this.#record(`${name}, start`, { headers: call.envelope.headers });
       const tree = normalize(decode(path, body), this.#placeholders) as Message;
       this.#record(
         `${name}, watch ${(tree["watch_id"] as number | string | undefined) ?? 0}`,
@@ -261,10 +264,8 @@ export class Side {
     });
     this.#streams.set(name, { call, path });
     void call.finished.then(({ code, text }) => {
-      // Kvorum ends a half-closed stream without watchers, which etcd leaves open and silent.
-      if (path === WATCH && code === 0) return;
       if (this.#streams.get(name)?.call === call) {
-        this.#record(`${name}, end`, normalizeStatus({ code, text }));
+        this.#record(`${name}, end`, { path, code, text, envelope: call.envelope });
       }
     });
   }
