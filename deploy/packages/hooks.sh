@@ -22,7 +22,8 @@ is_removal() {
 
 # Deletes the copies from which no process runs, except those in the arguments.
 prune_copies() {
-  running=$(readlink /proc/[0-9]*/exe 2>/dev/null || true)
+  # BusyBox's readlink takes only one file.
+  running=$(ls -l /proc/[0-9]*/exe 2>/dev/null || true)
   for copy in "$home"/lib.??????; do
     case "$running $* " in
       *"$copy/bin/node"* | *" $copy "*) ;;

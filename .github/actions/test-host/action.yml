@@ -8,8 +8,8 @@ runs:
       run: |
         sudo apt-get update
         # Only some distributions package promtool apart from Prometheus, and a pattern may match nothing.
-        sudo apt-get install --yes --no-install-recommends cpio fish haproxy libfaketime nftables nghttp2-client \
-          nginx prometheus '?exact-name(promtool)' python3-venv rpm rpm2cpio strace zsh
+        sudo apt-get install --yes --no-install-recommends busybox cpio fish haproxy libfaketime nftables nghttp2-client \
+          nginx prometheus '?exact-name(promtool)' python3-venv qemu-user rpm rpm2cpio strace zsh
         # Ubuntu's age has no post-quantum keys.
         GOBIN="$RUNNER_TEMP/age" go install filippo.io/age/cmd/...@v1.3.1
         echo "$RUNNER_TEMP/age" >>"$GITHUB_PATH"
