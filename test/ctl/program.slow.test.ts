@@ -2,11 +2,12 @@
 import assert from "node:assert/strict";
 import { execFile, spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { machine, tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, test } from "node:test";
 import { promisify } from "node:util";
 import { shellQuote } from "@kvorum/proto/text";
+import { longTest } from "../../packages/server/src/testing/long-test.ts";
 import { startCluster } from "../client/connect.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 
@@ -111,6 +112,19 @@ END
       cat screen`);
     assert.match(output, /cannot be suspended[^]*read text\r\nstatus 0/);
   });
+
+  const qemu = `qemu-${machine()}`;
+  const hasQemu = spawnSync(qemu, ["--version"]).status === 0;
+  longTest(
+    "it is found on the PATH under qemu-user",
+    { skip: !hasQemu && "no qemu-user" },
+    async () => {
+      const output = await bash(`
+      mkdir -p first/echo; PATH=$PWD/absent:$PWD/first:$PATH
+      ${qemu} ${CTL} --dial-timeout 50s --command-timeout 50s lead qemu --ttl 100 -- echo found`);
+      assert.equal(output, "found\n");
+    },
+  );
 
   test("a worker in another process group ends if the command is killed", async () => {
     const output = await bash(`

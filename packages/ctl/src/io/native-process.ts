@@ -3,7 +3,7 @@
  * has ignored.
  */
 import { EventEmitter } from "node:events";
-import { closeSync } from "node:fs";
+import { closeSync, openSync, statSync } from "node:fs";
 import { Socket } from "node:net";
 import { constants } from "node:os";
 import { getSystemErrorName } from "node:util";
@@ -17,8 +17,14 @@ const F_GETFD = 1;
 const F_SETFD = 2;
 const O_CLOEXEC = 0o2_000_000;
 const SIG_IGN = 1;
+const SIG_BLOCK = 0;
+const SIG_SETMASK = 2;
+const X_OK = 1;
 const WNOHANG = 1;
+const WUNTRACED = 2;
+const STATUS_STOPPED = 0x7f;
 const PR_SET_CHILD_SUBREAPER = 36;
+const SPAWN_SETPGROUP = 0x02;
 const SPAWN_SETSIGDEF = 0x04;
 const SPAWN_SETSIGMASK = 0x08;
 const SPAWN_SETSID = 0x80;
@@ -32,11 +38,13 @@ export interface StartOptions {
   readonly input?: Uint8Array | "inherit" | undefined;
   /** Starts a new session, which has no terminal, and whose process group can be signaled as a whole. */
   readonly detached?: boolean;
+  /** The process group to join, or 0 for a new one. */
+  readonly group?: number | undefined;
   /** Redirects the child's stdout to stderr. */
   readonly printsToStderr?: boolean;
 }
 
-/** The part of `ChildProcess` that commands use. It emits "close", or "error" if it could not start. */
+/** The part of `ChildProcess` that commands use. It emits "close", or "error" if it could not start. With libc, it also emits "stop". */
 export interface Child extends EventEmitter {
   readonly pid?: number | undefined;
   kill(signal: NodeJS.Signals): unknown;
@@ -59,9 +67,14 @@ function bind() {
     addOpen: func("int posix_spawn_file_actions_addopen(void *, int, const char *, int, int)"),
     initAttributes: func("int posix_spawnattr_init(void *)"),
     setFlags: func("int posix_spawnattr_setflags(void *, short)"),
+    setGroup: func("int posix_spawnattr_setpgroup(void *, int)"),
     setDefaultSignals: func("int posix_spawnattr_setsigdefault(void *, void *)"),
+    sigaddset: func("int sigaddset(void *, int)"),
     sigdelset: func("int sigdelset(void *, int)"),
     sigaction: func("int sigaction(int, void *, void *)"),
+    sigmask: func("int pthread_sigmask(int, void *, void *)"),
+    tcsetpgrp: func("int tcsetpgrp(int, int)"),
+    access: func("int access(void *, int)"),
     fcntl: func("int fcntl(int, int, long)"),
     pipe2: func("int pipe2(void *, int)"),
     prctl: func("int prctl(int, long, long, long, long)"),
@@ -79,9 +92,29 @@ export function adoptOrphans(isEnabled: boolean): boolean {
 }
 
 /** Removes a child that has exited, and returns its wait status. */
-export function reap(pid: number): number | undefined {
+export function reap(pid: number, flags = 0): number | undefined {
   const status = new Int32Array(1);
-  return getCalls()?.waitpid(pid, status, WNOHANG) === pid ? status[0] : undefined;
+  return getCalls()?.waitpid(pid, status, WNOHANG | flags) === pid ? status[0] : undefined;
+}
+
+/** Lets the main thread write to the terminal and set its foreground from the background. Returns a function that undoes this. */
+export function blockSigttou(): () => void {
+  const [blocked, previous] = [Buffer.alloc(STRUCT_BYTES), Buffer.alloc(STRUCT_BYTES)];
+  getCalls()?.sigaddset(blocked, constants.signals.SIGTTOU);
+  getCalls()?.sigmask(SIG_BLOCK, blocked, previous);
+  return () => void getCalls()?.sigmask(SIG_SETMASK, previous, null);
+}
+
+/** SIGTTOU must be blocked. Returns false if the terminal or the group is gone. */
+export function setForegroundGroup(group: number): boolean {
+  try {
+    const fd = openSync("/dev/tty", "r");
+    const result = getCalls()?.tcsetpgrp(fd, group);
+    closeSync(fd);
+    return result === 0;
+  } catch {
+    return false;
+  }
 }
 
 function spawnError(errno: number): NodeJS.ErrnoException {
@@ -123,10 +156,14 @@ function searchPath(
   throw spawnError(failure);
 }
 
-/** Leaves out SIGCHLD, because the kernel would discard the child's status while this process ignores it. */
-function getIgnoredSignals(): Set<number> {
+/**
+ * Leaves out SIGCHLD, because the kernel would discard the child's status while this process ignores it. Another process
+ * group needs SIGTTIN and SIGTTOU to ask for the terminal, and bash ignores them in `$(...)`.
+ */
+function getIgnoredSignals({ group }: StartOptions): Set<number> {
+  const needed = group === undefined ? ["SIGCHLD"] : ["SIGCHLD", "SIGTTIN", "SIGTTOU"];
   const names = Object.keys(constants.signals) as NodeJS.Signals[];
-  const ignored = names.filter((name) => name !== "SIGCHLD" && wasIgnored(name));
+  const ignored = names.filter((name) => !needed.includes(name) && wasIgnored(name));
   return new Set(ignored.map((name) => constants.signals[name]));
 }
 
@@ -146,10 +183,16 @@ function keepOnExec(calls: Calls, fd: number): () => void {
 }
 
 /** The child blocks no signals, and has the default action for all but those in `ignored`. */
-function createAttributes(calls: Calls, { detached }: StartOptions, ignored: Set<number>): Buffer {
+function createAttributes(
+  calls: Calls,
+  { detached, group }: StartOptions,
+  ignored: Set<number>,
+): Buffer {
   const attributes = Buffer.alloc(STRUCT_BYTES);
   calls.initAttributes(attributes);
-  calls.setFlags(attributes, SPAWN_SETSIGDEF | SPAWN_SETSIGMASK | (detached ? SPAWN_SETSID : 0));
+  const placement = (detached ? SPAWN_SETSID : 0) | (group === undefined ? 0 : SPAWN_SETPGROUP);
+  calls.setFlags(attributes, SPAWN_SETSIGDEF | SPAWN_SETSIGMASK | placement);
+  calls.setGroup(attributes, group ?? 0);
   const defaults = Buffer.alloc(STRUCT_BYTES, 0xff);
   for (const signal of ignored) calls.sigdelset(defaults, signal);
   calls.setDefaultSignals(attributes, defaults);
@@ -163,7 +206,7 @@ function spawn(
   options: StartOptions,
   stdin: number | undefined,
 ): number {
-  const ignored = getIgnoredSignals();
+  const ignored = getIgnoredSignals(options);
   const attributes = createAttributes(calls, options, ignored);
   const environment = toStringArray(calls, encodeEnvironment(options.env));
   const actions = Buffer.alloc(STRUCT_BYTES);
@@ -179,7 +222,11 @@ function spawn(
   try {
     searchPath(program, options.env, (path, args) => {
       const argv = toStringArray(calls, args.map(toBytes));
-      return calls.spawn(pid, toBytes(`${path}\0`), actions, attributes, argv, environment);
+      const file = toBytes(`${path}\0`);
+      // qemu-user turns vfork(2) into fork(2), so that posix_spawn(3) cannot report that a file is not a program.
+      if (calls.access(file, X_OK) !== 0) return calls.errno();
+      if (!statSync(file.subarray(0, -1)).isFile()) return EACCES;
+      return calls.spawn(pid, file, actions, attributes, argv, environment);
     });
     return pid[0]!;
   } finally {
@@ -188,12 +235,10 @@ function spawn(
   }
 }
 
-/** Converts a wait status to the arguments of "close". Real-time signals have no name. */
-function parseStatus(status: number): [code: number | null, signal: string | null] {
-  const signal = status & 0x7f;
-  if (signal === 0) return [status >> 8, null];
+/** Real-time signals have no name. */
+function getSignalName(signal: number): string {
   const named = Object.entries(constants.signals).find(([, number]) => number === signal);
-  return [null, named?.[0] ?? `signal ${signal}`];
+  return named?.[0] ?? `signal ${signal}`;
 }
 
 class NativeChild extends EventEmitter implements Child {
@@ -204,12 +249,15 @@ class NativeChild extends EventEmitter implements Child {
     super();
     this.pid = pid;
     const check = (): void => {
-      const status = reap(pid);
+      const status = reap(pid, WUNTRACED);
       if (status === undefined) return;
+      const [code, signal] = [status >> 8, status & 0x7f];
+      if (signal === STATUS_STOPPED) return void this.emit("stop", getSignalName(code));
       this.#hasExited = true;
       clearInterval(keepAlive);
       process.off("SIGCHLD", check);
-      this.emit("close", ...parseStatus(status));
+      if (signal === 0) this.emit("close", code, null);
+      else this.emit("close", null, getSignalName(signal));
     };
     // A signal listener does not keep the event loop running.
     const keepAlive = setInterval(check, SLOW_POLL_MS);
@@ -227,6 +275,43 @@ class NativeChild extends EventEmitter implements Child {
   }
 }
 
+/** The child's stdin is a pipe, which stays open until the child exits or the writer is destroyed. */
+function startWithPipe(
+  calls: Calls,
+  program: readonly string[],
+  options: StartOptions,
+): { child: NativeChild; writer: Socket } {
+  const ends = new Int32Array(2);
+  if (calls.pipe2(ends, O_CLOEXEC) !== 0) throw spawnError(calls.errno());
+  const writer = new Socket({ fd: ends[1]!, readable: false });
+  writer.on("error", () => undefined); // The child may exit without reading its input.
+  try {
+    const child = new NativeChild(spawn(calls, program, options, ends[0]));
+    return { child: child.once("close", () => writer.destroy()), writer };
+  } catch (error) {
+    writer.destroy();
+    throw error;
+  } finally {
+    closeSync(ends[0]!);
+  }
+}
+
+export interface GroupLeader {
+  readonly child: Child & { readonly pid: number };
+  /** The other end of its stdin. */
+  readonly writer: Socket;
+}
+
+/** Starts a program in a new process group of this session. Returns undefined if that is not possible. */
+export function startGroupLeader(program: readonly string[]): GroupLeader | undefined {
+  const calls = getCalls();
+  try {
+    return calls && startWithPipe(calls, program, { env: {}, group: 0 });
+  } catch {
+    return undefined;
+  }
+}
+
 /** Returns undefined if libc is not available. Throws if the program cannot start. */
 export function startNativeProcess(
   program: readonly string[],
@@ -238,18 +323,7 @@ export function startNativeProcess(
   if (input === undefined || input === "inherit") {
     return new NativeChild(spawn(calls, program, options, undefined));
   }
-  const ends = new Int32Array(2);
-  if (calls.pipe2(ends, O_CLOEXEC) !== 0) throw spawnError(calls.errno());
-  const writer = new Socket({ fd: ends[1]!, readable: false });
-  writer.on("error", () => undefined); // The child may exit without reading its input.
-  try {
-    const child = new NativeChild(spawn(calls, program, options, ends[0]));
-    writer.write(input, () => writer.destroy());
-    return child.once("close", () => writer.destroy());
-  } catch (error) {
-    writer.destroy();
-    throw error;
-  } finally {
-    closeSync(ends[0]!);
-  }
+  const { child, writer } = startWithPipe(calls, program, options);
+  writer.write(input, () => writer.destroy());
+  return child;
 }

@@ -9,6 +9,8 @@ export interface ProcessEntry {
   readonly group: number;
   readonly session: number;
   readonly hasTerminal: boolean;
+  /** The process group that may read the terminal, and gets its signals. */
+  readonly foregroundGroup: number;
   readonly isStopped: boolean;
   readonly hasExited: boolean;
 }
@@ -22,7 +24,7 @@ export function readProcess(pid: number): ProcessEntry | undefined {
     return undefined;
   }
   const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
-  const [state, parent, group, session, terminal] = fields;
+  const [state, parent, group, session, terminal, foregroundGroup] = fields;
   const [threads, startTime] = [fields[17], fields[19]];
   return {
     pid,
@@ -31,6 +33,7 @@ export function readProcess(pid: number): ProcessEntry | undefined {
     group: Number(group),
     session: Number(session),
     hasTerminal: terminal !== "0",
+    foregroundGroup: Number(foregroundGroup),
     isStopped: state === "T",
     // The state is that of the main thread, which others may outlive.
     hasExited: (state === "Z" || state === "X") && Number(threads) <= 1,

@@ -14,7 +14,7 @@ import { startWatchdog, type Watchdog } from "./watchdog.ts";
 const SCAN_DELAY_FACTOR = 200;
 
 /** Returns false if the process or group is gone, or belongs to another user. */
-function send(target: number, signal: NodeJS.Signals | 0): boolean {
+export function send(target: number, signal: NodeJS.Signals | 0): boolean {
   try {
     return process.kill(target, signal);
   } catch {

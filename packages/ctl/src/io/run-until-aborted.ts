@@ -2,9 +2,11 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { wasIgnored } from "@kvorum/proto/unix";
+import { isatty } from "node:tty";
+import { ExitCode } from "../exit-codes.ts";
+import { isInBackground, Job } from "./job.ts";
 import type { StartOptions } from "./native-process.ts";
-import { FASTEST_POLL_MS, SLOW_POLL_MS } from "./pause.ts";
+import { FASTEST_POLL_MS } from "./pause.ts";
 import { hasProcessTable, readProcess } from "./process-table.ts";
 import { ProcessTree } from "./process-tree.ts";
 import { INTERRUPTED, type ProgramFailure, startProgram, waitForExit } from "./run-program.ts";
@@ -22,8 +24,12 @@ export interface TerminationOptions {
 
 /** The time for descendants that are about to exit anyway, such as a `tee` that has read the end of its input. */
 const LINGER_MS = 500;
-const TERMINAL_SIGNALS: readonly unknown[] = ["SIGINT", "SIGQUIT"];
-const STOP_SIGNALS = ["SIGTSTP", "SIGTTIN", "SIGTTOU"] as const;
+const KEYBOARD_SIGNALS: readonly unknown[] = ["SIGINT", "SIGQUIT"];
+const NEEDS_TERMINAL: ProgramFailure = {
+  message:
+    "the program was terminated, because its job is in the background and needs the terminal; run it in the foreground",
+  exitCode: ExitCode.error,
+};
 
 /**
  * Like `runProgram`, but terminates the child and its descendants when the signal aborts or this process is
@@ -41,16 +47,21 @@ export async function runUntilAborted(
 }
 
 async function runInTree(
-  { signal, graceMs, holder }: TerminationOptions,
+  { signal: requested, graceMs, holder }: TerminationOptions,
   program: readonly string[],
   options: StartOptions,
 ): Promise<ProgramFailure | undefined> {
-  // A program can use the terminal only in the process group that the shell has created for this process.
+  // A program can use the terminal only in the session of this process.
   const detached = !hasProcessTable() || readProcess(process.pid)?.hasTerminal !== true;
+  // The job comes first, so that the tree does not count its sentinel as part of the program.
+  const job = holder && new Job(!detached, holder.warn);
   const tree = new ProcessTree({ graceMs, detached, adoptsOrphans: holder !== undefined });
-  const allowStops = holder && preventStops(tree, holder.warn);
+  const signal = job ? AbortSignal.any([requested, job.stalled]) : requested;
   try {
-    const child = startProgram(program, { ...options, detached });
+    // ssh reads stdin even if its command does not, which would stop it in the background.
+    const isInputDenied = options.input === "inherit" && isatty(0) && isInBackground();
+    const input = isInputDenied ? undefined : options.input;
+    const child = startProgram(program, { ...options, input, detached, group: job?.group });
     const exited = waitForExit(program, child);
     if (child.pid === undefined) return await exited;
     tree.track(child.pid);
@@ -60,9 +71,11 @@ async function runInTree(
       await exitsBy(tree, performance.now() + graceMs, signal);
     }
     if (signal.aborted) {
-      // The terminal has sent Ctrl-C to the program too, and a second signal could cut its cleanup short.
-      const isNotified = !detached && TERMINAL_SIGNALS.includes(signal.reason);
-      await terminate(tree, graceMs, isNotified ? graceMs / 2 : 0, () => undefined);
+      const isKey = !detached && KEYBOARD_SIGNALS.includes(signal.reason);
+      const hasSignal = job?.hasReceived(signal.reason) ?? isKey;
+      if (isKey && !hasSignal) tree.signal(signal.reason as NodeJS.Signals);
+      // A second signal could cut the program's cleanup short.
+      await terminate(tree, graceMs, isKey || hasSignal ? graceMs / 2 : 0, () => undefined);
     } else if (holder !== undefined) {
       await terminate(tree, graceMs, Math.min(LINGER_MS, graceMs / 2), () =>
         holder.warn("the program has left processes running; terminating them"),
@@ -72,10 +85,10 @@ async function runInTree(
     if (holder !== undefined && tree.isRunning()) {
       holder.warn("the program has left processes of another user, which cannot be terminated");
     }
-    return failure;
+    return job?.stalled.aborted && !requested.aborted ? NEEDS_TERMINAL : failure;
   } finally {
-    allowStops?.();
     tree.close();
+    await job?.close();
   }
 }
 
@@ -121,28 +134,6 @@ async function terminate(
   if (await exitsBy(tree, startMs + graceMs)) return;
   // Without /proc, a zombie that no process reaps looks like a running process.
   while (tree.signal("SIGKILL") && hasProcessTable()) await sleep(FASTEST_POLL_MS);
-}
-
-/**
- * A stopped process cannot renew its lease, and `fg` would continue its program beside that of the next holder. So this
- * process stays running, and continues the program. Returns a function that restores the default.
- */
-function preventStops(tree: ProcessTree, warn: (text: string) => void): () => void {
-  let timer: NodeJS.Timeout | undefined;
-  const onStop = (signal: NodeJS.Signals): void => {
-    if (signal === "SIGTSTP") {
-      warn("the program cannot be suspended, because the lease would expire");
-      tree.resume();
-    }
-    // A pager stops itself a little later, and a background job stops again each time that it uses the terminal.
-    clearTimeout(timer);
-    timer = setTimeout(() => tree.resume(), SLOW_POLL_MS);
-  };
-  for (const name of STOP_SIGNALS) if (!wasIgnored(name)) process.on(name, onStop);
-  return () => {
-    clearTimeout(timer);
-    for (const name of STOP_SIGNALS) process.off(name, onStop);
-  };
 }
 
 /** Windows has neither process groups nor SIGTERM. libuv puts the child in a job object that ends with this process. */

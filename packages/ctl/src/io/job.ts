@@ -1,0 +1,133 @@
+/**
+ * Job control for a program that must not be suspended: a stopped command cannot renew its lease, and a stopped program
+ * would keep it forever.
+ *
+ * On a terminal, the program runs in a process group of its own, so that a signal to the shell's job reaches it only
+ * through this process. As under sudo, the terminal goes to whichever of the two groups has last stopped for lack of it.
+ */
+import { once } from "node:events";
+import { readProc, wasIgnored } from "@kvorum/proto/unix";
+import {
+  blockSigttou,
+  type GroupLeader,
+  setForegroundGroup,
+  startGroupLeader,
+} from "./native-process.ts";
+import { SLOW_POLL_MS } from "./pause.ts";
+import { hasProcessTable, readProcess } from "./process-table.ts";
+import { send } from "./process-tree.ts";
+
+const STOP_SIGNALS = ["SIGTSTP", "SIGTTIN", "SIGTTOU"] as const;
+const TERMINAL_SIGNALS: readonly unknown[] = ["SIGINT", "SIGQUIT", "SIGHUP"];
+const SENTINEL_NAME = "kvorumctl-job";
+const QUIT_STATUS = 3;
+/**
+ * Leads the program's group. Its wait status shows which signals the terminal has sent there, even if the program handles
+ * them. It outlasts a script's `kill 0`, and dumps no core.
+ */
+const SENTINEL = `trap "" TERM; trap "exit ${QUIT_STATUS}" QUIT; read -r line`;
+
+/** Returns the group that a shell knows. That of a program counts as its command's, also if commands are nested. */
+function getShellGroup(group: number): number {
+  if (!readProc(group, "cmdline").endsWith(`\0${SENTINEL_NAME}\0`)) return group;
+  return getShellGroup(readProcess(readProcess(group)?.parent ?? 0)?.group ?? 0);
+}
+
+export function isInBackground(): boolean {
+  const self = hasProcessTable() ? readProcess(process.pid) : undefined;
+  if (self?.hasTerminal !== true) return false;
+  return getShellGroup(self.foregroundGroup) !== getShellGroup(self.group);
+}
+
+export class Job {
+  readonly #warn: (text: string) => void;
+  readonly #stall = new AbortController();
+  /** Aborts when the job has stopped for a terminal that it cannot have. */
+  readonly stalled: AbortSignal = this.#stall.signal;
+  /** Zero without a terminal, and if the group belongs to another PID namespace. */
+  readonly #ownGroup: number;
+  readonly #sentinel: GroupLeader | undefined;
+  readonly #sentinelDone: Promise<void> | undefined;
+  readonly #unblock = blockSigttou();
+  #hasLentTerminal = false;
+  #received: unknown;
+  #nextResume: NodeJS.Timeout | undefined;
+
+  constructor(hasTerminal: boolean, warn: (text: string) => void) {
+    this.#warn = warn;
+    this.#ownGroup = (hasTerminal ? readProcess(process.pid)?.group : undefined) ?? 0;
+    for (const name of STOP_SIGNALS) if (!wasIgnored(name)) process.on(name, this.#onStop);
+    if (this.#ownGroup === 0) return;
+    this.#sentinel = startGroupLeader(["/bin/sh", "-c", SENTINEL, SENTINEL_NAME]);
+    this.#sentinelDone = this.#sentinel && this.#follow(this.#sentinel);
+  }
+
+  /** The process group for the program. If there is none, the program shares that of this process, or is detached. */
+  get group(): number | undefined {
+    return this.#sentinel?.child.pid;
+  }
+
+  /** Reports whether the terminal has sent the program this signal. Returns undefined if it has no group here. */
+  hasReceived(signal: unknown): boolean | undefined {
+    if (this.group === undefined) return undefined;
+    // The shell reports a hangup before it exits, and the kernel then tells the foreground group.
+    const isHangup = signal === "SIGHUP" && readProcess(process.pid)?.hasTerminal === false;
+    return signal === this.#received || (isHangup && this.#hasLentTerminal);
+  }
+
+  async #follow({ child }: GroupLeader): Promise<void> {
+    const resize = (): void => void send(-child.pid, "SIGWINCH");
+    process.on("SIGWINCH", resize);
+    child.on("stop", (signal: NodeJS.Signals) => {
+      if (signal !== "SIGSTOP") this.#handleStop(signal, child.pid);
+      child.kill("SIGCONT");
+    });
+    const [code, cause] = (await once(child, "close")) as [number | null, NodeJS.Signals];
+    process.off("SIGWINCH", resize);
+    const signal = code === QUIT_STATUS ? "SIGQUIT" : cause;
+    if (!this.#hasLentTerminal || !TERMINAL_SIGNALS.includes(signal)) return;
+    // Ctrl-C is also meant for this command, its pipeline and the script that runs it.
+    this.#received = signal;
+    const keepAlive = setInterval(() => undefined, SLOW_POLL_MS);
+    const delivered = once(process, signal);
+    process.kill(0, signal);
+    await delivered;
+    clearInterval(keepAlive);
+  }
+
+  readonly #onStop = (signal: NodeJS.Signals): void => this.#handleStop(signal, this.#ownGroup);
+
+  #handleStop(signal: NodeJS.Signals, group: number): void {
+    if (signal === "SIGTSTP") {
+      this.#warn("the program cannot be suspended, because the lease would expire");
+    } else if (group !== 0) {
+      if (isInBackground() || !setForegroundGroup(group)) return this.#stall.abort();
+      this.#hasLentTerminal = group !== this.#ownGroup;
+    }
+    if (this.#ownGroup === 0) return;
+    const resume = (): void => {
+      send(0, "SIGCONT");
+      if (this.group !== undefined) send(-this.group, "SIGCONT");
+    };
+    resume();
+    // A pager or a password prompt handles the signal, and stops itself a little later.
+    clearTimeout(this.#nextResume);
+    this.#nextResume = setTimeout(resume, SLOW_POLL_MS);
+  }
+
+  /** Takes the terminal back. A Ctrl-C that has ended the program has reached this process when the promise resolves. */
+  async close(): Promise<void> {
+    this.#sentinel?.writer.destroy();
+    await this.#sentinelDone;
+    const foreground = this.#sentinel && readProcess(process.pid)?.foregroundGroup;
+    // A program such as a shell may have passed the terminal to another of its groups.
+    if (foreground !== undefined && foreground > 1) {
+      if (foreground === this.group || (this.#hasLentTerminal && !send(-foreground, 0))) {
+        setForegroundGroup(this.#ownGroup);
+      }
+    }
+    clearTimeout(this.#nextResume);
+    for (const name of STOP_SIGNALS) process.off(name, this.#onStop);
+    this.#unblock();
+  }
+}
