@@ -51,6 +51,12 @@ test("a dry run changes nothing before, beside or after a member's run", async (
   await expectDryRun(member, files, 0, /Plan: restart[^]*The member can start\./);
   assert.deepEqual(fingerprint(cluster.dir), before);
 
+  const oldLog = {
+    "data-dir": `${member.dataDir}2`,
+    "wal-dir": join(member.dataDir, "member/wal"),
+  };
+  await expectRefusal(member, { ...oldLog, "adopt-etcd-data": "true" }, /move the log aside/);
+
   const env = createNodeEnv({ logLevel: "error" });
   await appendCommitted(env, join(member.dataDir, "member/wal"), [Buffer.of(0x22, 9, 0)]);
   await expectDryRun(

@@ -106,22 +106,29 @@ test("a peer port with --peer-auto-tls is secured by restarting all members toge
   await assertSecure();
 });
 
-test("a plaintext listener in a cluster from init is named until it uses TLS", async (t) => {
-  const cluster = await InitCluster.start(t);
-  const { client, peer } = await choosePorts();
-  const [extra] = await freePorts(1);
-  const listen = (scheme: string): string =>
-    `--listen-client-urls=${loopbackUrl(client)},${scheme}://0.0.0.0:${extra}`;
-  const { token } = await cluster.host.json<{ token: string }>("member", "invite", "--name=m2");
-  await cluster.startNew("m2", { client, peer }, [
-    `--join=${token}`,
-    `--initial-advertise-peer-urls=${loopbackUrl(peer)}`,
-    listen("http"),
-  ]);
-  await assert.rejects(cluster.host.ctl("status"), ({ message }: Error) =>
-    /m2: accepts plaintext at http:\/\/0\.0\.0\.0.* restart it with https:/.test(unwrap(message)),
-  );
-  await cluster.restart("m2", [listen("https")]);
-  await waitFor(() => cluster.host.ctl("status"), "a healthy cluster", WAIT);
-  await assert.rejects(fetch(`http://127.0.0.1:${extra}/version`));
-});
+for (const hasTlsListener of [true, false]) {
+  test(`a cluster from init names a member with ${hasTlsListener ? "an extra" : "only a"} plaintext listener`, async (t) => {
+    const cluster = await InitCluster.start(t);
+    const { client, peer } = await choosePorts();
+    const [extra] = await freePorts(1);
+    const urlFlags = (scheme: string): string[] =>
+      hasTlsListener
+        ? [`--listen-client-urls=${loopbackUrl(client)},${scheme}://0.0.0.0:${extra}`]
+        : [
+            `--listen-client-urls=${scheme}://0.0.0.0:${extra}`,
+            `--advertise-client-urls=${scheme}://127.0.0.1:${extra}`,
+          ];
+    const { token } = await cluster.host.json<{ token: string }>("member", "invite", "--name=m2");
+    await cluster.startNew("m2", { client, peer }, [
+      `--join=${token}`,
+      `--initial-advertise-peer-urls=${loopbackUrl(peer)}`,
+      ...urlFlags("http"),
+    ]);
+    const { stdout } = await cluster.host.run("kvorumctl", ["status"]);
+    assert.match(unwrap(stdout), /m2: \w+ plaintext at http:.* restart it with https:/);
+    assert.doesNotMatch(stdout, /--user=root|--client-cert-auth/);
+    await cluster.restart("m2", urlFlags("https"));
+    await waitFor(() => cluster.host.ctl("status"), "a healthy cluster", WAIT);
+    await assert.rejects(fetch(`http://127.0.0.1:${extra}/version`));
+  });
+}

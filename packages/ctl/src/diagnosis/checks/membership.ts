@@ -26,6 +26,7 @@ import { processStartTime } from "../metrics.ts";
 import { describeOutage, formatFault, isLocalFault } from "./faults.ts";
 import { FREE_DISK_STEP } from "./host.ts";
 import { findIgnoredForce, noteIgnoredForce } from "./ignored-force.ts";
+import { AUTHENTICATE_ADVICE } from "../prober.ts";
 import { listPlaintextUrls, USE_HTTPS_STEP } from "./tls-mode.ts";
 
 /** Detects a cluster without a leader, and members that are partitioned from the leader. */
@@ -148,8 +149,10 @@ function describeAbsence(member: MemberState, status: Missing, state: ClusterSta
   }
   if (!member.hasStarted) return describeUnstarted(member, isHeard, state);
   if (advice !== undefined) {
-    // A change of the endpoint's scheme would send the credentials in plaintext.
-    const isOpen = advice === CORRECT_SCHEME && listPlaintextUrls(member, state.members).length > 0;
+    // A change of the endpoint's scheme, or a login, would send the credentials in plaintext.
+    const isOpen =
+      [CORRECT_SCHEME, AUTHENTICATE_ADVICE].includes(advice) &&
+      listPlaintextUrls(member, state.members).length > 0;
     return { problem: `cannot be queried: ${missing}`, next: [isOpen ? USE_HTTPS_STEP : advice] };
   }
   if (isHeard) {

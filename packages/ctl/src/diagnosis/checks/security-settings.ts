@@ -9,6 +9,7 @@ import {
   responsiveMembers,
   valueOf,
 } from "../observations.ts";
+import { listPlaintextUrls } from "./tls-mode.ts";
 
 const NAMES = Object.keys(SECURITY_DEFAULTS) as SecuritySetting[];
 
@@ -89,7 +90,12 @@ function compare(state: ClusterState, name: SecuritySetting, withContents = true
   if (isRotating && name.endsWith("trusted-ca-file")) return [];
   const exact = reports.flatMap(({ member, about }) => {
     const value = about?.security?.[name];
-    return value === undefined ? [] : { member, value };
+    // The flag has no effect without TLS, and the check `tls-mode` has the remedy.
+    const isMoot =
+      name === "client-cert-auth" &&
+      !usesTls(member.clientUrls) &&
+      listPlaintextUrls(member, state.members).length > 0;
+    return value === undefined || isMoot ? [] : { member, value };
   });
   const etcd = readEtcd(state, name);
   const isList = /-allowed-|^cipher-suites$/.test(name);

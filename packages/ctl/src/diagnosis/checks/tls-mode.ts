@@ -50,7 +50,10 @@ export function listPlaintextUrls(
   // A client with TLS cannot query a plaintext member. During a change of mode, a silent member may just be restarting.
   const known = about?.listeners?.flatMap(({ kind, url }) => (kind === "metrics" ? [] : url));
   const urls = known ?? (about === undefined && !isChanging ? clientUrls : []);
-  return urls.filter((url) => url.startsWith("http:") && (isRequired || !isLoopback(url)));
+  // A listener for local tools is harmless, but clients are sent to an advertised URL.
+  const isIntended = (url: string): boolean =>
+    !isRequired && known !== undefined && isLoopback(url);
+  return urls.filter((url) => url.startsWith("http:") && !isIntended(url));
 }
 
 /** The finding is advisory, because its remedy is a restart. */
