@@ -191,6 +191,19 @@ describe("a program under a lock on a terminal", { skip }, () => {
     assert.equal(await shell.file("lines"), "one two three");
   });
 
+  test("it reads the terminal in kvorumctl shell, which then prompts again", async (t) => {
+    const shell = new Shell(t);
+    shell.type("HOME=. ./ctl shell\n");
+    await shell.shows("> ");
+    shell.type("rwlock read f -- sh -c 'echo yes >started; head -n 1 >input; echo $?ended'\r");
+    await shell.file("started");
+    shell.type("text\n");
+    await shell.shows("0ended");
+    assert.equal(shell.read("input"), "text");
+    shell.type("lease list\r");
+    await shell.shows("found 0 leases");
+  });
+
   test("Ctrl-C at its prompt is a failure, even if it exits with 0", async (t) => {
     const shell = new Shell(t);
     const program = `sh -c 'trap "exit 0" INT; head -n 1 >input; read line'`;

@@ -6,6 +6,7 @@ import { EventEmitter } from "node:events";
 import { closeSync, openSync, statSync } from "node:fs";
 import { Socket } from "node:net";
 import { constants } from "node:os";
+import { isatty } from "node:tty";
 import { getSystemErrorName } from "node:util";
 import { toBytes } from "@kvorum/proto/go";
 import { loadKoffi, wasIgnored } from "@kvorum/proto/unix";
@@ -15,6 +16,9 @@ import { SLOW_POLL_MS } from "./pause.ts";
 const { EACCES, EINVAL, ENOENT, ENOEXEC, ENOTDIR } = constants.errno;
 const F_GETFD = 1;
 const F_SETFD = 2;
+const F_GETFL = 3;
+const F_SETFL = 4;
+const O_NONBLOCK = 0o4000;
 const O_CLOEXEC = 0o2_000_000;
 const SIG_IGN = 1;
 const SIG_BLOCK = 0;
@@ -182,6 +186,13 @@ function keepOnExec(calls: Calls, fd: number): () => void {
   return () => void calls.fcntl(fd, F_SETFD, flags);
 }
 
+/** Node.js leaves a terminal non-blocking after a prompt, which programs do not expect. Returns a function that restores it. */
+function makeBlocking(calls: Calls, fd: number): () => void {
+  const flags = calls.fcntl(fd, F_GETFL, 0);
+  calls.fcntl(fd, F_SETFL, flags & ~O_NONBLOCK);
+  return () => void calls.fcntl(fd, F_SETFL, flags);
+}
+
 /** The child blocks no signals, and has the default action for all but those in `ignored`. */
 function createAttributes(
   calls: Calls,
@@ -321,7 +332,13 @@ export function startNativeProcess(
   if (calls === undefined) return undefined;
   const { input } = options;
   if (input === undefined || input === "inherit") {
-    return new NativeChild(spawn(calls, program, options, undefined));
+    const restore = input === "inherit" && isatty(0) ? makeBlocking(calls, 0) : () => undefined;
+    try {
+      return new NativeChild(spawn(calls, program, options, undefined)).once("close", restore);
+    } catch (error) {
+      restore();
+      throw error;
+    }
   }
   const { child, writer } = startWithPipe(calls, program, options);
   writer.write(input, () => writer.destroy());
