@@ -204,6 +204,19 @@ describe("a program under a lock on a terminal", { skip }, () => {
     await shell.shows("found 0 leases");
   });
 
+  const canUnshare = spawnSync("unshare", ["-pf", "--mount-proc", "true"]).status === 0;
+  test("Ctrl-Z does not stop it in a PID namespace", {
+    skip: !canUnshare && "needs root",
+  }, async (t) => {
+    const shell = new Shell(t);
+    const program = "sh -c 'echo yes >started; read line <fifo; echo $line >input'";
+    shell.type(`mkfifo fifo; (until [ -s log ]; do sleep 0.05; done; echo text >fifo) &\n`);
+    shell.type(`unshare -pf --mount-proc ./ctl rwlock read g -- ${program} 2>log\n`);
+    await shell.file("started");
+    shell.type(KEYS.ctrlZ);
+    assert.equal(await shell.file("input"), "text");
+  });
+
   test("Ctrl-C at its prompt is a failure, even if it exits with 0", async (t) => {
     const shell = new Shell(t);
     const program = `sh -c 'trap "exit 0" INT; head -n 1 >input; read line'`;

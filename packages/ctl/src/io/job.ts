@@ -41,6 +41,7 @@ export function isInBackground(): boolean {
 
 export class Job {
   readonly #warn: (text: string) => void;
+  readonly #hasTerminal: boolean;
   readonly #stall = new AbortController();
   /** Aborts when the job has stopped for a terminal that it cannot have. */
   readonly stalled: AbortSignal = this.#stall.signal;
@@ -55,6 +56,7 @@ export class Job {
 
   constructor(hasTerminal: boolean, warn: (text: string) => void) {
     this.#warn = warn;
+    this.#hasTerminal = hasTerminal;
     this.#ownGroup = (hasTerminal ? readProcess(process.pid)?.group : undefined) ?? 0;
     for (const name of STOP_SIGNALS) if (!wasIgnored(name)) process.on(name, this.#onStop);
     if (this.#ownGroup === 0) return;
@@ -100,11 +102,13 @@ export class Job {
   #handleStop(signal: NodeJS.Signals, group: number): void {
     if (signal === "SIGTSTP") {
       this.#warn("the program cannot be suspended, because the lease would expire");
-    } else if (group !== 0) {
-      if (isInBackground() || !setForegroundGroup(group)) return this.#stall.abort();
+    } else if (this.#hasTerminal) {
+      // A group that the program shares stops for the terminal only in the background.
+      const isGranted = this.group !== undefined && !isInBackground() && setForegroundGroup(group);
+      if (!isGranted) return this.#stall.abort();
       this.#hasLentTerminal = group !== this.#ownGroup;
     }
-    if (this.#ownGroup === 0) return;
+    if (!this.#hasTerminal) return;
     const resume = (): void => {
       send(0, "SIGCONT");
       if (this.group !== undefined) send(-this.group, "SIGCONT");
