@@ -69,6 +69,7 @@ test("a moved member's certificate follows it, but takes another member's host o
   };
   member.formerHosts = ["host2"];
   assert.deepEqual(await advertise("host3"), ["host2"]);
+  assert.deepEqual(await advertise("host3."), ["host2"]);
   cluster.plannedUrls.set(2n, ["https://host3:2381"]);
   assert.deepEqual(await advertise("host3"), ["host3"]);
 });

@@ -26,6 +26,8 @@ export interface NameLists {
 /** Members serve clients on their own host under these names. */
 export const LOCAL_HOSTS: readonly string[] = ["localhost", "127.0.0.1", "::1"];
 
+const withoutDot = (host: string): string => host.replace(/\.$/, "");
+
 export function listHosts(leaf: X509Certificate): string[] {
   const { addresses, dnsNames } = getSubjectAltNames(leaf);
   return [...addresses, ...dnsNames].map(toCertificateHost);
@@ -73,10 +75,13 @@ export function chooseHosts(
   { member, report, cluster }: HostsContext,
 ): { readonly hosts: readonly string[]; readonly isChanged: boolean } {
   const own = getPeerHosts(member, cluster);
-  const taken = cluster.members().flatMap((other) => getPeerHosts(other, cluster));
+  // Verification ignores a final dot, so that spelling would also pass for the other member.
+  const taken = cluster.members().flatMap((other) => getPeerHosts(other, cluster).map(withoutDot));
   const advertised = report.hosts.map(toCertificateHost).filter((host) => !isUnspecifiedHost(host));
   const added = advertised
-    .filter((host) => own.includes(host) || !(taken.includes(host) || /^\.|\*/.test(host)))
+    .filter(
+      (host) => own.includes(host) || !(taken.includes(withoutDot(host)) || /^\.|\*/.test(host)),
+    )
     // A shared wildcard may be removed, so it does not stand in for the member's own host.
     .filter(
       (host) => !(isClientPortOnly(leaf) ? listHosts(leaf).includes(host) : isValidFor(leaf, host)),
