@@ -50,8 +50,9 @@ for (const [name, loss] of Object.entries(LOSSES)) {
         assert.deepEqual(followers.flatMap(faultsOf), []);
 
         network.heal();
-        assert.equal(await get(leader.api!, "k"), LARGE);
         await world.waitFor("health", () => faultsOf(leader).length === 0);
+        await world.waitFor("clients to be served", () => !leader.member!.redirector.error);
+        assert.equal(await get(leader.api!, "k"), LARGE);
       }));
   }
 }
