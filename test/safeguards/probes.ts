@@ -128,7 +128,7 @@ export const PROBES: Readonly<Record<string, Probe>> = {
   ),
   "A write exceeds the quota while early compaction can make room": any(
     all(queueFull("write"), EARLY_COMPACTION),
-    observed("HeldWrites"),
+    observed("QuotaQueue"),
   ),
   "The quota is reached": log("raising the NOSPACE alarm"),
   "One member's disk is full": any(

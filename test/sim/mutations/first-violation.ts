@@ -6,11 +6,21 @@ import { runWriteIdSeed } from "../../../packages/server/src/testing/sim/write-i
 import { Evidence } from "../../safeguards/evidence.ts";
 import type { Mutation } from "./mutations.ts";
 
-const SEEDS_MAX = { raft: 5_000, links: 60, old: 100, "write-ids": 150, bystanders: 1_000 };
+const SEEDS_MAX = {
+  raft: 5_000,
+  cluster: 30,
+  backup: 30,
+  links: 60,
+  old: 100,
+  "write-ids": 150,
+  bystanders: 1_000,
+};
 type Simulation = keyof typeof SEEDS_MAX;
 const RAFT_STEPS = 2_500;
 
 async function findViolation(kind: Simulation, seed: number): Promise<unknown> {
+  if (kind === "cluster") return (await runSeed({ seed })).violation;
+  if (kind === "backup") return (await runSeed({ seed, forcesBackup: true })).violation;
   if (kind === "links") return (await runSeed({ seed, forcesLinks: true })).violation;
   if (kind === "old") return (await runSeed({ seed, forcesAge: true })).violation;
   if (kind === "write-ids") return (await runWriteIdSeed({ seed })).violation;

@@ -1,4 +1,5 @@
 /** Bugs that the simulations must find. Each is an edit of the source, so that the product needs no hook for it. */
+import { BOOKKEEPING_MUTATIONS } from "./bookkeeping-mutations.ts";
 import { BYSTANDER_MUTATIONS } from "./bystander-mutations.ts";
 import { WRITE_ID_MUTATIONS } from "./write-id-mutations.ts";
 
@@ -12,11 +13,20 @@ export interface Edit {
 export interface Mutation {
   readonly name: string;
   /**
-   * `raft` runs the core alone, including joint configurations. `links` runs whole members on slow links, `old` with
+   * `raft` runs the core alone, including joint configurations. `cluster` runs whole members, `backup` with continuous
+   * backup, `links` on slow links, `old` with
    * counters near their limits, `write-ids` under resent writes, and `bystanders` beside a client that misbehaves. `client`
    * runs the client library against a real member, behind an unreliable proxy.
    */
-  readonly simulation: "raft" | "links" | "old" | "write-ids" | "bystanders" | "client";
+  readonly simulation:
+    | "raft"
+    | "cluster"
+    | "backup"
+    | "links"
+    | "old"
+    | "write-ids"
+    | "bystanders"
+    | "client";
   readonly edits: readonly Edit[];
   /** Matches the violation that the simulation must report. */
   readonly symptom: RegExp;
@@ -161,4 +171,5 @@ export const MUTATIONS: readonly Mutation[] = [
   },
   ...WRITE_ID_MUTATIONS,
   ...BYSTANDER_MUTATIONS,
+  ...BOOKKEEPING_MUTATIONS,
 ];

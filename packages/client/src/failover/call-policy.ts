@@ -1,7 +1,3 @@
-/**
- * The state machine of one call: events go in, and actions come out. It does no I/O, and the time and the random numbers
- * come from the caller. `docs/internals/failover.md` has the diagram, and `retrying-call.ts` is the driver.
- */
 import {
   Backoff,
   canonicalCode,
@@ -96,6 +92,28 @@ const BACKOFF_JITTER = 0.1;
 const LOGINS_MAX = 8;
 const WAIT: Action = { kind: "wait" };
 
+/**
+ * The state machine of one call: events go in, and actions come out. It does no I/O, and takes the time and the random numbers
+ * from its driver, `RetryingCall`.
+ *
+ * A lost response leaves a write in doubt. Retrying on every `Unavailable`, as gRPC's own policy does, could apply it twice, and
+ * never retrying would fail calls at each leader change. So each failure is classified by what it proves (`classify-failure.ts`),
+ * and `WriteAttempts` remembers what the failures so far have left open.
+ *
+ *     routing ──onRoute──→ in flight ──response──→ done
+ *        ↑                  │      └──rejected, or lost and not safe to repeat──→ failed
+ *        └──a safe retry, or a hedge, which leaves the attempt in flight
+ *
+ * Invariants:
+ *
+ * 1. While an attempt may have been applied, the next one has its ID, and goes over a connection that has shown that the cluster
+ *    deduplicates it. Only the cluster's recorded decision frees the ID. So the write is applied at most once, unless the caller
+ *    has declared it repeatable. A write without an ID has to trust a refusal, and is repeated once after REFUSED_STREAM.
+ * 2. An attempt counts as open from `onRoute` until a failure proves that it had no effect. `isOutcomeUnknown` follows from that count,
+ *    so "not applied" is true whichever error comes last: a status, a failed login, an abort or `close()`.
+ * 3. At most one search for an endpoint is in progress, and only the latest attempt is hedged. So a slow cluster gets few copies.
+ * 4. A failure that is not final ends the call only if no other attempt is in flight, because that one may still succeed.
+ */
 export class CallPolicy {
   /** Undefined for a read. */
   readonly write: WriteAttempts | undefined;
@@ -225,6 +243,16 @@ export class CallPolicy {
     // Programs take a status such as "too many requests" to mean that nothing was written, and would repeat the write.
     const { code, message } = this.#cause ?? EtcdErrors.contextDeadlineExceeded;
     return new EtcdError(code, message, { cause: isTimeout ? last.cause : last });
+  }
+
+  /** Returns the violated invariant, if any. Only tests call this, after an event that has not ended the call. @internal */
+  findViolation(): string | undefined {
+    for (const { group } of this.#inFlight) {
+      const inFlight = this.#inFlight.filter((attempt) => attempt.group === group).length;
+      if (group && group.open < inFlight) return "CallPolicy: an attempt in flight is not open";
+    }
+    const isStuck = this.#inFlight.length === 0 && !this.#isRouting;
+    return isStuck ? "CallPolicy: nothing will continue the call" : undefined;
   }
 
   #describeWait({ sentAt, halfTimeoutMs, group }: Attempt): Wait {

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { runSchedule } from "../testing/sim/run-schedule.ts";
-import { CallPolicy } from "./call-policy.ts";
+import { type Attempt, CallPolicy, type Failure } from "./call-policy.ts";
 import { EndpointBackends } from "./endpoint-backends.ts";
 import { HealthMonitor } from "./health-monitor.ts";
 import { Router } from "./router.ts";
@@ -20,8 +20,34 @@ async function findViolation(seeds: number, rule = ""): Promise<string | undefin
   return undefined;
 }
 
-test("no schedule violates a rule", async () => {
+/** Collects the errors in the bookkeeping of all calls, after each failed attempt. */
+function checkPolicies(t: TestContext): Set<string> {
+  const violations = new Set<string>();
+  const onFailure = Reflect.get(CallPolicy.prototype, "onFailure");
+  t.mock.method(
+    CallPolicy.prototype,
+    "onFailure",
+    function (this: CallPolicy, attempt: Attempt, failure: Failure) {
+      const action = onFailure.call(this, attempt, failure);
+      const violation = action.kind === "fail" ? undefined : this.findViolation();
+      if (violation !== undefined) violations.add(violation);
+      return action;
+    },
+  );
+  return violations;
+}
+
+test("no schedule violates a rule", async (t) => {
+  const violations = checkPolicies(t);
   assert.equal(await findViolation(SEEDS), undefined);
+  assert.deepEqual([...violations], []);
+});
+
+test("the simulator notices if a failure closes the other attempts of its write", async (t) => {
+  const violations = checkPolicies(t);
+  t.mock.method(WriteAttempts.prototype, "reject", (group: AttemptGroup) => (group.open = 0));
+  for (let seed = 1; seed <= SEARCH_SEEDS && violations.size === 0; seed++) await runSchedule(seed);
+  assert.deepEqual([...violations], ["CallPolicy: an attempt in flight is not open"]);
 });
 
 test("a status that a proxy has made up for one call does not end those that wait", async () => {

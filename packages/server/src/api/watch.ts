@@ -165,7 +165,7 @@ class WatchSession implements RequestReceiver<WatchRequest> {
       const isFirst = this.#watcherCount === 0;
       const isRefused =
         this.#charge !== undefined &&
-        this.#call.client.account!.refusesWatcher(this.#charge, isFirst);
+        this.#call.client.account!.refusesWatcher(this.#charge, isFirst ? "first" : "further");
       if (isRefused && isFirst) return this.#endLater(TOO_MANY_WATCHERS);
       const wait = admitted ?? (isRefused ? Promise.resolve() : undefined);
       if (isRefused && this.#call.get(WATCHER_REFUSAL_METADATA) === "true") this.#refuse();
@@ -263,7 +263,7 @@ class WatchSession implements RequestReceiver<WatchRequest> {
 
   #isStillRefused(): boolean {
     const charge = this.#charge;
-    return charge !== undefined && this.#call.client.account!.refusesWatcher(charge, false, true);
+    return charge !== undefined && this.#call.client.account!.refusesWatcher(charge, "held");
   }
 
   #updateCharge(): void {

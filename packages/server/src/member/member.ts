@@ -7,6 +7,7 @@ import { ignoreNoSpace, isOutOfSpace } from "../base/env/out-of-space.ts";
 import { toError } from "../base/lib/error-code.ts";
 import { formatId } from "../store/membership/member.ts";
 import type { MetricFamily } from "../base/metrics/metric-family.ts";
+import type { SelfChecking } from "../base/lib/invariants.ts";
 import type { WatchableStore } from "../store/mvcc/watch/watchable-store.ts";
 import { LostEntriesError } from "../consensus/raft/errors.ts";
 import { NONE } from "../consensus/raft/messages.ts";
@@ -267,6 +268,13 @@ export class Member<F extends Features = Features> {
     return this.#publisher.published;
   }
 
+  /** The parts that a test can ask to check their bookkeeping. */
+  get selfChecking(): SelfChecking[] {
+    const { proposals, duplicates, reads, applyQueue, checkpointer, state } = this.core;
+    const stored = [state.store, state.lessor, state.backup, this.watches];
+    return [proposals, duplicates, reads, applyQueue, checkpointer, this.#space, ...stored];
+  }
+
   /** 0n when no leader is known. */
   get leaderId(): bigint {
     return this.core.driver.leader;
@@ -310,11 +318,11 @@ export class Member<F extends Features = Features> {
     return { index, term: stableLog.term(index) };
   }
 
-  /** When the latest revision was written, in ms since the Unix epoch, or undefined if unknown. */
   get originId(): bigint | undefined {
     return this.#opened.state.cluster.originId;
   }
 
+  /** When the latest revision was written, in ms since the Unix epoch, or undefined if unknown. */
   get lastWriteMs(): number | undefined {
     return this.#opened.state.revisionMeta.lastWriteMs;
   }

@@ -25,6 +25,10 @@ export class DueQueue<T> {
     this.#heap.delete(due);
   }
 
+  has(due: DueEntry<T>): boolean {
+    return this.#heap.has(due);
+  }
+
   hasDue(nowMs: number): boolean {
     const first = this.#heap.peek();
     return first !== undefined && first.dueMs <= nowMs;

@@ -156,6 +156,15 @@ export class FairQueue<T> {
     return this.#weight;
   }
 
+  /** Yields the items in no particular order. The queue must not change meanwhile. */
+  *[Symbol.iterator](): Generator<T> {
+    for (const { connections } of this.#users.flows.values()) {
+      for (const { first } of connections.flows.values()) {
+        for (let node = first; node !== undefined; node = node.next) yield node.item;
+      }
+    }
+  }
+
   hasUser({ user }: Share): boolean {
     return (this.#users.flows.get(user)?.size ?? 0) > 0;
   }

@@ -36,6 +36,10 @@ export class Heap<T extends HeapItem> {
     return first;
   }
 
+  has(item: T): boolean {
+    return this.#items[item.heapIndex] === item;
+  }
+
   /** Does nothing if the item is not in this heap. */
   delete(item: T): void {
     const items = this.#items;

@@ -1,8 +1,6 @@
-/**
- * Applies committed entries to the state machine in order. It runs in time slices of a few milliseconds, so
- * that neither a long backlog nor an expensive entry blocks the event loop.
- */
 import type { Clock } from "../../base/env/env.ts";
+import { assert } from "../../base/lib/assert.ts";
+import { type Amounts, checkCounter, type SelfChecking } from "../../base/lib/invariants.ts";
 import type { Entry } from "../../consensus/raft/messages.ts";
 
 /**
@@ -59,7 +57,28 @@ const WORK_PER_CLOCK_CHECK = 2048;
 /** A slice also ends after this much work, whatever the clock says. */
 const SLICE_WORK_MAX = 16_384;
 
-export class ApplyQueue {
+/**
+ * Applies committed entries to the state machine, in order.
+ *
+ * Apply shares the event loop with Raft. A loop over all committed entries, which is what etcd runs on a thread of its own,
+ * would withhold heartbeats during a backlog or one expensive entry, and cost the leader its leadership. The queue therefore
+ * works in slices of a few milliseconds, and between them is in one of these states:
+ *
+ *     empty       `push` starts the next slice
+ *     scheduled   the slice was used up; the next runs in the next event-loop iteration
+ *     long        one entry's `LongApply` is running; its end starts the next slice
+ *     paused      checkpoints or compactions must catch up; their owner calls `resume`
+ *
+ * Invariants:
+ *
+ * 1. The batches hold consecutive entries, and `#next` passes each once. Every member thus applies the same sequence.
+ * 2. No entry starts while a long apply runs, and a long apply takes effect only in `finish`, together with the applied index.
+ *    Readers and checkpoints run between slices, and so never see a part of an entry, or a state that its index does not describe.
+ * 3. A queue with entries is scheduled, long or paused. Otherwise nothing would continue it until the next commit.
+ * 4. A batch is reported as done only after its last entry, because Raft may then release those entries.
+ * 5. After an error nothing more is applied. The entry may be half applied, and skipping it would make this member diverge.
+ */
+export class ApplyQueue implements SelfChecking {
   readonly #options: ApplyQueueOptions;
   readonly #batches: Batch[] = [];
   /** The position of the next entry in the first batch. */
@@ -125,6 +144,19 @@ export class ApplyQueue {
 
   stop(): void {
     this.#isStopped = true;
+  }
+
+  checkInvariants(): void {
+    if (this.#isStopped || this.isEmpty) return;
+    const isPaused = this.#stalledSinceMs !== undefined;
+    assert(this.#isBusy || isPaused, "ApplyQueue: nothing will continue with the queued entries");
+    const entries = this.#batches.flatMap((batch) => batch.entries);
+    const span = entries.length === 0 ? 0 : entries.at(-1)!.index - entries[0]!.index + 1;
+    checkCounter("ApplyQueue.indexes", span, entries.length);
+  }
+
+  outstanding(): Amounts {
+    return { "unapplied entries": this.#batches.length };
   }
 
   #runSlice(): void {

@@ -4,8 +4,11 @@
  */
 import { supports } from "../../base/lib/capabilities.ts";
 import { mix32 } from "../../base/lib/write-id.ts";
+import { assert } from "../../base/lib/assert.ts";
+import type { Amounts, SelfChecking } from "../../base/lib/invariants.ts";
 import type { RawNode } from "../../consensus/raft/raw-node.ts";
 import type { StateMachine } from "../../store/state/state-machine.ts";
+import { peekRequestKind } from "../../store/state/raft-request.ts";
 import { canEndEpoch } from "../../store/state/write-results/epochs.ts";
 import { encodeDeclined } from "../../store/state/write-results/marked-request.ts";
 import {
@@ -41,6 +44,10 @@ function toShortKey(data: Uint8Array): number {
 }
 
 /**
+ * A client that has lost a response must be able to resend its write without applying it twice. Skipping duplicates during
+ * apply is the usual design, but every member and every replay of a backup would then need the very same table of IDs, and an
+ * older release has none. Here the leader alone decides.
+ *
  * A write ID is a nonce plus a position that the client has received: an epoch and an applied index. Every attempt
  * therefore lies after that position in the log.
  *
@@ -73,7 +80,7 @@ function toShortKey(data: Uint8Array): number {
  * therefore tells a resend from a reused ID. The key and the fingerprint are not cryptographic: a client that constructs
  * a collision deceives only itself, because it needs the ID and the user of the first write.
  */
-export class DuplicateFilter {
+export class DuplicateFilter implements SelfChecking {
   /** The number of attempts that this member has declined as the leader. */
   readonly declined = { duplicate: 0, expired: 0 };
   readonly #options: DuplicateFilterOptions;
@@ -134,6 +141,23 @@ export class DuplicateFilter {
     this.#older = this.#unapplied;
     this.#olderEndIndex = node.raft.log.lastIndex();
     this.#unapplied = new Map();
+  }
+
+  /** A leader must know each of its unapplied writes, because the result table does not have them yet. */
+  checkInvariants(): void {
+    const { node, state } = this.#options;
+    if (node.raft.state !== "StateLeader") return;
+    const from = Math.max(state.applied.index + 1, node.raft.log.firstIndex());
+    for (const { index, term, type, data } of node.raft.log.entries(from, Infinity)) {
+      if (term !== node.term || type !== "EntryNormal" || !hasWriteMark(data)) continue;
+      const known = this.#unapplied.get(toShortKey(data)) ?? this.#older.get(toShortKey(data));
+      const isKnown = known?.index === index || peekRequestKind(data) === "noop";
+      assert(isKnown, `DuplicateFilter: the unapplied write at ${index} is not known`);
+    }
+  }
+
+  outstanding(): Amounts {
+    return { "unapplied write IDs": this.#unapplied.size + this.#older.size };
   }
 
   #append<T extends Proposal>(proposals: readonly T[]): T[] {

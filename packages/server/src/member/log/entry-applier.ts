@@ -1,4 +1,3 @@
-/** Applies committed entries one at a time and responds to the clients waiting for them. */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { isMember } from "../../store/auth/caller.ts";
 import type { Log } from "../../base/env/env.ts";
@@ -26,10 +25,12 @@ import { type LongApply, afterFinish } from "./apply-queue.ts";
 import { CannotApplyError } from "../../store/state/cannot-apply-error.ts";
 import { AcceptedCommit } from "../../store/state/restore-store.ts";
 import type { StateMachine } from "../../store/state/state-machine.ts";
-import { canDeduplicate, updateEpoch } from "../../store/state/write-results/epochs.ts";
+import { prepareEpochUpdate } from "../../store/state/write-results/epochs.ts";
 import { recordResult, repeatResult } from "../../store/state/write-results/record-result.ts";
 import { hasWriteMark } from "../../store/state/write-results/write-mark.ts";
 import type { ClusterRules } from "../cluster-rules.ts";
+
+type Outcome = ApplyResponse | LongWrite<ApplyResponse> | AcceptedCommit;
 
 /** The owner of the second store that a live restore builds. */
 export interface StoreSwitch {
@@ -57,6 +58,15 @@ export interface EntryApplierOptions {
   readonly rules: ClusterRules;
 }
 
+/**
+ * Applies one committed entry, and responds to the client that waits for it on this member.
+ *
+ * A put takes `apply`, `#applyNormal`, `#applyRequest` and `#settle`. The methods after those are for other kinds of entries.
+ *
+ * The outcome of an entry depends only on the entry and the replicated state. Whether this member has a `pending` proposal
+ * decides only who hears the outcome. An `EtcdError` is an outcome like any other, since every member gets the same one.
+ * Any other error is local, and ends the member before the applied index passes the entry.
+ */
 export class EntryApplier {
   readonly #options: EntryApplierOptions;
 
@@ -99,27 +109,6 @@ export class EntryApplier {
     return this.#applyRequest(id, request, pending, entry);
   }
 
-  #applyConverted(id: bigint, convert: () => Promise<RaftRequest>, entry: Entry): LongApply {
-    let request: RaftRequest;
-    return {
-      run: async () => void (request = await convert()),
-      finish: () => void this.#applyRequest(id, request, undefined, entry),
-    };
-  }
-
-  /** Responds to a write that the leader has declined. */
-  #repeat(pending: PendingProposal | undefined, declined: Uint8Array): undefined {
-    if (pending?.request === undefined) return;
-    const { state, proposals } = this.#options;
-    try {
-      const response = repeatResult(state, declined, pending.data, pending.request);
-      proposals.settle(pending, response, undefined);
-    } catch (error) {
-      if (!(error instanceof EtcdError)) throw error;
-      proposals.settle(pending, undefined, error);
-    }
-  }
-
   /** `pending` is the local proposal waiting for the response, if any. */
   #applyRequest(
     id: bigint,
@@ -127,31 +116,22 @@ export class EntryApplier {
     pending: PendingProposal | undefined,
     entry: Entry,
   ): LongApply | undefined {
-    const { state, proposals, rules } = this.#options;
+    const { state, rules } = this.#options;
     const substitute = rules.findSubstitute(request);
-    if (substitute !== undefined) {
-      // The writes may take effect, but there is no response to the reads.
-      if (pending !== undefined) {
-        proposals.settle(pending, undefined, EtcdError.from(EtcdErrors.timeout));
-      }
-      return this.#applyRequest(id, substitute, undefined, entry);
-    }
-    if (request.kind === "clusterVersionSet") state.cluster.initOriginId(id);
+    if (substitute !== undefined) return this.#applySubstitute(id, substitute, pending, entry);
     const capability = getRequiredCapability(request);
     if (capability !== undefined) state.cluster.requireCapability(capability);
+    if (request.kind === "clusterVersionSet") state.cluster.initOriginId(id);
     const isLocal = pending !== undefined;
-    const setsBuild = request.kind === "clusterMemberAttrSet";
-    const startsEpoch =
-      setsBuild && (request.message.startsWriteEpoch || !canDeduplicate(state.cluster));
-    const response = this.#settle(entry, request, pending, () =>
-      // A put's cost does not depend on the data, so it is not worth two clock readings.
-      request.kind === "put"
-        ? applyRequest(state, request, isLocal)
-        : state.scheduler.measure(request.caller, () => applyRequest(state, request, isLocal)),
-    );
-    if (setsBuild) updateEpoch(state, id, startsEpoch);
-    if (response instanceof LongWrite) return this.#applyLong(response, entry, request, pending);
-    return response && this.#commit(response, request, pending, entry.term);
+    const apply = (): Outcome => applyRequest(state, request, isLocal);
+    // A put's cost does not depend on the data, so it is not worth two clock readings.
+    const measured =
+      request.kind === "put" ? apply : () => state.scheduler.measure(request.caller, apply);
+    const updateEpoch = prepareEpochUpdate(state, id, request);
+    const rest = this.#settle(entry, request, pending, measured);
+    updateEpoch?.();
+    if (rest instanceof LongWrite) return this.#applyLong(rest, entry, request, pending);
+    return rest && this.#commitRestore(rest, request, pending, entry.term);
   }
 
   /** Responds with the outcome of `apply`, unless it returns work that remains to be done. */
@@ -159,11 +139,11 @@ export class EntryApplier {
     { data }: Entry,
     request: RaftRequest,
     pending: PendingProposal | undefined,
-    apply: () => ApplyResponse | LongWrite<ApplyResponse> | AcceptedCommit,
+    apply: () => Outcome,
   ): LongWrite<ApplyResponse> | AcceptedCommit | undefined {
     const { state, proposals } = this.#options;
     const revisionBefore = state.store.currentRevision;
-    let response: ReturnType<typeof apply>;
+    let response: Outcome;
     try {
       response = apply();
     } catch (error) {
@@ -184,7 +164,55 @@ export class EntryApplier {
     return undefined;
   }
 
-  #commit(
+  #applyLong(
+    write: LongWrite<ApplyResponse>,
+    entry: Entry,
+    request: RaftRequest,
+    pending: PendingProposal | undefined,
+  ): LongApply {
+    const { scheduler, store } = this.#options.state;
+    return {
+      run: () => write.run((ms) => scheduler.onUsage?.(request.caller, ms)),
+      finish: () => void this.#settle(entry, request, pending, () => write.finish()),
+      progress: () => store.counts.applyWork,
+    };
+  }
+
+  /** Responds to a write that the leader has declined. */
+  #repeat(pending: PendingProposal | undefined, declined: Uint8Array): undefined {
+    if (pending?.request === undefined) return;
+    const { state, proposals } = this.#options;
+    try {
+      const response = repeatResult(state, declined, pending.data, pending.request);
+      proposals.settle(pending, response, undefined);
+    } catch (error) {
+      if (!(error instanceof EtcdError)) throw error;
+      proposals.settle(pending, undefined, error);
+    }
+  }
+
+  /** Applies a request of etcd, which shares the log during a migration. */
+  #applyConverted(id: bigint, convert: () => Promise<RaftRequest>, entry: Entry): LongApply {
+    let request: RaftRequest;
+    return {
+      run: async () => void (request = await convert()),
+      finish: () => void this.#applyRequest(id, request, undefined, entry),
+    };
+  }
+
+  /** The writes may take effect, but there is no response to the reads. */
+  #applySubstitute(
+    id: bigint,
+    substitute: RaftRequest,
+    pending: PendingProposal | undefined,
+    entry: Entry,
+  ): LongApply | undefined {
+    const { proposals } = this.#options;
+    if (pending) proposals.settle(pending, undefined, EtcdError.from(EtcdErrors.timeout));
+    return this.#applyRequest(id, substitute, undefined, entry);
+  }
+
+  #commitRestore(
     accepted: AcceptedCommit,
     request: RaftRequest,
     pending: PendingProposal | undefined,
@@ -217,20 +245,6 @@ export class EntryApplier {
       index: index + 1,
       damaged: corrupt,
     });
-  }
-
-  #applyLong(
-    write: LongWrite<ApplyResponse>,
-    entry: Entry,
-    request: RaftRequest,
-    pending: PendingProposal | undefined,
-  ): LongApply {
-    const { scheduler, store } = this.#options.state;
-    return {
-      run: () => write.run((ms) => scheduler.onUsage?.(request.caller, ms)),
-      finish: () => void this.#settle(entry, request, pending, () => write.finish()),
-      progress: () => store.counts.applyWork,
-    };
   }
 
   #applyMemberChange(entry: Entry): ConfState {

@@ -1,12 +1,3 @@
-/**
- * Linearizable reads using ReadIndex (Raft thesis §6.4). A read can be served once the leader has confirmed
- * its leadership and this member has applied everything that was committed when the read was requested.
- *
- * The reads that arrive before a round starts share it. Clocks decide only when rounds start (`read-rounds.ts`), so
- * correctness does not depend on them.
- *
- * A round can release thousands of reads. Those of clients run within a budget per turn, and the rest queue fairly.
- */
 import { EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
 import type { GetCaller } from "../../store/auth/caller.ts";
 import type { Clock } from "../../base/env/env.ts";
@@ -20,6 +11,8 @@ import {
 } from "../../base/lib/reply.ts";
 import { TurnBudget } from "../../base/lib/turn-budget.ts";
 import { getShare } from "../../base/lib/client-share.ts";
+import { assert } from "../../base/lib/assert.ts";
+import type { Amounts, SelfChecking } from "../../base/lib/invariants.ts";
 import { ReadRounds } from "./read-rounds.ts";
 import type { RequestIds } from "./request-ids.ts";
 
@@ -121,7 +114,28 @@ function getShareOf(getCaller: GetCaller): Share {
   }
 }
 
-export class LinearizableReads {
+/**
+ * Linearizable reads by ReadIndex (Raft thesis §6.4).
+ *
+ * A read must see every write that was acknowledged before the read arrived, but a member cannot tell whether its state is
+ * current. It therefore asks the leader for its commit index, which the leader confirms with a quorum, and waits until it has
+ * applied that index. The reads that arrive together share a batch, which passes these stages:
+ *
+ *     queued ──nextRound──→ in a round ──confirm──→ confirmed ──onApplied──→ released
+ *
+ * Invariants:
+ *
+ * 1. Only the queued batch takes reads, and `nextRound` ends that stage before Raft sends anything. So each read is older than
+ *    its round, and the round's index covers every write that was committed before the read.
+ * 2. A response confirms its own round and the earlier ones, never a later one (`ReadRounds`). Contexts are not reused.
+ * 3. A batch is released only once its index is applied. The state only moves forward, so a read may run at any later time,
+ *    which lets those of clients queue fairly for a budget per event-loop iteration.
+ * 4. A batch is in exactly one stage, and `#expire` and `stop` visit every stage. So each read is answered.
+ *
+ * Clocks decide only when rounds start. A leader's lease would save the round trip, but a paused leader would then serve stale
+ * data. Joining a round that is already in flight would be wrong too, because its index may predate a write that the reader has seen.
+ */
+export class LinearizableReads implements SelfChecking {
   readonly #options: LinearizableReadsOptions;
   #queued: ReadBatch | undefined;
   readonly #rounds: ReadRounds<ReadBatch>;
@@ -194,9 +208,7 @@ export class LinearizableReads {
 
   /** Rejects leader-only reads. Call when this member loses or regains leadership. */
   rejectLeaderOnly(): void {
-    for (const { batch } of this.#confirmed) batch.rejectLeaderOnly();
-    for (const batch of this.#rounds.batches) batch.rejectLeaderOnly();
-    this.#queued?.rejectLeaderOnly();
+    for (const batch of this.#listBatches()) batch.rejectLeaderOnly();
   }
 
   #enqueue<T>(pending: PendingRead<T>): Reply<T> {
@@ -264,6 +276,22 @@ export class LinearizableReads {
     const error = EtcdError.from(reason);
     this.#rejectAll(() => true, error);
     for (const read of this.#released.removeWhile(() => true)) read.reject(error);
+  }
+
+  checkInvariants(): void {
+    const batches = this.#listBatches();
+    assert(new Set(batches).size === batches.length, "LinearizableReads: a batch is in two stages");
+    const isAnswered = this.#confirmed.every(({ batch }) => batch.indexRequests.length === 0);
+    assert(isAnswered, "LinearizableReads: a confirmed batch has not reported its index");
+  }
+
+  outstanding(): Amounts {
+    return { "linearizable reads": this.#listBatches().length + this.#released.size };
+  }
+
+  #listBatches(): ReadBatch[] {
+    const confirmed = this.#confirmed.map(({ batch }) => batch);
+    return [...confirmed, ...this.#rounds.batches, ...(this.#queued ? [this.#queued] : [])];
   }
 
   #release({ reads }: ReadBatch): void {

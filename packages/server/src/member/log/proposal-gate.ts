@@ -6,6 +6,7 @@ import { type Caller, isMember } from "../../store/auth/caller.ts";
 import { FairQueue, type Share } from "../../base/lib/fair-queue.ts";
 import type { RaftRequestKind } from "../../store/state/entry-kinds.ts";
 import { getShare } from "../../base/lib/client-share.ts";
+import { checkCounter, sumOf } from "../../base/lib/invariants.ts";
 import { LightClients } from "./light-clients.ts";
 import { ProposalWindow, WINDOW_MAX } from "./proposal-window.ts";
 
@@ -82,6 +83,10 @@ export class ProposalGate<T extends { readonly ticket: Ticket | undefined }> {
     return this.#waiting.size > 0 && this.#window.isOpen;
   }
 
+  get waiting(): Iterable<T> {
+    return this.#waiting;
+  }
+
   /** Returns true if the proposal may go to Raft now. Otherwise it waits for `next`. */
   enter(proposal: T, nowMs: number): boolean {
     const ticket = proposal.ticket!;
@@ -137,6 +142,18 @@ export class ProposalGate<T extends { readonly ticket: Ticket | undefined }> {
   /** Removes and returns the oldest waiting proposals of each connection for as long as they match. */
   removeWhile(matches: (proposal: T) => boolean): T[] {
     return this.#waiting.removeWhile(matches);
+  }
+
+  /** `tickets` are those of the unsettled proposals that have passed the gate. */
+  checkWindow(tickets: readonly Ticket[]): void {
+    const admitted = tickets.filter(({ admittedMs }) => admittedMs !== undefined);
+    const weight = sumOf(admitted, (ticket) => (ticket.isExtra ? 0 : ticket.windowWeight));
+    checkCounter("ProposalGate.window", this.#window.used, weight);
+    checkCounter(
+      "ProposalGate.extra",
+      this.#extra,
+      sumOf(admitted, ({ isExtra }) => isExtra),
+    );
   }
 
   #getExtraMax(share: Share): number {

@@ -24,6 +24,10 @@ export class ProposalWindow {
   /** False while no client would gain from a small window. It then has its maximum size. */
   isAdaptive = false;
 
+  get used(): number {
+    return this.#used;
+  }
+
   /** The last proposal may exceed the window, so one of any weight is admitted eventually. */
   get isOpen(): boolean {
     return this.#used < (this.isAdaptive ? this.#size : WINDOW_MAX);

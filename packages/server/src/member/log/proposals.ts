@@ -1,14 +1,3 @@
-/**
- * Tracks pending proposals. Each is queued until Raft accepts it, then awaited until its entry is applied locally or it
- * times out. After a timeout the outcome is unknown, as the error indicates, because the entry may still be applied.
- * Only a proposal that certainly will not be applied fails with `no leader`, because clients then send it again.
- *
- * A proposal whose call is canceled is dropped unless Raft has it. Otherwise it could overwrite what its client has
- * since written through another member.
- *
- * A client's proposal is authorized first, and then waits its turn in `proposal-gate.ts`. Pending proposals are limited
- * by count and bytes. Beyond that, those of the client with the most waiting are rejected with `too many requests`.
- */
 import { EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
 import { ANONYMOUS, type Caller } from "../../store/auth/caller.ts";
 import type { Clock } from "../../base/env/env.ts";
@@ -16,6 +5,8 @@ import { CALL_CANCELED } from "../../base/lib/call-state.ts";
 import { Reply } from "../../base/lib/reply.ts";
 import { RingBuffer } from "../../base/lib/ring-buffer.ts";
 import type { Scheduler } from "../../base/scheduler/scheduler.ts";
+import { assert } from "../../base/lib/assert.ts";
+import { type Amounts, checkCounter, type SelfChecking, sumOf } from "../../base/lib/invariants.ts";
 import type { Entry } from "../../consensus/raft/messages.ts";
 import {
   type ApplyResponse,
@@ -107,7 +98,34 @@ function isAppliedFromMemory({ request }: PendingProposal): boolean {
   return kind === "put" || kind === "txn" || kind === "deleteRange";
 }
 
-export class Proposals {
+/**
+ * Tracks each write of this member from its arrival until its client has a response.
+ *
+ * The log does not report what becomes of a proposal. It may be dropped, overwritten by a new leader, or committed long after
+ * its client has given up. A client that hears "not applied" sends the write again, so that answer must never be a guess.
+ *
+ *     waiting ──→ queued ──takeQueued──→ proposed ──its entry is applied──→ settled
+ *                    ↑                       │
+ *                    └──requeue: certainly in no log──┘
+ *
+ * A proposal is *waiting* at the `ProposalGate`, *queued* in `#queue` with `term` 0, and *proposed* once Raft has it for
+ * `term`. A timeout or `stop` settles it in any state.
+ *
+ * Invariants:
+ *
+ * 1. An unsettled proposal is in exactly one of the gate, `#inOrder` and `#outOfOrder`. `expire` visits all three, so each
+ *    proposal is settled by its deadline. Settled ones may linger in `#inOrder` and `#queue`, and are skipped.
+ * 2. Only `settle` ends a proposal, and only once. `#count`, `#bytes`, the gate's window and the scheduler's count of writes
+ *    therefore describe exactly the unsettled proposals. A leak in any of them would reject or stall all later writes.
+ * 3. A proposal is in `#queue` at most once, and only while no log can hold its entry. So it is applied at most once.
+ * 4. Only a proposal with `term` 0 fails with an error that means "not applied": `no leader`, `too many requests` or a
+ *    cancellation. Any other times out, which leaves the outcome unknown. `LostProposals` has the one proof to the contrary.
+ * 5. A canceled proposal is dropped before Raft gets it, or it could overwrite what its client has since written elsewhere.
+ *
+ * A map from request IDs to proposals, as in etcd, would be simpler. But entries nearly always arrive in the order of their
+ * proposals, so a ring finds one by comparing a pointer, without decoding the entry or hashing a bigint.
+ */
+export class Proposals implements SelfChecking {
   /** While this is set, it rejects the proposals of clients. A login is exempt, because it needs no apply. */
   refusal: EtcdError | undefined = undefined;
   readonly #options: ProposalsOptions;
@@ -419,6 +437,31 @@ export class Proposals {
     this.#inOrder.clear();
     this.#queue = [];
     for (const pending of all) this.settle(pending, undefined, EtcdError.from(EtcdErrors.stopped));
+  }
+
+  checkInvariants(): void {
+    const passed = this.#listPending();
+    const all = [...passed, ...this.#gate.waiting];
+    assert(new Set(all).size === all.length, "Proposals: a proposal is in two collections");
+    assert(!all.some(({ reply }) => reply.isSettled), "Proposals: a settled proposal is kept");
+    checkCounter("Proposals.count", this.#count, all.length);
+    checkCounter(
+      "Proposals.bytes",
+      this.#bytes,
+      sumOf(all, ({ data }) => data.length),
+    );
+    const queued = this.#queue.filter(({ reply }) => !reply.isSettled);
+    assert(new Set(queued).size === queued.length, "Proposals: a proposal is queued twice");
+    assert(
+      queued.every(({ term }) => term === 0),
+      "Proposals: a queued proposal is in a log",
+    );
+    this.#gate.checkWindow(passed.flatMap(({ ticket }) => ticket ?? []));
+  }
+
+  outstanding(): Amounts {
+    const { isBusy } = this.#options.scheduler;
+    return { proposals: this.#count + this.#inOrder.size, "writes in flight": Number(isBusy) };
   }
 
   /** Returns the error for a proposal that does not fit, even after evicting those of a heavier client. */

@@ -26,7 +26,7 @@ import { extendProbes } from "../../consensus/raft/replication/send.ts";
 import type { BasicStatus } from "../../consensus/raft/status.ts";
 import { AckFilter } from "./ack-filter.ts";
 import { type DuplicateFilter, needsFilter } from "./duplicate-filter.ts";
-import { HeldProposals } from "./held-proposals.ts";
+import { TransferBuffer } from "./transfer-buffer.ts";
 import { LogWriter, type LogWriterOptions } from "./log-writer.ts";
 import type { PendingProposal, Proposals } from "./proposals.ts";
 import { MESSAGE_BYTES_MAX } from "./raft-node.ts";
@@ -71,8 +71,8 @@ export class RaftDriver {
   #leaderChanges = 0;
   readonly #writer: LogWriter;
   readonly #acks = new AckFilter();
-  readonly #heldProposals = new HeldProposals();
-  /** True if `#heldProposals` has writes that wait for this member to apply entries. */
+  readonly #transferBuffer = new TransferBuffer();
+  /** True if `#transferBuffer` has writes that wait for this member to apply entries. */
   #hasWaitingWrites = false;
   readonly #leaderListeners = new Set<() => void>();
   #lateHeartbeats = 0;
@@ -208,7 +208,7 @@ export class RaftDriver {
     }
     const waiting = duplicates.propose(entries);
     if (waiting.length === 0) return;
-    this.#heldProposals.add(Object.assign(message, { entries: waiting }), clock.monotonicMs());
+    this.#transferBuffer.add(Object.assign(message, { entries: waiting }), clock.monotonicMs());
     this.#hasWaitingWrites = true;
   }
 
@@ -219,15 +219,15 @@ export class RaftDriver {
   #keepForNextLeader(proposal: Message): void {
     const { lead, leadTransferee } = this.#options.node.basicStatus();
     const isLeaderChanging = lead === NONE || leadTransferee !== NONE;
-    if (isLeaderChanging) this.#heldProposals.add(proposal, this.#options.clock.monotonicMs());
+    if (isLeaderChanging) this.#transferBuffer.add(proposal, this.#options.clock.monotonicMs());
   }
 
   /** Resubmits buffered proposals with this member as the sender, which the next leader requires. */
-  #proposeHeld(): void {
+  #proposeBuffered(): void {
     this.#hasWaitingWrites = false;
     if (this.#leader === NONE) return;
     const { clock, node, id } = this.#options;
-    for (const message of this.#heldProposals.take(clock.monotonicMs(), node.term)) {
+    for (const message of this.#transferBuffer.take(clock.monotonicMs(), node.term)) {
       this.step(Object.assign(message, { from: id }));
     }
   }
@@ -290,7 +290,7 @@ export class RaftDriver {
 
   #processReady(): void {
     if (this.#isStopped) return;
-    if (this.#hasWaitingWrites && !this.#options.duplicates.isWaiting) this.#proposeHeld();
+    if (this.#hasWaitingWrites && !this.#options.duplicates.isWaiting) this.#proposeBuffered();
     const { node, id } = this.#options;
     // The writes that have waited for the election share the sync and the round trip of the term's first entry.
     const isElected = !this.#isLeader && node.raft.state === "StateLeader";
@@ -371,7 +371,7 @@ export class RaftDriver {
     this.#options.onLeaderChange(lead, isLeader);
     for (const listener of [...this.#leaderListeners]) listener();
     if (lead === NONE) return;
-    this.#proposeHeld();
+    this.#proposeBuffered();
     // Proposals that were forwarded to the previous leader may be lost.
     this.#options.proposals.releaseWindow(Infinity);
     // The previous leader will not respond to pending ReadIndex requests, and proposals may be waiting for a leader.
@@ -458,7 +458,7 @@ export class RaftDriver {
     if (now > this.#nextTickMs + PAUSE_MS) this.#graceUntilMs = now + PAUSE_MS;
     if (now >= this.#graceUntilMs) proposals.expire(now);
     if (node.basicStatus().applied >= stableLog.lastIndex()) proposals.onLogApplied(now);
-    this.#proposeHeld();
+    this.#proposeBuffered();
     this.#retryReads(false);
     onTick(now);
     if (!this.#isScheduled) this.#processReady();

@@ -1,9 +1,3 @@
-/**
- * Rejects the writes that would make a voter's replicated data outgrow its memory. It does so before they are proposed,
- * because apply must not depend on local state. The data must leave room for steady clients (`MemoryBudget.reserve`).
- * Nothing else stops the cluster's writes: a member restrains clients that grow (`transport/rpc/memory/client-memory.ts`), and
- * a non-voter that is too small stops serving.
- */
 import {
   type ClientPressure,
   EtcdError,
@@ -101,6 +95,29 @@ export interface MemoryGuardOptions extends PeerMemoryOptions {
   readonly log: Log;
 }
 
+/**
+ * Rejects the writes that would make a voter's replicated data outgrow its memory.
+ *
+ * Every member holds the whole index. An entry that does not fit ends a member, ends it again at each replay, and ends all the
+ * members of the same size together. Rejecting it during apply is no option, because apply must not depend on local state, and the
+ * process's resident size is no guide, because it includes garbage and caches. So the guard counts, and acts before the proposal.
+ *
+ * Each member computes its level from its `MemoryBudget`, and sends it to its peers (`PeerMemory`):
+ *
+ *     ok ⇄ low (compact early) ⇄ exhausted (reject what grows the data)
+ *
+ * Invariants:
+ *
+ * 1. While a connected voter is exhausted, every member that has its report rejects new keys and leases. The budget leaves a
+ *    margin for the writes that are admitted while the report travels.
+ * 2. Deletions, revocations and compactions remain possible, so that the state can end. Only a single entry that would not fit
+ *    the member with the least room is rejected.
+ * 3. Only voters stop writes. A learner or a read replica that is too small stops serving instead.
+ * 4. The growth of clients alone never changes the level (`MemoryBudget.reserve`). `ClientMemory` restrains them.
+ * 5. A level ends only well below its threshold, so that clients do not see it flap.
+ *
+ * The guard keeps no totals: each tick derives the level from the store and from `ClientMemory`, which checks its own.
+ */
 export class MemoryGuard implements MemoryPressure {
   /** Set once this non-voter has stopped, which only a restart undoes. */
   fault: MemberFault | undefined = undefined;

@@ -66,7 +66,7 @@ export class EarlyCompactor {
       space.usedBytes < this.#nextBytes &&
       this.#memoryBytes < this.#nextMemoryBytes &&
       (this.#wasExhausted || !isExhausted);
-    if (space.held.isEmpty && (isBackingOff || this.#inputs === this.#rejectedInputs)) return;
+    if (space.queue.isEmpty && (isBackingOff || this.#inputs === this.#rejectedInputs)) return;
     this.#isRunning = true;
     this.#nextBytes = Infinity;
     this.#nextMemoryBytes = Infinity;
@@ -92,7 +92,7 @@ export class EarlyCompactor {
 
   get #isFull(): boolean {
     const { space } = this.#options;
-    return !space.held.isEmpty || (space.hasAlarm && this.#isAboveThreshold);
+    return !space.queue.isEmpty || (space.hasAlarm && this.#isAboveThreshold);
   }
 
   get #isAboveThreshold(): boolean {
@@ -119,9 +119,9 @@ export class EarlyCompactor {
     const { minRevisions, usedBytes: startBytes } = space;
     if (minRevisions === 0 || !space.live.isSettled) return;
     const { compactRevision, currentRevision, state: scanned } = store;
-    const [inputs, hadHeldWrites, startMs] = [
+    const [inputs, hadQueuedWrites, startMs] = [
       this.#inputs,
-      !space.held.isEmpty,
+      !space.queue.isEmpty,
       clock.monotonicMs(),
     ];
     const gains = await measureOldVersions(state, currentRevision - minRevisions);
@@ -135,7 +135,7 @@ export class EarlyCompactor {
     const budgetBytes = this.#shortage?.budgetBytes ?? Infinity;
     this.#nextMemoryBytes = this.#memoryBytes + budgetBytes * GAIN_FRACTION;
     // The writes that were in flight during the scan may have replaced enough for another scan to succeed.
-    if (hadHeldWrites && !this.#hasGrownSince(startBytes)) space.stopHolding();
+    if (hadQueuedWrites && !this.#hasGrownSince(startBytes)) space.stopQueueing();
   }
 
   #hasGrownSince(usedBytes: number): boolean {
@@ -195,8 +195,8 @@ export class EarlyCompactor {
     log.warn("failed to compact early", { error });
     this.#backOff(isRejection ? state.clock.monotonicMs() : startMs);
     // A missing leader says nothing about the space, so it must not raise the alarm.
-    if (isRejection) space.held.rejectAll(error);
-    else space.stopHolding();
+    if (isRejection) space.queue.rejectAll(error);
+    else space.stopQueueing();
   }
 }
 

@@ -109,8 +109,8 @@ export class KvService {
 
   put(request: PutRequest, getCaller: GetCaller): AsyncResult<PutResponse> {
     checkPutRequest(request);
-    const held = this.#checkGrowth(putCost(request));
-    return held?.then(() => this.#put(request, getCaller)) ?? this.#put(request, getCaller);
+    const queued = this.#checkGrowth(putCost(request));
+    return queued?.then(() => this.#put(request, getCaller)) ?? this.#put(request, getCaller);
   }
 
   #put(request: PutRequest, getCaller: GetCaller): AsyncResult<PutResponse> {
@@ -147,11 +147,11 @@ export class KvService {
     }
     if (!isSimpleTxn(request)) return this.#largeTxn(request, opsMax, getCaller, memory);
     checkTxnRequest(request, opsMax);
-    const held = hasPut(request) ? this.#checkGrowth(txnCost(request), request) : undefined;
+    const queued = hasPut(request) ? this.#checkGrowth(txnCost(request), request) : undefined;
     const submit = (): Reply<TxnResponse> =>
       this.#respond(proposals.submit("txn", request, getCaller()), getCaller, memory);
-    if (held !== undefined) {
-      return held.then(() => this.#afterReadCheck(request, getCaller, submit));
+    if (queued !== undefined) {
+      return queued.then(() => this.#afterReadCheck(request, getCaller, submit));
     }
     return dependsOnValues(request) ? this.#afterReadCheck(request, getCaller, submit) : submit();
   }

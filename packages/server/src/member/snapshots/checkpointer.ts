@@ -1,11 +1,6 @@
-/**
- * Periodically persists the applied state, then releases log entries that are no longer needed.
- *
- * A checkpoint starts shortly after entries are applied, or immediately if many changes are pending. A trickle of
- * changes is collected for longer. Applying pauses while the pending changes exceed their memory limit.
- */
 import type { Clock, Timer } from "../../base/env/env.ts";
 import { assert } from "../../base/lib/assert.ts";
+import type { Amounts, SelfChecking } from "../../base/lib/invariants.ts";
 import type { SnapshotMetadata } from "../../consensus/raft/messages.ts";
 import type { Backend } from "../../store/storage/backend.ts";
 import type { Wal } from "../../consensus/wal/wal.ts";
@@ -83,7 +78,27 @@ const CATCHUP_BYTES_MIN = 64 * 1024 * 1024;
 const DEFAULT_CATCHUP_ENTRIES = 5000;
 const RETAINED_FRACTION = 3 / 4;
 
-export class Checkpointer {
+/**
+ * Persists the applied state, and then releases the log entries that nobody needs.
+ *
+ * The WAL has made each write durable, so the store may keep changes in memory, and write many in one batch. Syncing the engine
+ * for each entry would double the syncs of a write, and make the engine's own log matter for durability, although engines drop a
+ * corrupt log silently. The checkpointer is idle, has a timer set, or is running a checkpoint. It is suspended while a Raft
+ * snapshot replaces the state.
+ *
+ * Invariants:
+ *
+ * 1. A checkpoint is one atomic batch with the changes up to some entry and that entry's index (`WriteBehindBackend`). A restart
+ *    thus replays each later entry exactly once.
+ * 2. The log is released only up to a checkpoint that is durable. Store and log together always hold every acknowledged write.
+ * 3. Checkpoints run one at a time, so their indexes ascend. One that ends during a suspension describes a replaced log, and is
+ *    ignored.
+ * 4. Pending changes always lead to a checkpoint, through `onApplied` or `tick`. Above their memory limit, `isBehind` pauses apply,
+ *    and the end of the checkpoint resumes it. A slow disk therefore slows the member down instead of filling its memory.
+ *
+ * Entries before the checkpoint are kept only as a courtesy to lagging members and the backup, within limits of size.
+ */
+export class Checkpointer implements SelfChecking {
   /** A member that is short of memory keeps only this much log for lagging members. */
   catchupBytesMax: number = Infinity;
   readonly #options: CheckpointerOptions;
@@ -182,6 +197,21 @@ export class Checkpointer {
     this.#isStopped = true;
     this.#timer?.cancel();
     await this.#running;
+  }
+
+  checkInvariants(): void {
+    const released = this.#options.stableLog.firstIndex() - 1;
+    const { durableIndex } = this;
+    assert(
+      released <= durableIndex,
+      `Checkpointer: entry ${released} is released before its checkpoint`,
+    );
+    const mayHaveTimer = this.#running === undefined && !this.#isSuspended;
+    assert(this.#timer === undefined || mayHaveTimer, "Checkpointer: a stale timer is set");
+  }
+
+  outstanding(): Amounts {
+    return { "changes without a checkpoint": this.#options.backend().pendingBytes };
   }
 
   #start(): void {

@@ -1,10 +1,10 @@
-/** Measures the store, and rejects writes that would take its live data over the quota. Garbage is not counted. */
 import { AlarmType, EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Log } from "../../base/env/env.ts";
+import type { Amounts, SelfChecking } from "../../base/lib/invariants.ts";
 import type { StateMachine } from "../../store/state/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
 import { ApplyThrottle } from "./apply-throttle.ts";
-import { HeldWrites } from "./held-writes.ts";
+import { QuotaQueue } from "./quota-queue.ts";
 import { LiveSize } from "./live-size.ts";
 import type { LowDiskMonitor } from "./low-disk-monitor.ts";
 import { SpaceAlarm } from "./space-alarm.ts";
@@ -52,7 +52,7 @@ const MEASURE_INTERVAL_MS = 1_000;
 const IDLE_MEASURE_INTERVAL_MS = 10_000;
 /**
  * While a compaction is pending, writes are admitted up to this multiple of the quota. Beyond that they are rejected
- * with `too many requests`, or held if early compaction is on.
+ * with `too many requests`, or queued if early compaction is on.
  */
 const QUOTA_OVERSHOOT_FACTOR = 2;
 /** There is compaction debt once the store has grown by this fraction of its live data since the compaction started. */
@@ -64,9 +64,32 @@ const BACKLOG_BYTES_MIN = 32 * 1024 * 1024;
 /** Space counts as available again once the store is below this fraction of its quota. */
 const CLEAR_ALARM_FRACTION = 0.9;
 
-export class SpaceGuard {
+/**
+ * Keeps the store's live data within its quota, and its garbage within bounds.
+ *
+ * etcd compares the quota with the size of its file, which includes garbage. With an LSM tree that size swings by a factor of two or
+ * more, so the same rule would reject writes at random, and deleting keys would not help until the engine had compacted. The guard
+ * counts live bytes instead. After a compaction that count is too high until it is *settled* by a new measurement.
+ *
+ * A write is admitted if it fits. Otherwise:
+ *
+ *     the count is not settled, and below twice the quota   admitted, because the compaction has probably made room
+ *     an early compaction may make room                     queued (`QuotaQueue`), and judged again on each tick
+ *     the count is not settled                              rejected with `too many requests`
+ *     the count is settled                                  rejected with NOSPACE, which raises the alarm
+ *
+ * Invariants:
+ *
+ * 1. The guard acts before a write is proposed. Sizes differ between members, so apply depends only on the replicated alarm.
+ * 2. Only a settled count, or a write that is larger than the quota, raises the alarm for the quota. The alarm stops the whole
+ *    cluster's writes, so it must not rest on garbage that is about to go.
+ * 3. Applied changes count before their checkpoint, so a burst cannot pass between two measurements.
+ * 4. Every queued write is admitted or rejected within a bounded time, and the queue is bounded in count and bytes.
+ * 5. Apply is throttled only while the compactions themselves are slow, never while they wait for a client.
+ */
+export class SpaceGuard implements SelfChecking {
   readonly growth: HourlyGrowth = new HourlyGrowth();
-  readonly held: HeldWrites = new HeldWrites();
+  readonly queue: QuotaQueue = new QuotaQueue();
   readonly live: LiveSize;
   readonly #options: SpaceGuardOptions;
   #sizeBytes = 0;
@@ -157,13 +180,13 @@ export class SpaceGuard {
 
   stop(): void {
     this.#throttle.stop();
-    this.held.rejectAll(EtcdError.from(EtcdErrors.stopped));
+    this.queue.rejectAll(EtcdError.from(EtcdErrors.stopped));
   }
 
   /** Call on every tick. */
   tick(nowMs: number): void {
     this.live.tick(nowMs);
-    this.held.release(nowMs, (bytes) => this.#admit(bytes, true));
+    this.queue.release(nowMs, (bytes) => this.#admit(bytes, true));
     this.#updateCompactionDebt();
     if (this.#needsSpace) this.#options.state.store.expediteCompactions();
     if (this.#options.state.backend.pendingBytes > 0) this.#changedMs = nowMs;
@@ -226,7 +249,7 @@ export class SpaceGuard {
    */
   check(costBytes: number): Promise<void> | undefined {
     if (this.#admit(costBytes, true)) return undefined;
-    return this.held.hold(costBytes, this.#options.state.clock.monotonicMs());
+    return this.queue.add(costBytes, this.#options.state.clock.monotonicMs());
   }
 
   /** See `SpaceAlarm.onReady`. */
@@ -234,9 +257,9 @@ export class SpaceGuard {
     this.#alarm.onReady();
   }
 
-  /** Admits or rejects the held writes, because no early compaction will make room for them. */
-  stopHolding(): void {
-    this.held.release(this.#options.state.clock.monotonicMs(), (bytes) =>
+  /** Admits or rejects the queued writes, because no early compaction will make room for them. */
+  stopQueueing(): void {
+    this.queue.release(this.#options.state.clock.monotonicMs(), (bytes) =>
       this.#admit(bytes, false),
     );
   }
@@ -264,6 +287,17 @@ export class SpaceGuard {
     // The upload of a live restore does not count, and it is not appended.
     const pending = restores.record.id === "" ? backend.pendingBytes : backend.pendingAppendedBytes;
     return (this.live.bytes ?? this.#sizeBytes) + pending;
+  }
+
+  checkInvariants(): void {
+    this.queue.checkInvariants();
+  }
+
+  outstanding(): Amounts {
+    return {
+      "writes that wait for space": Number(!this.queue.isEmpty),
+      "apply throttled": Number(this.isApplyThrottled),
+    };
   }
 
   #hasSpace(bytes: number): boolean {

@@ -1,17 +1,10 @@
-/**
- * Manages leases. Leases, their TTLs and their keys are replicated state that changes only when entries are
- * applied. Expiry times are not replicated: only the primary lessor (the leader's) tracks them, on its own
- * monotonic clock, and reports which leases to revoke. Renewals are not logged, so a new primary resets every
- * lease to its full TTL. A lease may therefore outlive its TTL but never expires early.
- *
- * There are no timers; the member calls `findExpired` every half second. A promotion refreshes leases in time
- * slices, and a lease does not start counting down until it has been refreshed.
- */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Clock } from "../../base/env/env.ts";
 import { DueQueue } from "../../base/lib/due-queue.ts";
 import { FairQueue } from "../../base/lib/fair-queue.ts";
 import { LargeMap } from "../../base/lib/large-map.ts";
+import { assert } from "../../base/lib/assert.ts";
+import { type Amounts, checkCounter, type SelfChecking, sumOf } from "../../base/lib/invariants.ts";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { entryBatches } from "../storage/entry-batches.ts";
@@ -72,7 +65,34 @@ export interface LoadedLeases extends Pick<Lessor, "attach" | "detach"> {
   adopt(): void;
 }
 
-export class Lessor {
+/**
+ * Holds the leases, and on the leader decides which have expired.
+ *
+ * A lease must never expire before the TTL that its client was last promised, because a lock's holder relies on that. Members
+ * have different clocks, and logging every renewal would cost a sync each. So the state has two parts:
+ *
+ * - Leases, their TTLs and their keys are replicated, and change only when entries are applied.
+ * - Countdowns exist only on the *primary*, the leader's lessor, on its own monotonic clock. It reports which leases to revoke,
+ *   and `LeaseExpiry` proposes that, after a quorum has confirmed the leadership.
+ *
+ * On the primary, a lease passes these states:
+ *
+ *     untracked ──refresh──→ counting down ──findExpired──→ expired ──takeExpired──→ being revoked
+ *
+ * Invariants:
+ *
+ * 1. A countdown is valid only for the promotion in `Lease.epoch`. A new primary does not know the last renewal, so it starts each
+ *    countdown from the full TTL, or from a logged checkpoint. A lease may thus outlive its TTL, but never falls short of it.
+ * 2. A countdown that has ended is never renewed. The revocation may be in the log already, and would break the promise.
+ * 3. While a renewal is in flight, its lease does not expire, so that a client does not pay for the member's slowness.
+ * 4. Each tracked lease is in `#expiryQueue` or `#expired`, and a lease that is being revoked returns to the queue in case the
+ *    revocation is lost. So every abandoned lease ends. An untracked one waits for the promotion's next time slice.
+ * 5. `#expiryQueue` holds only tracked leases: none that is revoked, and none on the other members.
+ *
+ * A timer for each lease would be simpler, but each renewal would then reorder a heap. Here a renewal only moves the deadline, and
+ * `findExpired`, which the member calls twice a second, requeues the leases that turn out to have time left.
+ */
+export class Lessor implements SelfChecking {
   /** Totals since startup. */
   readonly counts: LeaseCounts = { granted: 0, renewed: 0, revoked: 0 };
   readonly #options: LessorOptions;
@@ -363,6 +383,21 @@ export class Lessor {
       }
     }
     return due;
+  }
+
+  checkInvariants(): void {
+    const tracked = [...this.#leases.values()].filter((lease) => this.#isTracked(lease));
+    const isQueued = ({ expiryEntry }: Lease): boolean =>
+      expiryEntry !== undefined && this.#expiryQueue.has(expiryEntry);
+    checkCounter("Lessor.expiryQueue", this.#expiryQueue.size, sumOf(tracked, isQueued));
+    const expired = new Set(this.#expired);
+    const lost = tracked.find((lease) => !isQueued(lease) && !expired.has(lease));
+    assert(lost === undefined, `Lessor: lease ${lost?.id} will never expire`);
+  }
+
+  outstanding(): Amounts {
+    const renewals = sumOf(this.#leases.values(), (lease) => lease.renewalsInFlight);
+    return { "renewals in flight": renewals, "expired leases": this.#expired.size };
   }
 
   /**

@@ -129,6 +129,14 @@ class ReadPins {
     return this.#waiters.length > 0;
   }
 
+  get size(): number {
+    return this.#counts.size;
+  }
+
+  has(revision: number): boolean {
+    return this.#counts.has(revision);
+  }
+
   pin(revision: number): void {
     this.#counts.set(revision, (this.#counts.get(revision) ?? 0) + 1);
   }

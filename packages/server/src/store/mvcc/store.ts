@@ -46,6 +46,7 @@ import { type ImageContext, PeriodicImages } from "./index/periodic-images.ts";
 import { CACHE_BYTES_MAX, StoreCounts, type StoreState } from "./store-state.ts";
 import { type Requester, UNKNOWN_REQUESTER } from "../../base/lib/client-share.ts";
 import { Scheduler } from "../../base/scheduler/scheduler.ts";
+import type { Amounts, SelfChecking } from "../../base/lib/invariants.ts";
 import { WriteBuffer } from "./txn/write-buffer.ts";
 import { type LeaseHooks, TxnGuard, type TxnOwner, WriteTxn } from "./txn/write-txn.ts";
 
@@ -85,7 +86,7 @@ export interface HashResult extends KeyValueHash {
   readonly currentRevision: number;
 }
 
-export class Store {
+export class Store implements SelfChecking {
   readonly counts: StoreCounts = new StoreCounts();
   readonly #options: StoreOptions;
   readonly #scheduler: Scheduler;
@@ -371,6 +372,22 @@ export class Store {
     }
     await this.#images?.written;
     if (this.#images?.isCurrent !== true) await saveImage(this.#state, images, clock);
+  }
+
+  /** See `runCompaction`. */
+  checkInvariants(): void {
+    const { lastRemoval, retainedRevision, compactRevision, currentRevision } = this.#state;
+    const revisions = [lastRemoval || -1, retainedRevision, compactRevision, currentRevision];
+    const isOrdered = revisions.every((revision, i) => revision <= (revisions[i + 1] ?? Infinity));
+    assert(
+      isOrdered,
+      `Store: the finished, retained, compact and current revisions are ${revisions.join()}`,
+    );
+    this.#grace.checkInvariants();
+  }
+
+  outstanding(): Amounts {
+    return { "pinned revisions": this.#state.pins.size, compactions: this.#compactionsQueued };
   }
 
   #begin(txn: WriteTxn): WriteTxn {

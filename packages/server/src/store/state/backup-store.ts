@@ -1,4 +1,3 @@
-/** The replicated state of continuous backup: its settings, which member archives, how far it has come, and on which timeline. */
 import {
   type BackupChange,
   BackupProgress,
@@ -9,6 +8,8 @@ import {
   type Setting,
   type SettingsChangeRequest,
 } from "@kvorum/proto";
+import { assert } from "../../base/lib/assert.ts";
+import type { SelfChecking } from "../../base/lib/invariants.ts";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { isMigratingStore } from "../membership/cluster.ts";
@@ -60,7 +61,28 @@ export function withGap(progress: BackupProgress, reason: string, timeMs: number
   return { ...progress, gapsTotal: gapsTotal + 1, lastGap };
 }
 
-export class BackupStore {
+/**
+ * The replicated state of continuous backup: its settings, which member archives, how far it has come, and on which timeline.
+ *
+ * An archive names its objects by Raft index, but an index does not identify a history: after a restore or a rescue, two clusters
+ * write different entries at the same indexes. One directory for each cluster ID would not do, because copies keep their ID.
+ * Each history therefore has its own *timeline*:
+ *
+ *     no timeline ──an archiver's report──→ one ──live restore──→ several ──the log is archived past the last fork──→ one
+ *          ↑                                 │
+ *          └────────────a rescue─────────────┘
+ *
+ * Invariants:
+ *
+ * 1. A timeline holds one history. Whatever can fork the history ends the timeline: a snapshot file omits this record, a rescue
+ *    calls `abandonTimelines`, and a live restore calls `fork`.
+ * 2. A report is accepted only with the current `sequence`, which every report, fork and rescue increments. So a former archiver
+ *    cannot move the progress. It may still upload, but only committed entries under the names that its successor would use.
+ * 3. `timelines` ascend by `startIndex`, have one lineage, and each replaces the one before. All but the last remain only until
+ *    their part of the log is archived, so each entry has exactly one timeline to go to.
+ * 4. The origin, which snapshot files carry, names the last timeline. That makes a restored cluster's timeline its descendant.
+ */
+export class BackupStore implements SelfChecking {
   /** Counts the current archiver's reports that were rejected. It is not persisted. */
   staleReports = 0;
   readonly #backend: Backend;
@@ -189,6 +211,20 @@ export class BackupStore {
     const progress = hasSnapshot ? this.progress : withGap(this.progress, reason, timeMs);
     this.#save({ timelines: [...this.#record.timelines, next], progress });
     this.#setOrigin({ lineage, timeline: id });
+  }
+
+  checkInvariants(): void {
+    const { timelines } = this.#record;
+    for (const [i, { id, lineage, replaces, startIndex }] of timelines.slice(1).entries()) {
+      const previous = timelines[i]!;
+      const isLinked = replaces === previous.id && lineage === previous.lineage;
+      assert(
+        isLinked && startIndex > previous.startIndex,
+        `BackupStore: timeline ${id} does not continue ${previous.id}`,
+      );
+    }
+    const isNamed = this.timeline === undefined || this.#origin?.timeline === this.timeline.id;
+    assert(isNamed, "BackupStore: the origin does not name the last timeline");
   }
 
   /** Starts a timeline, and gives up whatever the earlier ones have not archived. */

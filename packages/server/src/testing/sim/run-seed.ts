@@ -16,6 +16,7 @@ import {
   SLICED_KEYS_MIN,
   TICK_MS,
 } from "./cluster-config.ts";
+import { checkBetweenSteps, checkIdle } from "./check-invariants.ts";
 import { CommitRecorder, Violation } from "./commit-record.ts";
 import { ContinuousBackup } from "./continuous-backup.ts";
 import { EventLog } from "./event-log.ts";
@@ -197,6 +198,11 @@ class Simulation {
     }
     if (this.#age !== undefined) await this.#makeOld(this.#age);
     for (const member of this.#members) member.start();
+    checkBetweenSteps(
+      this.#time,
+      () => this.#members,
+      (error) => this.#recordViolation(error),
+    );
     await this.#runWithFaults(settings, size);
     await this.#waitForConvergence();
     await this.#checkDeduplication();
@@ -206,6 +212,7 @@ class Simulation {
     }
     await this.#check(await this.#waitForArchive());
     if (this.#profiles !== undefined) await this.#checkProgress(settings);
+    await this.#checkIdle();
     const { writes, reads, txns, watches } = this.#history;
     return {
       seed: this.#options.seed,
@@ -401,6 +408,13 @@ class Simulation {
     } catch (error) {
       this.#recordViolation(error as Error);
     }
+  }
+
+  async #checkIdle(): Promise<void> {
+    if (this.#violation !== undefined) return;
+    await checkIdle(this.#time, this.#healthyMembers()).catch((error: Error) =>
+      this.#recordViolation(error),
+    );
   }
 
   #isConverged(): boolean {

@@ -26,6 +26,8 @@ function isEarlier(a: SimEvent, b: SimEvent): boolean {
 export const START_WALL_MS = 1_800_000_000_000;
 
 export class SimTime {
+  /** Called after each event, once its promises have settled. */
+  afterStep: (() => void) | undefined;
   readonly #events = new Heap<SimEvent>(isEarlier);
   #nowMs = 0;
   #sequence = 0;
@@ -73,6 +75,7 @@ export class SimTime {
       if (event.callback === undefined || !event.clock.isAlive) continue;
       event.callback();
       await settleMicrotasks();
+      this.afterStep?.();
     }
     return true;
   }

@@ -9,6 +9,7 @@ import type { DiskSpace } from "../../base/env/file-system.ts";
 import { MemoryFileSystem } from "../../base/env/testing/memory-file-system.ts";
 import { silentLog } from "../../base/env/testing/silent-log.ts";
 import { Prng } from "../../base/lib/testing/prng.ts";
+import type { SelfChecking } from "../../base/lib/invariants.ts";
 import { type BootstrapOptions, StartError } from "../../member/bootstrap/bootstrap.ts";
 import { MemberApi } from "../../member/member-api.ts";
 import type { MemberSettings, MemberStore } from "../../member/member-options.ts";
@@ -17,6 +18,7 @@ import type { MemberInterface } from "../../member/interfaces.ts";
 import { RestartForSnapshotError } from "../../member/snapshots/snapshot-transfer.ts";
 import type { Store } from "../../store/mvcc/store.ts";
 import type { Engines } from "../../store/storage/engine.ts";
+import type { BlobState } from "../../store/storage/blobs/blob-state.ts";
 import { type BlobOptions, withBlobFiles } from "../../store/storage/blobs/blob-engine.ts";
 import { MemoryEngines } from "../../store/storage/testing/memory-engine.ts";
 import { openStoreDir } from "../../store/storage/store-dir.ts";
@@ -79,6 +81,7 @@ interface Incarnation {
   readonly clock: SimClock;
   readonly disk: SimDisk;
   member: KvorumMember | undefined;
+  readonly blobStates: Set<BlobState>;
   store?: MemberStore;
   isStopping: boolean;
   isReady?: boolean;
@@ -135,6 +138,12 @@ export class SimMember {
     return this.#incarnation?.member;
   }
 
+  /** Empty unless the member is running. */
+  get selfChecking(): SelfChecking[] {
+    const { member, blobStates = [], isStopping } = this.#incarnation ?? {};
+    return member === undefined || isStopping ? [] : [...member.selfChecking, ...blobStates];
+  }
+
   get store(): MemberStore | undefined {
     return this.#incarnation?.store;
   }
@@ -183,7 +192,13 @@ export class SimMember {
     const clock = time.createClock(clockReadMs);
     const inner = skipsWalSync ? new NoWalSyncFileSystem(this.#disk) : this.#disk;
     const disk = new SimDisk(inner, clock, this.#options.measureDisk);
-    const incarnation: Incarnation = { clock, disk, member: undefined, isStopping: false };
+    const incarnation: Incarnation = {
+      clock,
+      disk,
+      member: undefined,
+      blobStates: new Set(),
+      isStopping: false,
+    };
     this.#incarnation = incarnation;
     report(`${this.name} starts`);
     const defaults = this.#createDeps(incarnation);
@@ -335,12 +350,12 @@ export class SimMember {
     });
   }
 
-  #withBlobFiles(inner: Engines, { clock, fs }: Pick<Env, "clock" | "fs">): Engines {
+  #withBlobFiles(inner: Engines, base: Pick<BlobOptions, "clock" | "fs" | "openStates">): Engines {
     // Every second member keeps all of its blocks in blob files, as members on RocksDB do.
     const holdsAllBlocks = /[02468]$/.test(this.name);
     // The limits are low, so that the simulation's small values fill blob files.
     const defaults = { fileBytes: 2048, batchBytesMin: 256, holdsAllBlocks };
-    return withBlobFiles(inner, { clock, fs, ...defaults, ...this.#options.blobFiles });
+    return withBlobFiles(inner, { ...base, ...defaults, ...this.#options.blobFiles });
   }
 
   #createDeps(incarnation: Incarnation): KvorumDeps {
@@ -357,7 +372,7 @@ export class SimMember {
     const inner = withReadDelay(new MemoryEngines(fs), async () => {
       if (readLatencyMs > 0) await incarnation.clock.sleep(prng.nextFloat() * readLatencyMs);
     });
-    const engines = this.#withBlobFiles(inner, env);
+    const engines = this.#withBlobFiles(inner, { ...env, openStates: incarnation.blobStates });
     const diskMonitor = new DiskSpaceMonitor({ env, directory: "/data" });
     let id = 0n;
     const guard = (action: () => void): void => {

@@ -82,8 +82,12 @@ class JsonStream {
     const minLength = Math.max(1, Math.min(rest.length, ENTRY_BYTES_MAX - rest.length));
     for (let added = 0; added < minLength && !this.#parser.isLastWindow; ) {
       const next = await this.#chunks.next();
-      if (next.done === true) this.#parser.isLastWindow = true;
-      else added += parts[parts.push(next.value) - 1]!.length;
+      if (next.done === true) {
+        this.#parser.isLastWindow = true;
+      } else {
+        parts.push(next.value);
+        added += next.value.length;
+      }
     }
     this.#parser.text = parts.join("");
     this.#parser.pos = 0;

@@ -1,4 +1,5 @@
 import type { Clock, Timer } from "../../../base/env/env.ts";
+import { assert } from "../../../base/lib/assert.ts";
 import type { StoreState } from "../store-state.ts";
 
 const CHECK_MS = 50;
@@ -71,6 +72,15 @@ export class CompactionGrace {
   endAll(): void {
     for (const period of this.#periods) period.deadlineMs = -Infinity;
     this.#check();
+  }
+
+  checkInvariants(): void {
+    const { pins, graceRevision } = this.#state;
+    const [oldest] = this.#periods;
+    const arePinned = this.#periods.every(({ previousRevision }) => pins.has(previousRevision));
+    assert(arePinned, "CompactionGrace: a period's revision is not pinned");
+    assert(graceRevision === oldest?.previousRevision, "CompactionGrace: graceRevision is stale");
+    assert(!oldest || this.#timer !== undefined, "CompactionGrace: nothing will end a period");
   }
 
   #check(): void {

@@ -12,8 +12,18 @@
  * The first compaction of a loaded state compares all stored versions with the index. Later ones visit only the keys
  * and pages that have changed.
  *
- * The marks in the meta bucket let a restart resume the compaction. Stored revisions are removed in ascending
- * order, so after a crash each key still has its newer revisions and a second scan gives the same result.
+ * Removing the versions while the entry is applied would stop the member for as long as the store is large. Deferring it is
+ * safe because of these invariants, with finished ≤ retained ≤ compact ≤ current revision:
+ *
+ * - Whether a read is rejected depends only on the compact revision, which apply sets. So members agree on every result, however
+ *   far their removals have come.
+ * - No version that a running read needs is removed. A read that yields pins its revision first, and new pins are at or
+ *   above N, so step 1 ends, and need not be repeated.
+ * - The index drops a version before the store does, so it never points to a missing record.
+ * - The marks in the meta bucket are checkpointed with the removals, and let a restart resume the compaction. Stored
+ *   revisions are removed in ascending order, so after a crash each key still has its newer revisions, and a second scan
+ *   gives the same result. In the other order, a removed tombstone would bring its key back.
+ * - A compaction works on the `StoreState` that it started with, and stops once a snapshot has replaced that.
  */
 import { type CompactionHash, hashForCompaction, keepsAnyVersion } from "../hash.ts";
 import { type JobContext, withView } from "../job-context.ts";

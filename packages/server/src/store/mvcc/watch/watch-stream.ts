@@ -16,6 +16,8 @@ import type { LongMessage } from "../../../base/lib/long-message.ts";
 import type { Change } from "../change.ts";
 import type { CorruptRecordError } from "../records/corrupt-records.ts";
 import { type Requester, UNKNOWN_REQUESTER } from "../../../base/lib/client-share.ts";
+import { assert } from "../../../base/lib/assert.ts";
+import { checkCounter, sumOf } from "../../../base/lib/invariants.ts";
 import type { StoreState } from "../store-state.ts";
 import type { LargeRevision } from "./large-revision.ts";
 import { RevisionReader } from "./revision-reader.ts";
@@ -330,6 +332,28 @@ export class WatchStream implements WatcherStream, Throttled {
     if (this.#watchers.size > 0 && this.#haveAllStarted(revision)) {
       this.#sendControl(PROGRESS_WATCH_ID, revision);
     }
+  }
+
+  /** See `WatchableStore`. */
+  checkInvariants(): void {
+    const all = [...this.watchers];
+    const unsynced = all.filter(({ state }) => state === "unsynced");
+    const blocked = sumOf(all, ({ state }) => state === "blocked");
+    checkCounter("WatchStream.unsyncedCount", this.unsyncedCount, unsynced.length + blocked);
+    checkCounter("WatchStream.blocked", this.blocked.size, blocked);
+    checkCounter(
+      "WatchStream.heldCount",
+      this.#heldCount,
+      sumOf(all, ({ isHeld }) => isHeld),
+    );
+    checkCounter("WatchStream.watcherBytes", this.watcherBytes, sumOf(all, estimateBytes));
+    const isServed = unsynced.every(({ isQueued, readers }) => isQueued || readers !== undefined);
+    assert(isServed, "WatchStream: nothing will continue an unsynced watcher");
+    const isFull = this.#isPaused || this.#isThrottled;
+    assert(
+      blocked === 0 || isFull,
+      "WatchStream: a watcher is blocked although the stream has room",
+    );
   }
 
   #scheduleProgress(): void {

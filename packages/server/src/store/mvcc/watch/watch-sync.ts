@@ -1,8 +1,3 @@
-/**
- * Catches up unsynced watchers. Changes come from the in-memory window if it goes back far enough, and from the store's
- * history otherwise. The loop serves a few hundred watchers per round, taking them from each client in turn. Reads of
- * the history run beside the loop, in their clients' slices, so that they delay no watcher within the window.
- */
 import type { Clock, Log } from "../../../base/env/env.ts";
 import { yieldToEventLoop } from "../../../base/env/sleep.ts";
 import { getShare } from "../../../base/lib/client-share.ts";
@@ -53,6 +48,24 @@ export interface WatchSyncOptions {
   readonly onSynced: (watcher: Watcher) => void;
 }
 
+/**
+ * Catches up unsynced watchers, within the invariants of `WatchableStore`.
+ *
+ * The loop serves a few hundred watchers per round, taking them from each client in turn:
+ *
+ * - Within the `ChangeWindow`, a buffer of recent changes, it needs no I/O, so no write can interleave. Watchers with the same
+ *   range, position and options form a `Cohort`, whose changes are collected and encoded once.
+ * - Before the window, it reads the store's history beside the loop, in its client's slices, so that it delays no other watcher.
+ *   A user's watchers of one range share that read.
+ *
+ * Anything can happen while a read is awaited: the watcher may be canceled or blocked, or the store replaced. Each change of
+ * state clears `Watcher.readers`, so `isReading` tells whether a read still owns the watcher. One that has missed a part of a
+ * batch leaves the read, because later batches would leave a gap.
+ *
+ * A client resumes after the revision of its last event or header. A response therefore ends at a revision's end, and its header
+ * has the revision up to which the watcher was served, not the store's. A revision that is too large for memory is read while it
+ * is sent (`LargeRevision`).
+ */
 export class WatchSync {
   readonly cache: ChunkCache;
   oversizedTotal = 0;

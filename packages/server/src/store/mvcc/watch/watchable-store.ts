@@ -1,11 +1,3 @@
-/**
- * Delivers the store's changes to watchers. Each revision is delivered exactly once, in order and complete.
- *
- * A synced watcher receives changes synchronously with the write. The cost of finding the watchers of a change depends
- * on the number of matches, not on the total number of watchers. A watcher whose stream is full retains only its next
- * revision and catches up from history when the stream resumes, like a watcher that starts at an old revision. If that
- * history is gone (`CompactionGrace`), the watcher is canceled as compacted. Events are never skipped.
- */
 import type { Clock, Log, Random, Timer } from "../../../base/env/env.ts";
 import { assert } from "../../../base/lib/assert.ts";
 import type { FifoQueue } from "../../../base/lib/fifo-queue.ts";
@@ -16,6 +8,12 @@ import { Scheduler } from "../../../base/scheduler/scheduler.ts";
 import type { Store } from "../store.ts";
 import type { LaggingReader, StoreState } from "../store-state.ts";
 import { TimeSlicer } from "../../../base/scheduler/time-slicer.ts";
+import {
+  type Amounts,
+  checkCounter,
+  type SelfChecking,
+  sumOf,
+} from "../../../base/lib/invariants.ts";
 import type { ChangeSet } from "../txn/change-set.ts";
 import { getWatchLimits, type WatchLimits } from "./watch-limits.ts";
 import { ChangeWindow } from "./change-window.ts";
@@ -68,7 +66,28 @@ export interface WatchCounts {
   readonly slowWatchers: number;
 }
 
-export class WatchableStore implements StreamOwner, LaggingReader {
+/**
+ * Delivers the store's changes to watchers: each revision once, in order and complete.
+ *
+ * Clients read at their own pace. A queue of events for each watcher would let one slow client fill the member's memory, and
+ * waiting for that client would stall apply. But the store has the events anyway. A watcher's only progress is therefore its
+ * `nextRevision`, and one that cannot take a change stops there, and reads the history later. `WatcherState` has the states.
+ *
+ * Invariants:
+ *
+ * 1. All events below `nextRevision` have been sent, none from it on, and it never decreases. Both ways of delivery filter by
+ *    it, so no event is repeated. For a synced watcher it may be lower than the revision, because a write visits only the watchers
+ *    that match it; `#leaveSynced` raises it.
+ * 2. A watcher becomes synced only in the event-loop task in which its `nextRevision` is seen to exceed the store's revision, and
+ *    writes notify synchronously. So no write falls between catching up and live delivery.
+ * 3. A synced watcher leaves that state at the first change that it cannot be sent, before any later one. So no event is skipped.
+ * 4. Every lagging watcher has something that will continue it: the sync loop's queue or a read of the history if it is
+ *    unsynced, its stream's `resume` or `wake` if it is blocked, and `release` if it is held.
+ * 5. A lagging watcher pins no history. It compares its position with the retained revision before each step, and is
+ *    canceled as compacted if it is behind (`CompactionGrace`).
+ * 6. A progress notification promises that all earlier events were sent, so it waits until the stream's `unsyncedCount` is 0.
+ */
+export class WatchableStore implements StreamOwner, LaggingReader, SelfChecking {
   readonly encoder: ResponseEncoder;
   readonly fragmentBytes: number;
   readonly throttle: WatchThrottle;
@@ -227,6 +246,23 @@ export class WatchableStore implements StreamOwner, LaggingReader {
     this.#reaper.add(stream.watchers[Symbol.iterator]());
   }
 
+  checkInvariants(): void {
+    for (const stream of this.#streams) stream.checkInvariants();
+    // The watchers of a closed stream count until they are removed.
+    if (this.#reaper.isRunning) return;
+    const watchers = [...this.#streams].flatMap((stream) => [...stream.watchers]);
+    const synced = sumOf(watchers, ({ state }) => state === "synced");
+    const withPrevious = sumOf(watchers, (watcher) => watcher.withPrevious);
+    checkCounter("WatchableStore.watcherCount", this.#watcherCount, watchers.length);
+    checkCounter("WatchableStore.synced", this.#synced.size, synced);
+    checkCounter("WatchableStore.prevKvWatchers", this.#prevKvWatchers, withPrevious);
+  }
+
+  outstanding(): Amounts {
+    const { streams, watchers } = this.counts;
+    return { "watch streams": streams, watchers, "cached events": this.cachedBytes };
+  }
+
   #notify(revision: number, changeSet: ChangeSet): void {
     const changes = changeSet.list;
     if (this.#streams.size === 0) {
@@ -369,6 +405,10 @@ class Reaper {
   constructor(clock: Clock, remove: (watcher: Watcher) => void) {
     this.#clock = clock;
     this.#remove = remove;
+  }
+
+  get isRunning(): boolean {
+    return this.#isRunning;
   }
 
   /** Starts removing in the next event-loop iteration. The underlying collection must not grow afterward. */

@@ -1,7 +1,7 @@
 /** Decides when an epoch of write IDs starts and ends. */
 import { supports } from "../../../base/lib/capabilities.ts";
 import type { Cluster } from "../../membership/cluster.ts";
-import { decodeRaftRequest, peekRequestKind } from "../raft-request.ts";
+import { decodeRaftRequest, peekRequestKind, type RaftRequest } from "../raft-request.ts";
 import type { StateMachine } from "../state-machine.ts";
 
 /** A member that has not published its build does not count, because it serves no client yet. */
@@ -16,11 +16,19 @@ export function canDeduplicate(cluster: Cluster): boolean {
   );
 }
 
-/** Call after a member's attributes have been set. `shouldStart` must be the same on every member. */
-export function updateEpoch(state: StateMachine, requestId: bigint, shouldStart: boolean): void {
-  const { cluster, writeResults, applied } = state;
-  if (!canDeduplicate(cluster)) writeResults.endEpoch();
-  else if (shouldStart) writeResults.startEpoch(requestId, applied.index + 1);
+/** Call before a request is applied, and the result afterward. An epoch starts with the request's ID once all members support it. */
+export function prepareEpochUpdate(
+  state: StateMachine,
+  requestId: bigint,
+  request: RaftRequest,
+): (() => void) | undefined {
+  if (request.kind !== "clusterMemberAttrSet") return undefined;
+  const shouldStart = request.message.startsWriteEpoch || !canDeduplicate(state.cluster);
+  return () => {
+    const { cluster, writeResults, applied } = state;
+    if (!canDeduplicate(cluster)) writeResults.endEpoch();
+    else if (shouldStart) writeResults.startEpoch(requestId, applied.index + 1);
+  };
 }
 
 /** A rescue also ends the epoch, but its entries always precede a leader's term. */

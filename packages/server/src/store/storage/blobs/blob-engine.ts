@@ -54,6 +54,8 @@ export interface BlobOptions {
   readonly filePrefix?: string;
   readonly fileBytes?: number;
   readonly batchBytesMin?: number;
+  /** Holds the state of each open engine, for the simulator's checks. */
+  readonly openStates?: Set<BlobState>;
 }
 
 type Values = (Uint8Array | undefined)[];
@@ -141,6 +143,7 @@ class BlobEngine implements Engine {
     this.#parts = parts;
     this.#inner = inner;
     this.#state = state;
+    options.openStates?.add(state);
     this.#reader = new BlobReader(state.files, clock);
     this.#appender = new BlobAppender(state.files, fileBytes);
     const exclusive = (write: () => Promise<void>): Promise<void> => this.#exclusive(write);
@@ -285,6 +288,7 @@ class BlobEngine implements Engine {
 
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.#parts.options.openStates?.delete(this.#state);
     await this.#writes.idle;
     this.#failure ??= this.#closedError();
     await Promise.allSettled([this.#rewrites.idle, this.#removals.idle, ...this.#reads]);

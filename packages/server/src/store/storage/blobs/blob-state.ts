@@ -1,13 +1,7 @@
-/**
- * The committed state of an engine's blob files: the index, and the files that it or older readers need. The index is
- * stored in the underlying engine, in the same atomic batch as the caller's other writes:
- *
- *     append blocks to a file · sync it · write the batch with the changed index pages · remove unreferenced files
- *
- * A crash before the batch leaves unreferenced bytes, which are garbage like any other.
- */
 import type { Env } from "../../../base/env/env.ts";
 import { asBuffer, getUint32, getUint64, putUint32, putUint64 } from "../../../base/lib/bytes.ts";
+import { assert } from "../../../base/lib/assert.ts";
+import { type Amounts, type SelfChecking, sumOf } from "../../../base/lib/invariants.ts";
 import { iterateBucket } from "../bucket-iterator.ts";
 import { blobHeaderKey, buckets } from "../buckets.ts";
 import { sealValue, unsealValue } from "../checked-value.ts";
@@ -31,7 +25,25 @@ interface BlobStateOptions extends Pick<Env, "clock" | "fs"> {
   readonly filePrefix?: string;
 }
 
-export class BlobState {
+/**
+ * The committed state of an engine's blob files: the index of their blocks, and the files that it or older readers need.
+ *
+ * A checkpoint must be atomic, but now spans two kinds of files. The index is therefore stored in the underlying engine, in the
+ * same batch as the caller's other writes, and only that batch decides what exists:
+ *
+ *     append blocks to a file · sync it · write the batch with the changed index pages · remove unreferenced files
+ *
+ * Invariants:
+ *
+ * 1. The index refers only to synced bytes. A crash before the batch leaves unreferenced bytes, which are garbage like any other.
+ * 2. A block is never overwritten, and versions of the index are immutable. A reader needs no lock, only its version.
+ * 3. A file's `liveBytes` covers its blocks in the current index, and those that an unfinished write is about to add.
+ * 4. A file is removed only if `liveBytes` is 0, and no reader has pinned a generation before the one that dropped its last block.
+ *
+ * Finding the blocks by scanning the files, as a log-structured store does, would need no index. But a scan cannot tell a torn
+ * append from lost data, whereas with the index a missing or short file is proof of corruption.
+ */
+export class BlobState implements SelfChecking {
   readonly files: BlobFiles;
   current: BlobVersion;
   readonly #engine: Engine;
@@ -112,6 +124,32 @@ export class BlobState {
       if (file.liveBytes > 0 || file.releasedAt > Math.min(...this.#readers.keys())) continue;
       if (mayRemove(file)) await this.files.remove(file);
     }
+  }
+
+  checkInvariants(): void {
+    const indexed = new Map<BlobFile, number>();
+    for (const { file: number, offset, length } of this.current.index.entries()) {
+      const file = this.files.get(number);
+      indexed.set(file, (indexed.get(file) ?? 0) + length);
+      assert(
+        offset + length <= file.durableBytes,
+        `BlobState: a block of ${file.name} is not synced`,
+      );
+      assert(
+        indexed.get(file)! <= file.liveBytes,
+        `BlobState: ${file.name} has too few live bytes`,
+      );
+    }
+  }
+
+  outstanding(): Amounts {
+    const liveBytes = sumOf(this.files.all, (file) => file.liveBytes);
+    const indexedBytes = sumOf(this.current.index.entries(), ({ length }) => length);
+    return {
+      // An idle `BlockStore` keeps one view for the next read.
+      "readers of blob files": Math.max(0, sumOf(this.#readers.values(), Number) - 1),
+      "live blob bytes without a block": liveBytes - indexedBytes,
+    };
   }
 }
 

@@ -2,6 +2,7 @@
 import { createApi, REQUEST_OVERHEAD_BYTES } from "../../../api/api.ts";
 import type { Env } from "../../../base/env/env.ts";
 import type { ProcessMemory } from "../../../base/env/process-memory.ts";
+import type { SelfChecking } from "../../../base/lib/invariants.ts";
 import type { MemorySizes } from "../../../base/memory/memory-sizes.ts";
 import { formatFamilies } from "../../../base/metrics/text-format.ts";
 import { getMemberDetails } from "../../../daemon/member-details.ts";
@@ -54,6 +55,10 @@ export class ClientPort {
     this.#connections = new ConnectionLimit(connectionsMax, (address) =>
       this.#limits.onRejection("client_connections", address),
     );
+  }
+
+  get selfChecking(): SelfChecking[] {
+    return [this.#limits.clients!, this.#limits.reads];
   }
 
   get isServing(): boolean {

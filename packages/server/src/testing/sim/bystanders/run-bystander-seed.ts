@@ -5,6 +5,7 @@
 import { createDeferred } from "../../../base/lib/deferred.ts";
 import { toError } from "../../../base/lib/error-code.ts";
 import { Prng } from "../../../base/lib/testing/prng.ts";
+import { checkBetweenSteps } from "../check-invariants.ts";
 import { EventLog } from "../event-log.ts";
 import { SimTime } from "../sim-clock.ts";
 import { addAdmin } from "../sim-cluster.ts";
@@ -140,6 +141,12 @@ export async function runBystanderSeed(options: BystanderSeedOptions): Promise<B
     evidence,
     onViolation,
   });
+  const machines = () =>
+    cluster.servers.map(({ machine, ports }) => ({
+      name: machine.name,
+      selfChecking: [...machine.selfChecking, ...(ports.at(-1)?.selfChecking ?? [])],
+    }));
+  checkBetweenSteps(time, machines, onViolation);
   let violation: Error | undefined;
   try {
     const played = Promise.race([play(scenario, prng, plan), failure.promise]);

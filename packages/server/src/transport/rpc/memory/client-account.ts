@@ -36,6 +36,9 @@ export function dominantClass<Item extends { readonly bytes: number }>(
   return [...totals].sort(([, a], [, b]) => b - a)[0]?.[0] ?? 0;
 }
 
+/** The first watcher of its stream, a further one, or one that has been refused before and is waiting. */
+type WatcherKind = "first" | "further" | "held";
+
 /** The sum of all accounts. */
 export interface AccountTotals {
   add(bytes: number): void;
@@ -87,15 +90,16 @@ export class ClientAccount {
 
   /**
    * Several applications can share a connection, as behind a proxy. So if its watchers leak, only its large streams may not
-   * add another one, and if its streams leak, only the new ones. `isRepeated` is for a watcher that has been refused before.
+   * add another one, and if its streams leak, only the new ones.
    */
-  refusesWatcher(charge: Charge, isFirst: boolean, isRepeated = false): boolean {
+  refusesWatcher(charge: Charge, kind: WatcherKind): boolean {
     const restricted = this.#restrictedClass;
     if (restricted === undefined) return false;
-    const isRefused = isFirst
-      ? this.bytes > restricted * FEW_STREAMS
-      : restricted >= LARGE_CHARGE_BYTES && charge.bytes >= restricted / 2;
-    if (isRefused) this.#totals?.onWatcherRefused(isRepeated);
+    const isRefused =
+      kind === "first"
+        ? this.bytes > restricted * FEW_STREAMS
+        : restricted >= LARGE_CHARGE_BYTES && charge.bytes >= restricted / 2;
+    if (isRefused) this.#totals?.onWatcherRefused(kind === "held");
     return isRefused;
   }
 

@@ -31,7 +31,10 @@ class TestClient {
   }
 
   isRefused(stream: number, isFirst = false): boolean {
-    return getConnectionUsage(this.socket).account!.refusesWatcher(this.streams[stream]!, isFirst);
+    return getConnectionUsage(this.socket).account!.refusesWatcher(
+      this.streams[stream]!,
+      isFirst ? "first" : "further",
+    );
   }
 }
 

@@ -15,6 +15,8 @@ import {
   type MemorySizes,
   usedFraction,
 } from "../../../base/memory/memory-sizes.ts";
+import { assert } from "../../../base/lib/assert.ts";
+import { checkCounter, type SelfChecking, sumOf } from "../../../base/lib/invariants.ts";
 import { type AccountTotals, ClientAccount, dominantClass, sizeClass } from "./client-account.ts";
 import { clientAddress, clientHost } from "../client-address.ts";
 import { getConnectionUsage, orderForEviction } from "../connection-usage.ts";
@@ -66,7 +68,7 @@ interface WaitingConnection {
   readonly admit: () => void;
 }
 
-export class ClientMemory {
+export class ClientMemory implements SelfChecking {
   /** Defined while the budget is nearly exhausted. */
   pressure: ClientPressure | undefined = undefined;
   /** Defined with `pressure`: what the connections that are not restrained held at the last survey. */
@@ -131,6 +133,14 @@ export class ClientMemory {
   /** Closes the connections that wait for admission. */
   stop(): void {
     for (const socket of this.#waiting.keys()) socket.destroy();
+  }
+
+  checkInvariants(): void {
+    const accounts = [...this.#accounts.values()];
+    const heapBytes = sumOf(accounts, ({ bytes, overhead }) => bytes + overhead.heap);
+    checkCounter("ClientMemory.used", this.#used.heap, heapBytes);
+    const areOpen = [...this.#restrained].every(({ socket }) => this.#accounts.has(socket));
+    assert(areOpen, "ClientMemory: a closed connection counts as restrained");
   }
 
   get #ratio(): number {

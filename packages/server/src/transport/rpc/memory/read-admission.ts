@@ -14,6 +14,7 @@ import { getConnectionShare } from "../../../base/lib/client-share.ts";
 import { createDeferred, type Deferred } from "../../../base/lib/deferred.ts";
 import { FairQueue } from "../../../base/lib/fair-queue.ts";
 import { ReadQueued } from "../../../base/memory/read-memory.ts";
+import { checkCounter, type SelfChecking, sumOf } from "../../../base/lib/invariants.ts";
 import type { OnRejection } from "../rejections.ts";
 
 const MIB = 1024 * 1024;
@@ -63,7 +64,7 @@ export interface ReadAdmissionOptions extends LaneOptions {
   readonly readBytesMax: number;
 }
 
-export class ReadAdmission {
+export class ReadAdmission implements SelfChecking {
   readonly #options: ReadAdmissionOptions;
   readonly #readLanes: readonly Lane[];
   readonly #longLanes: Readonly<Record<LongCallKind, Lane>>;
@@ -102,6 +103,10 @@ export class ReadAdmission {
 
   reservedFor(client: CallClient): number {
     return this.#lanes.reduce((sum, lane) => sum + lane.reservedFor(client), 0);
+  }
+
+  checkInvariants(): void {
+    for (const lane of this.#lanes) lane.checkInvariants();
   }
 
   /** `client` must be the same object for all calls of a connection. */
@@ -323,6 +328,24 @@ class Lane {
       waiter.reject(CANCELED);
     }
     this.set(holder, 0);
+  }
+
+  checkInvariants(): void {
+    checkCounter(
+      "ReadAdmission.reservedBytes",
+      this.reservedBytes,
+      sumOf(this.#holders.values(), Number),
+    );
+    checkCounter(
+      "ReadAdmission.clientBytes",
+      sumOf(this.#clientBytes.values(), Number),
+      this.reservedBytes,
+    );
+    checkCounter(
+      "ReadAdmission.queued",
+      this.queued,
+      sumOf(this.#queues.values(), ({ size }) => size),
+    );
   }
 
   /** A read larger than the whole lane is admitted only when no other read counts toward it. */

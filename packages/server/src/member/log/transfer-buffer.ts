@@ -10,8 +10,8 @@ import type { Message } from "../../consensus/raft/messages.ts";
 const HOLD_MS = 5_000;
 const BYTES_MAX = 64 * 1024 * 1024;
 
-export class HeldProposals {
-  #held: Message[] = [];
+export class TransferBuffer {
+  #messages: Message[] = [];
   #bytes = 0;
   /** When each message expires. The deadline is not reset if the message is rejected and buffered again. */
   readonly #deadlineMs = new WeakMap<Message, number>();
@@ -21,18 +21,18 @@ export class HeldProposals {
     const bytes = entriesSize(message.entries);
     if (this.#bytes + bytes > BYTES_MAX) return;
     this.#bytes += bytes;
-    this.#held.push(message);
+    this.#messages.push(message);
     if (!this.#deadlineMs.has(message)) this.#deadlineMs.set(message, nowMs + HOLD_MS);
   }
 
   /** Empties the buffer and returns the messages that have not expired and are valid in `term`. */
   take(nowMs: number, term = 0): Message[] {
-    if (this.#held.length === 0) return [];
-    const unexpired = this.#held.filter(
+    if (this.#messages.length === 0) return [];
+    const unexpired = this.#messages.filter(
       (message) =>
         this.#deadlineMs.get(message)! > nowMs && (message.term === 0 || message.term >= term),
     );
-    this.#held = [];
+    this.#messages = [];
     this.#bytes = 0;
     return unexpired;
   }

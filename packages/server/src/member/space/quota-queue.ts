@@ -2,26 +2,27 @@
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { createDeferred, type Deferred } from "../../base/lib/deferred.ts";
 import { toError } from "../../base/lib/error-code.ts";
+import { checkCounter, sumOf } from "../../base/lib/invariants.ts";
 
 const BYTES_MAX = 256 * 1024 * 1024;
 const WRITES_MAX = 16_384;
 const WAIT_MS_MAX = 30_000;
 
-interface HeldWrite {
+interface QueuedWrite {
   readonly bytes: number;
   readonly sinceMs: number;
   readonly admitted: Deferred<void>;
 }
 
-export class HeldWrites {
-  #writes: HeldWrite[] = [];
+export class QuotaQueue {
+  #writes: QueuedWrite[] = [];
   #bytes = 0;
 
   get isEmpty(): boolean {
     return this.#writes.length === 0;
   }
 
-  hold(bytes: number, sinceMs: number): Promise<void> {
+  add(bytes: number, sinceMs: number): Promise<void> {
     if (this.#writes.length >= WRITES_MAX || this.#bytes + bytes > BYTES_MAX) {
       throw EtcdError.from(EtcdErrors.tooManyRequests);
     }
@@ -45,6 +46,14 @@ export class HeldWrites {
       this.#bytes -= bytes;
       return false;
     });
+  }
+
+  checkInvariants(): void {
+    checkCounter(
+      "QuotaQueue.bytes",
+      this.#bytes,
+      sumOf(this.#writes, ({ bytes }) => bytes),
+    );
   }
 
   rejectAll(error: Error): void {
