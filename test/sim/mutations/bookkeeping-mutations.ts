@@ -56,8 +56,8 @@ const ROWS: readonly Row[] = [
   [
     "checkpoints",
     "member/snapshots/checkpointer.ts",
-    "stableLog.setCheckpoint(checkpoint);",
-    "stableLog.setCheckpoint(checkpoint); this.#timer ??= { cancel() {} };",
+    "|| this.#running !== undefined) return;\n    const { backend, clock }",
+    ") return;\n    const { backend, clock }",
     /Checkpointer: a stale timer/,
   ],
   [
