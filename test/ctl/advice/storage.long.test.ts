@@ -23,7 +23,8 @@ test("a compaction ends the warning about the quota, and the alarm", async (t) =
   const cluster = await startCluster(t, { size: 1, kind: "kvorum", flags });
   const [ctl, client] = [kvorumctl(cluster.endpoints), connect(t, cluster)];
   const write = async (count: number): Promise<void> => {
-    for (let i = 0; i < count; i++) await client.kv.put({ key: "key", value: randomBytes(VALUE_BYTES) });
+    for (let i = 0; i < count; i++)
+      await client.kv.put({ key: "key", value: randomBytes(VALUE_BYTES) });
   };
   await write(80);
   await follow(ctl, await waitForFinding(ctl, /% of its quota/), "compaction");

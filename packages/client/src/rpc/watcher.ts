@@ -181,7 +181,7 @@ export class Watcher implements AsyncIterable<WatchResponse> {
         for (const listener of this.#advanceListeners) listener();
       }
     } catch (error) {
-      if (error === this.#temporaryError) return await this.#scope.sleep(RESTART_DELAY_MS);
+      if (error === this.#temporaryError) return this.#scope.sleep(RESTART_DELAY_MS);
       const isCompacted = error instanceof WatchCompactedError && !error.isRestored;
       if (!isCompacted || !this.#position.skipIdle()) throw error;
     }
