@@ -57,10 +57,24 @@ test("a follower with a stalled disk sends etcdctl to the others", { skip }, asy
   );
   const pinnedWatch = watch(only);
 
+  const post = (url: string, body: object) =>
+    fetch(url, { method: "POST", body: JSON.stringify(body) });
+  const name = btoa("lock");
+  const countQueue = async () => (await client.kv.range({ key: "lock/", rangeEnd: "lock0" })).count;
+  await post(`${leader.clientUrl}/v3/lock/lock`, { name });
+  const { ID } = await client.lease.grant({ TTL: 600 });
+  const waiter = post(`${stalled.clientUrl}/v3/lock/lock`, { name, lease: String(ID) });
+  await waitFor(async () => (await countQueue()) === 2, "a waiter on the follower");
+
   const stallFile = `${stalled.dataDir}.hangs`;
   writeFileSync(stallFile, "");
   await put("first");
   await stalled.waitForLog("sending clients to other members");
+
+  await t.test("a waiting lock is refused, and leaves its queue", async () => {
+    assert.match(await (await waiter).text(), CAUSE);
+    await waitFor(async () => (await countQueue()) === 1, "the waiter's key to be deleted");
+  });
 
   await t.test("puts, gets and watches succeed on all endpoints", async () => {
     watches.push(watch(all));

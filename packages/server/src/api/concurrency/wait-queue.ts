@@ -64,6 +64,8 @@ interface Waiter {
   isShared: boolean;
 }
 
+const CLEANUP = { isCanceled: false, isCleanup: true };
+
 export class WaitQueue {
   readonly #member: MemberInterface;
   readonly #lostError: EtcdStatus;
@@ -98,7 +100,7 @@ export class WaitQueue {
     try {
       return await this.#acquire({ ...params, lease }, signal);
     } catch (error) {
-      await ignoreFailure(this.#member.withCall(undefined).leaseRevoke({ ID: lease }));
+      await ignoreFailure(this.#member.withCall(CLEANUP).leaseRevoke({ ID: lease }));
       throw error;
     }
   }
@@ -143,6 +145,7 @@ export class WaitQueue {
     const mayBeHeld = existing === undefined ? [isShared, isHead] : [isHead];
     const { raftTerm } = member.headerFields();
     const untilLeaderChange = {
+      isCleanup: true,
       get isCanceled(): boolean {
         return member.leaderId === 0n || member.headerFields().raftTerm !== raftTerm;
       },
@@ -153,7 +156,7 @@ export class WaitQueue {
         .txn(TxnRequest.create({ compare: mayBeHeld, failure }));
     } catch (error) {
       if (error !== CALL_CANCELED) throw error;
-      await member.withCall(undefined).txn(TxnRequest.create({ compare: [isHead], failure }));
+      await member.withCall(CLEANUP).txn(TxnRequest.create({ compare: [isHead], failure }));
     }
   }
 

@@ -6,6 +6,8 @@ import type { WriteAttempt } from "./write-id.ts";
 export interface CallState {
   /** True once the client has canceled the call or disconnected, or its deadline has passed. */
   readonly isCanceled: boolean;
+  /** True for the undoing of a failed call, which no client could repeat on another member. */
+  readonly isCleanup?: boolean;
   /** Present if the call has a write ID. It must then make only that write. */
   readonly writeAttempt?: WriteAttempt | undefined;
 }

@@ -85,6 +85,11 @@ const LOST_MS = 1_000;
 /** `findByData` searches this many of the oldest proposals. */
 const LOOK_AHEAD = 8;
 
+/** A login is served here, because it needs no apply. */
+function isRepeatableElsewhere(kind: RaftRequestKind, { client, call }: Caller): boolean {
+  return client !== undefined && kind !== "authenticate" && call?.isCleanup !== true;
+}
+
 function isAbandoned({ request }: PendingProposal): boolean {
   return request?.caller.call?.isCanceled === true;
 }
@@ -126,7 +131,7 @@ function isAppliedFromMemory({ request }: PendingProposal): boolean {
  * proposals, so a ring finds one by comparing a pointer, without decoding the entry or hashing a bigint.
  */
 export class Proposals implements SelfChecking {
-  /** While this is set, it rejects the proposals of clients. A login is exempt, because it needs no apply. */
+  /** While this is set, it rejects the proposals of clients. */
   refusal: EtcdError | undefined = undefined;
   readonly #options: ProposalsOptions;
   readonly #gate = new ProposalGate<PendingProposal>();
@@ -160,7 +165,7 @@ export class Proposals implements SelfChecking {
     caller: Caller,
     options: SubmitOptions = DEFAULT_SUBMIT_OPTIONS,
   ): Reply<RaftRequestKinds[K]["response"]> {
-    if (this.refusal !== undefined && caller.client !== undefined && kind !== "authenticate") {
+    if (this.refusal !== undefined && isRepeatableElsewhere(kind, caller)) {
       return Reply.rejected(this.refusal);
     }
     const { ids, clock, requestBytesMax, reads, rules } = this.#options;
