@@ -57,6 +57,23 @@ test("a member that lags with a fault names it and the members that serve, until
   assert.equal(await pass(100), undefined);
 });
 
+test("a member that stays slow after its fault serves again", async () => {
+  const { member, pass } = setUp("serving", "serving");
+  assert.notEqual(await pass(2200), undefined);
+  member.faults = [];
+  assert.equal(await pass(31_000), undefined);
+});
+
+test("the short stalls of a member that always lags do not add up", async () => {
+  const { member, pass } = setUp("serving", "serving");
+  for (let stalls = 0; stalls < 5; stalls++) {
+    member.faults = [STALLED];
+    assert.equal(await pass(1000), undefined);
+    member.faults = [];
+    await pass(5000);
+  }
+});
+
 test("a short stall redirects nobody, however long the member then lags", async () => {
   const { member, pass } = setUp("serving", "serving");
   assert.equal(await pass(1500), undefined);

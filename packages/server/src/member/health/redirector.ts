@@ -29,6 +29,8 @@ export interface RedirectorOptions {
 
 /** A fault takes a second or more to detect, so a pause of two seconds redirects nobody. */
 const DELAY_MS_MIN = 2_000;
+/** A member that still lags this long after its last fault is merely slow, and may stay so. */
+const CATCH_UP_MS_MAX = 30_000;
 const QUERY_INTERVAL_MS = 1_000;
 const STOPS_APPLY: ReadonlySet<MemberFault["kind"]> = new Set([
   "diskFull",
@@ -44,7 +46,7 @@ const CUT_OFF = "the links to the other members do not carry log entries";
  *
  * Requests that need current data are redirected while both of these hold:
  *
- * 1. The member has lagged with a fault that stops its apply for two election timeouts, and has not caught up since. A full
+ * 1. The member has lagged with a fault that stops its apply for two election timeouts, and is still catching up. A full
  *    disk needs no such delay, because it is no pause. Load alone never redirects, because the others would get that load next.
  * 2. A quorum of other voters reports no such fault and serves a linearizable read. So members never redirect to each other,
  *    and one that is alone or no worse off serves what it can.
@@ -61,7 +63,10 @@ export class Redirector {
   readonly #isServing = new Map<bigint, boolean>();
   readonly #querying = new Set<bigint>();
   #cause = "";
-  /** The ticks with a fault since the member fell behind. A paused process has none, and has not read its peers' messages. */
+  /**
+   * Rises with each tick of a fault since the member fell behind, and falls with each other one. A paused process has no
+   * ticks, and has not read its peers' messages.
+   */
   #ticks = 0;
   #nextQueryMs = 0;
 
@@ -120,9 +125,13 @@ export class Redirector {
     const cause = isCutOff()
       ? CUT_OFF
       : faults().find(({ kind }) => STOPS_APPLY.has(kind))?.message;
-    if (cause === undefined) return;
+    if (cause === undefined) {
+      this.#ticks = Math.max(0, this.#ticks - 1);
+      return;
+    }
     this.#cause = cause;
-    this.#ticks += this.#isDiskFull ? this.#delayTicks : 1;
+    if (++this.#ticks < this.#delayTicks && !this.#isDiskFull) return;
+    this.#ticks = this.#delayTicks + CATCH_UP_MS_MAX / this.#options.tickMs;
   }
 
   #describe(): string | undefined {

@@ -23,6 +23,7 @@ import {
   type SnapshotFileOptions,
 } from "../../store/snapshot-file/snapshot-stream.ts";
 import type { Clock, Log, Timer } from "../../base/env/env.ts";
+import { createDeferred } from "../../base/lib/deferred.ts";
 import { sleep } from "../../base/env/sleep.ts";
 import { ETCD_VERSION, KVORUM_VERSION, STORAGE_VERSION } from "../../base/lib/version.ts";
 import {
@@ -224,8 +225,8 @@ export class MaintenanceService {
   async currentSnapshot(isPartial: boolean, onBackup?: () => void): Promise<SnapshotFileStream> {
     const { clock, clusterId, driver, log, reads, state } = this.#options;
     const isConfirmed = await this.#catchUp();
-    // Other members have a current copy, so an outdated one must not pass for a backup.
-    if (!isConfirmed && reads.refusal !== undefined) throw reads.refusal;
+    // An outdated copy must not pass for a backup while others are current. Without a leader, they may be lost.
+    if (!isConfirmed && reads.refusal !== undefined && driver.leader !== NONE) throw reads.refusal;
     if (!isConfirmed) log.warn("no quorum confirmed the snapshot; it may lack acknowledged writes");
     const provenance = {
       timeMs: Math.floor(clock.wallMs()),
@@ -301,9 +302,10 @@ export class MaintenanceService {
     // would also fail then, and terminate a member that may hold the only copy.
     const hasLostFiles = (await state.backend.findDamage()).some(({ kind }) => kind === "lost");
     if (!hasLostFiles && !disk.isFull) {
-      const opening = this.#openCheckpointedFile(options);
-      const file = await this.#unlessCheckpointStalls(opening);
-      if (file !== undefined) return file;
+      const checkpointed = createDeferred<void>();
+      const opening = this.#openCheckpointedFile(options, checkpointed.resolve);
+      const hasStalled = await this.#stallsBefore(Promise.race([checkpointed.promise, opening]));
+      if (!hasStalled) return opening;
       opening.then((late) => late.close()).catch(() => undefined);
     }
     return openBoundSnapshotFile(state, () =>
@@ -311,31 +313,34 @@ export class MaintenanceService {
     );
   }
 
-  async #openCheckpointedFile(options: SnapshotFileOptions): Promise<SnapshotFile> {
+  async #openCheckpointedFile(
+    options: SnapshotFileOptions,
+    onCheckpoint: () => void,
+  ): Promise<SnapshotFile> {
     const { openSnapshotFile, state } = this.#options;
     await state.store.repairPages();
     await this.#reopening;
     return openBoundSnapshotFile(
       state,
       async () =>
-        openSnapshotFile(() => state.checkpoint(), options) ??
-        this.#openFileInline(await state.freeze(), options),
+        openSnapshotFile(() => state.checkpoint().finally(onCheckpoint), options) ??
+        this.#openFileInline(await state.freeze().finally(onCheckpoint), options),
     );
   }
 
-  /** Resolves to undefined once one checkpoint has been in flight at two consecutive checks. */
-  #unlessCheckpointStalls<T>(work: Promise<T>): Promise<T | undefined> {
+  /** Resolves to true if one checkpoint is in flight at two consecutive checks before `work` has ended. */
+  #stallsBefore(work: Promise<unknown>): Promise<boolean> {
     const { clock, state } = this.#options;
     return new Promise((resolve, reject) => {
       let timer: Timer | undefined;
       const check = (previous?: number): void => {
         const { isCheckpointing, checkpointNumber } = state.backend;
         const current = isCheckpointing ? checkpointNumber : undefined;
-        if (current !== undefined && current === previous) resolve(undefined);
+        if (current !== undefined && current === previous) resolve(true);
         else timer = clock.setTimer(CHECKPOINT_WAIT_MS, () => check(current));
       };
       check();
-      void work.then(resolve, reject).finally(() => timer?.cancel());
+      void work.then(() => resolve(false), reject).finally(() => timer?.cancel());
     });
   }
 

@@ -2,6 +2,7 @@
 import { EtcdError, EtcdErrors, Member as MemberMessage, sharesUrl } from "@kvorum/proto";
 import { MEMBER } from "../../store/auth/caller.ts";
 import type { Clock } from "../../base/env/env.ts";
+import { RedirectError } from "../../base/lib/redirect-error.ts";
 import { type CallState, checkNotCanceled } from "../../base/lib/call-state.ts";
 import { checkSupport, supports } from "../../base/lib/capabilities.ts";
 import { failedPrecondition } from "../../base/lib/status-errors.ts";
@@ -194,8 +195,14 @@ export class MembershipService implements ClusterInterface {
     if (driver.isLeader) return this.promoteAsLeader(id);
     const leader = transport.peer(driver.leader);
     if (leader === undefined) throw EtcdError.from(EtcdErrors.noLeader);
+    if (reads.refusal !== undefined) throw reads.refusal;
     await leader.promoteMember(id);
-    await reads.wait();
+    try {
+      await reads.wait();
+    } catch (error) {
+      // A refusal would say that the request has had no effect.
+      throw error instanceof RedirectError ? EtcdError.from(EtcdErrors.timeout) : error;
+    }
     return cluster().members().map(toMessage);
   }
 
