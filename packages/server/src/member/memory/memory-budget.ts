@@ -45,6 +45,8 @@ const STEADY_FRACTION = 0.7;
 const CLIENT_FRACTION_MIN: MemorySizes = { heap: 0.07, process: 0.1 };
 /** Clients fill this fraction of their reservation, which is below the one from which they are restrained. */
 const RESERVED_FRACTION_USED = 0.85;
+/** Clients may have reserved all free memory, so any write reaches into it. Only this much of a limit counts. */
+const REACHED_FRACTION = 0.025;
 /** One entry or read may briefly raise the usage to this fraction, and may always take the smaller one. */
 const PEAK_FRACTION = 0.8;
 const SPARE_FRACTION_MIN = 0.1;
@@ -94,7 +96,9 @@ export class MemoryBudget {
   /** True if the data has grown into the memory that clients have reserved, which their own growth cannot cause. */
   get hasReachedClients(): boolean {
     return MEMORY_KINDS.some(
-      (kind) => this.#aboveMinimum(kind) > 0 && this.reserved[kind] > this.#steadyBytes(kind),
+      (kind) =>
+        this.#aboveMinimum(kind) > 0 &&
+        this.reserved[kind] > this.#steadyBytes(kind) + this.limits[kind] * REACHED_FRACTION,
     );
   }
 

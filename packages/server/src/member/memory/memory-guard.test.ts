@@ -202,6 +202,15 @@ test("a member keeps no memory for clients while it is down, or after its restar
   await run(() => b.guard.checkWrite());
 });
 
+test("a write beside clients that have reserved all free memory starts no early compaction", async () => {
+  const { a, b, run } = createPair();
+  a.index = b.index = 200;
+  a.clients.used = sizes(0, 370);
+  await run();
+  a.index = b.index = 201;
+  await run(() => assert.equal(b.guard.shortage, undefined));
+});
+
 test("clients that grow into their limit stop no writes, and the data displaces them", async () => {
   const { a, b, members, run } = createPair();
   a.index = b.index = 200;
