@@ -180,7 +180,11 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
       onOpen({ write, abandon, path: route.path });
       for await (const response of responses) {
         if (health !== undefined && !connection.isClosed) {
-          monitor.observe(health, response.header, performance.now());
+          let { header } = response;
+          // A TCP balancer may lead a further connection to another member, which says nothing about the first.
+          if (header && connection.hasManyWatches)
+            header = { ...header, memberId: health.memberId ?? 0n };
+          monitor.observe(health, header, performance.now());
           if (endpoints.isForeign(health)) throw EtcdError.from(EtcdErrors.clusterIdMismatch);
         }
         const error = errorOf?.(response);

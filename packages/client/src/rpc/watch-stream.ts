@@ -21,6 +21,8 @@ import type { CallOptions } from "../transport/options.ts";
 
 /** How often an idle watch asks for its progress, so that it can resume on another member after a compaction. */
 const PROGRESS_INTERVAL_MS = 5000;
+/** A stream that has been silent for longer is probed, because proxies end a stream after a minute without a response. */
+const SILENT_INTERVALS_MAX = 6;
 /** The delay before an unanswered progress request is repeated. It doubles with each repetition. */
 const REPEAT_MS = 1000;
 const REPEAT_MS_MAX = 60_000;
@@ -122,12 +124,12 @@ export class WatchStream {
     const { created, watchId, header } = response;
     this.#waitingSince = Infinity;
     this.#revision = header?.revision ?? 0;
+    this.#idleIntervals = created || watchId === NO_WATCH_ID ? 1 : 0;
     if (this.#isProbeResponse(response)) {
       // A watcher that starts at the member's next revision has missed nothing.
       if (this.#revision !== this.#request.startRevision - 1) return undefined;
       return this.#onProgress({ ...response, created: false, canceled: false, cancelReason: "" });
     }
-    this.#idleIntervals = created || watchId === NO_WATCH_ID ? 1 : 0;
     if (!created) return watchId === NO_WATCH_ID ? this.#onProgress(response) : response;
     this.isOpen = true;
     this.#unreadRequests = 0;
@@ -146,16 +148,16 @@ export class WatchStream {
     return { idleHeader: response.header };
   }
 
-  /** Backs off while there is no response, because the consumer may have stopped reading. */
   #onInterval(): void {
-    const idleIntervals = this.#idleIntervals++;
-    if (!this.isOpen || !this.#invoker.mayMove) return;
-    if (Number.isInteger(Math.log2(idleIntervals))) {
-      if (!this.#isReading) this.#unreadRequests++;
-      this.#sendProgressRequest();
-    }
+    const intervals = this.#idleIntervals++;
+    if (!this.isOpen || !this.#invoker.mayMove || intervals === 0) return;
     // Behind a proxy that balances requests, only the stream itself can show that its member is alive.
-    if (idleIntervals > 0 && this.#isReading && this.#stream!.path.balancesRequests) this.#probe();
+    const silentMax = this.#stream!.path.balancesRequests ? 1 : SILENT_INTERVALS_MAX;
+    if (this.#isReading) return intervals > silentMax ? this.#probe() : this.#sendProgressRequest();
+    // The responses accumulate while nobody reads them, so the requests back off.
+    if (!Number.isInteger(Math.log2(intervals))) return;
+    this.#unreadRequests++;
+    this.#sendProgressRequest();
   }
 
   #askForProgress(): void {

@@ -159,6 +159,21 @@ test("a watcher that the member evicts resumes", async (t) => {
   assert.deepEqual(revisionsOf(await next(watcher)), [2]);
 });
 
+test("a stream whose member reports its progress is not probed", async (t) => {
+  t.mock.timers.enable({ apis: ["setInterval"] });
+  const { server, step, open } = setUp(t);
+  void (await open({ key: "a" })).next();
+  const [stream] = server.streams;
+  for (let intervals = 0; intervals < 10; intervals++) {
+    await step();
+    t.mock.timers.tick(5000);
+    assert.deepEqual(
+      stream!.requests.map(({ createRequest }) => createRequest),
+      [undefined],
+    );
+  }
+});
+
 test("behind a balancer, a silent stream counts as waiting until its member refuses a probe", async (t) => {
   t.mock.timers.enable({ apis: ["setInterval"] });
   const { server, until, open } = setUp(t, true);
