@@ -77,6 +77,13 @@ export class Job {
     return signal === this.#received || (isHangup && this.#hasLentTerminal);
   }
 
+  /** Only the terminal can signal a program of another user, such as sudo. */
+  lendTerminal(): void {
+    if (this.group === undefined || isInBackground() || !setForegroundGroup(this.group)) return;
+    this.#hasLentTerminal = true;
+    this.#warn("the program runs as another user; press the key again to interrupt it");
+  }
+
   async #follow({ child }: GroupLeader): Promise<void> {
     const resize = (): void => void send(-child.pid, "SIGWINCH");
     process.on("SIGWINCH", resize);

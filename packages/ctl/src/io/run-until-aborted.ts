@@ -73,7 +73,10 @@ async function runInTree(
     if (signal.aborted) {
       const isKey = !detached && KEYBOARD_SIGNALS.includes(signal.reason);
       const hasSignal = job?.hasReceived(signal.reason) ?? isKey;
-      if (isKey && !hasSignal) tree.signal(signal.reason as NodeJS.Signals);
+      if (isKey && !hasSignal) {
+        const isReached = tree.signal(signal.reason as NodeJS.Signals);
+        if (!isReached && tree.isRunning()) job?.lendTerminal();
+      }
       // A second signal could cut the program's cleanup short.
       await terminate(tree, graceMs, isKey || hasSignal ? graceMs / 2 : 0, () => undefined);
     } else if (holder !== undefined) {
