@@ -132,7 +132,8 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
   }
 
   test("JSON: a list waits for memory until unread responses are canceled", async (t) => {
-    const unread = Array.from({ length: 4 }, () => startCall(openSession(t), KV.range, LIST));
+    // Fewer would leave the member enough spare memory for the list to pass them.
+    const unread = Array.from({ length: 9 }, () => startCall(openSession(t), KV.range, LIST));
     await Promise.all(unread.map((stream) => once(stream, "response")));
     const body = JSON.stringify({ key: btoa("k"), range_end: btoa("l") });
     const response = await fetch(`${member.clientUrl}/v3/kv/range`, { method: "POST", body });
@@ -170,7 +171,7 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     const headers = { "content-length": body.length };
     const put = () => http1(t, "/v3/kv/put", { method: "POST", headers });
     const before = await countRejections("unread_response");
-    for (let count = 0; count < 9; count++) put().write(body.slice(0, 100));
+    for (let count = 0; count < 16; count++) put().write(body.slice(0, 100));
     await waitForQueuedReads();
     await readResponse(startCall(openSession(t), KV.put, PUT));
     assert.equal((await waitForResponse(put().end(body))).statusCode, 200);

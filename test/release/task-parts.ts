@@ -161,7 +161,10 @@ export function taskParts(scope: Scope): Part[] {
     growth: onEngines(scope, growth(512), ...(isFull ? [growth(2048)] : [])),
     safeguards: [
       task("safeguards", `--seed ${scope.seed}`, ...draw(scope, Object.keys(DISTURBANCES), 6)),
-      seeded(scope, "safeguards", isFull ? "--combinations 22 --compare-all" : "--combinations 3"),
+      {
+        ...seeded(scope, "safeguards", `--combinations ${isFull ? "22 --compare-all" : 3}`),
+        name: "safeguards --combinations",
+      },
       ...(isFull ? [seeded(scope, "safeguards --filled")] : []),
     ].map(exclusive),
     ...(isFull && { vm: vm.map(exclusive) }),
