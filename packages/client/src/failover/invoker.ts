@@ -99,6 +99,11 @@ export class Invoker {
     this.#router.tokens.use(source);
   }
 
+  /** @internal */
+  get usesTokens(): boolean {
+    return this.#router.tokens.hasSource;
+  }
+
   get commandTimeoutMs(): number | undefined {
     return this.#options.commandTimeoutMs;
   }

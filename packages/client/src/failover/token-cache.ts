@@ -32,6 +32,10 @@ export class TokenCache {
     return this.#current;
   }
 
+  get hasSource(): boolean {
+    return this.#source !== undefined;
+  }
+
   use(source: TokenSource): void {
     this.#source = source;
     this.#current = undefined;

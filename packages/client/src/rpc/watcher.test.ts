@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { setImmediate as nextIteration } from "node:timers/promises";
-import { toText, type WatchResponse } from "@kvorum/proto";
+import { EtcdErrors, toText, type WatchResponse } from "@kvorum/proto";
 import { ModelWatchServer } from "../testing/model-watch-server.ts";
 import { KeyPrefix } from "./key-prefix.ts";
 import { Watcher, type WatchOptions } from "./watcher.ts";
@@ -149,6 +149,17 @@ test("an idle watch resumes after a compaction of the revisions that it did not 
   server.breakStreams();
   server.write(["a"]);
   assert.deepEqual(revisionsOf(await next(watcher)), [4]);
+});
+
+test("a watch that etcd 3.4 denies for its expired token starts with a new one", async (t) => {
+  const { server, watch, settle } = setUp(t);
+  server.staleTokenError = EtcdErrors.permissionDenied;
+  const watcher = watch({ key: "a" });
+  const first = watcher.next();
+  await nextIteration();
+  server.token++;
+  assert.equal((await settle(first)).value?.created, true);
+  assert.equal([...server.streams][0]!.token, 1);
 });
 
 test("a watcher that the member evicts resumes", async (t) => {

@@ -24,6 +24,8 @@ import { WatchStream } from "./watch-stream.ts";
 
 /** The delay before a watch returns to a member that has had no room for it. */
 const RESTART_DELAY_MS = 1000;
+/** On a busy member, a token may expire again before its watch is created. */
+const DENIALS_MAX = 8;
 
 /** Options of a watch. Key, range and most other fields are those of the protocol. */
 export type WatchOptions = WatchInput &
@@ -76,6 +78,7 @@ export class Watcher implements AsyncIterable<WatchResponse> {
   readonly #advanceListeners = new Set<() => void>();
   #isRestored = false;
   #wasCreated = false;
+  #denials = 0;
   /** The error of the last cancellation after which the watch can continue. */
   #temporaryError: EtcdError | undefined;
 
@@ -173,6 +176,7 @@ export class Watcher implements AsyncIterable<WatchResponse> {
           this.#position.markIdle(update.idleHeader?.revision ?? 0);
         } else {
           this.#wasCreated = true;
+          this.#denials = 0;
           if (update.created) await this.#checkHistory(update.header);
           if (this.#scope.isAborted) return;
           const delivered = this.#accept(update);
@@ -182,9 +186,17 @@ export class Watcher implements AsyncIterable<WatchResponse> {
       }
     } catch (error) {
       if (error === this.#temporaryError) return this.#scope.sleep(RESTART_DELAY_MS);
+      if (await this.#wasTokenStale(error)) return;
       const isCompacted = error instanceof WatchCompactedError && !error.isRestored;
       if (!isCompacted || !this.#position.skipIdle()) throw error;
     }
+  }
+
+  /** etcd 3.4 denies a watch whose token has expired. A read reports that as such, and so renews the token. */
+  async #wasTokenStale(error: unknown): Promise<boolean> {
+    const isDenied = error instanceof EtcdError && error.is(EtcdErrors.permissionDenied);
+    if (!isDenied || !this.#invoker.usesTokens || ++this.#denials > DENIALS_MAX) return false;
+    return (await this.#readCurrentHeader(this.#request.rangeEnd)) !== undefined;
   }
 
   #errorOf({ compactRevision, cancelReason, header }: WatchResponse): EtcdError {
@@ -215,10 +227,10 @@ export class Watcher implements AsyncIterable<WatchResponse> {
     throw new WatchCompactedError(current.revision, true);
   }
 
-  /** Resolves to undefined if the watch has ended, or the member serves no linearizable reads. */
-  async #readCurrentHeader(): Promise<ResponseHeader | undefined> {
+  /** Resolves to undefined if the watch has ended, or the member refuses the read. */
+  async #readCurrentHeader(rangeEnd?: Uint8Array): Promise<ResponseHeader | undefined> {
     const { endpoint, hasLeader } = this.#options;
-    const request = { key: this.#request.key, countOnly: true };
+    const request = { key: this.#request.key, ...(rangeEnd && { rangeEnd }), countOnly: true };
     while (!this.#scope.isAborted) {
       try {
         const options = { endpoint, hasLeader, parent: this.#scope };

@@ -25,6 +25,7 @@ export class ModelWatchServer {
   readonly history: rpc.Event[][] = [[], []];
   /** A stream that was opened with a lower token cannot create watchers. */
   token = 0;
+  staleTokenError: rpc.EtcdStatus = rpc.EtcdErrors.invalidAuthToken;
   compactRevision = 0;
   /** Like grpc-proxy, ignores progress requests. */
   readonly #isProxy: boolean;
@@ -45,6 +46,8 @@ export class ModelWatchServer {
     return {
       isClosed: false,
       mayMove: true,
+      usesTokens: true,
+      unary: () => Promise.resolve({ header: rpc.ResponseHeader.create() }),
       findOrigin: () => undefined,
       scope: ({ signal }: CallOptions) => new CallScope(undefined, signal),
       bidiStream: (_method: unknown, _options: unknown, handler: WatchHandler) => ({
@@ -133,7 +136,7 @@ export class ModelWatchServer {
   #create(stream: ModelStream, request: rpc.WatchCreateRequest): void {
     const refuse = (cancelReason: string): void =>
       this.#send(stream, { watchId: -1, created: true, canceled: true, cancelReason });
-    if (stream.token < this.token) return refuse(rpc.EtcdErrors.invalidAuthToken.message);
+    if (stream.token < this.token) return refuse(this.staleTokenError.message);
     if (Buffer.compare(request.key, request.rangeEnd) === 0) {
       return refuse("mvcc: watcher range is empty");
     }
