@@ -114,6 +114,12 @@ test("a follower with a stalled disk sends etcdctl to the others", { skip }, asy
     assert.deepEqual(new Set(named), new Set([leader.name, healthy.name]));
   });
 
+  await t.test("kvorumctl reports that refusal too, unless it has another endpoint", async () => {
+    const save = ["snapshot", "save", join(cluster.dir, "other.db")];
+    assert.match((await kvorumctl(stalled.endpoint).run(save)).stderr, CAUSE);
+    await kvorumctl(`${stalled.endpoint},${healthy.endpoint}`).out(...save);
+  });
+
   await t.test("it serves again after the stall", async () => {
     rmSync(stallFile);
     await stalled.waitForLog("serving all clients again");

@@ -18,11 +18,11 @@ import { Redirection, RpcError } from "../transport/rpc/status.ts";
 export function toRedirection({ code, message, reason }: RedirectError, call: Call): RpcError {
   const agent = call.get("user-agent") ?? "";
   if (agent.includes("grpc-java")) return new Redirection(GrpcCode.Unavailable, reason, "refuse");
-  const isGoClient = agent.includes("grpc-go") && call.get("client-api-version") !== undefined;
-  if (!isGoClient) return new RpcError(code, message);
-  // `etcdctl snapshot save` has one endpoint and no timeout, so it would retry there instead of naming another member.
+  // `snapshot save` would retry Unavailable on its only endpoint, instead of naming another member.
   if (call.path === Maintenance.snapshot.path)
     return new RpcError(GrpcCode.FailedPrecondition, reason);
+  const isGoClient = agent.includes("grpc-go") && call.get("client-api-version") !== undefined;
+  if (!isGoClient) return new RpcError(code, message);
   // A login that ends as Canceled would end the watch that needs it.
   const isRepeated = call.isStream || findMethod(call.path)?.options.traffic === "login";
   return new Redirection(isRepeated ? GrpcCode.Unavailable : GrpcCode.Canceled, reason, "drain");
