@@ -2,7 +2,7 @@
 
 export interface ApiGroup {
   readonly title: string;
-  /** What a reader starts with, separated by spaces. Each is listed with its summary. */
+  /** Names the exports that a reader starts with, separated by spaces. Each is listed with its summary. */
   readonly main: string;
   /** The options, results and helpers that go with those. */
   readonly related: string;

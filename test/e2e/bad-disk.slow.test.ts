@@ -19,7 +19,7 @@ const tools = await goTools("etcdctl");
 const skip = serverKind() === "etcd" ? "etcd does not guarantee this" : tools.skip;
 const CAUSE = /use another member: disk stall/;
 /** etcdctl names the cause in the log of its attempts, and in its error once it has made all 100. */
-const PATIENT = "--command-timeout=30s";
+const LONG_TIMEOUT = "--command-timeout=30s";
 
 function etcdctl(endpoints: string): Ctl {
   assert.ok(tools.skip === false);
@@ -92,7 +92,7 @@ test("a follower with a stalled disk sends etcdctl to the others", { skip }, asy
     const calls = [
       ["put", "refused", "1"],
       ["get", "key"],
-    ].map((args) => only.run([PATIENT, ...args]));
+    ].map((args) => only.run([LONG_TIMEOUT, ...args]));
     for (const { code, stderr } of await Promise.all(calls)) {
       assert.notEqual(code, 0);
       assert.match(stderr.trim().split("\n").at(-1)!, CAUSE);

@@ -1,7 +1,7 @@
 import { hideUrlPasswords } from "@kvorum/proto";
 
 interface CtlErrorOptions extends ErrorOptions {
-  /** What to do next, if the message must match etcdctl's. It is printed on the line after the message. */
+  /** Gives the remedy on a line of its own, for a message that must match etcdctl's. */
   readonly hint?: string | undefined;
 }
 

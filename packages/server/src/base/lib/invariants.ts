@@ -10,7 +10,7 @@ export type Amounts = Readonly<Record<string, number>>;
 export interface SelfChecking {
   /** Throws an `InvariantError`. Call it between two tasks of the event loop. It changes nothing, and reads no clock. */
   checkInvariants(): void;
-  /** What the component holds for requests. Each amount returns to 0 when all clients have left. */
+  /** Counts the resources that the component holds for requests. Each amount returns to 0 when all clients have left. */
   outstanding?(): Amounts;
 }
 

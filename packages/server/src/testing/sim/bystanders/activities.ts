@@ -1,4 +1,4 @@
-/** What else goes on in a cluster while a client misbehaves. Each command is a bystander's. */
+/** These activities run in a cluster while a client misbehaves. Each command is a bystander's. */
 import { Cluster, History, KV, Maintenance } from "@kvorum/proto";
 import { initialMember } from "../cluster-config.ts";
 import { APP_RANGE } from "./application.ts";

@@ -4,7 +4,7 @@ import { drawBytes, drawKey, type Scenario } from "./scenario.ts";
 import type { SimClient } from "./sim-client.ts";
 
 export const DATA_PREFIX = "data/";
-/** What the runtime leaves of a small member's budget, as a fraction of its limit. */
+/** A small member has this fraction of its memory limit for data, besides the runtime. */
 export const DATA_FRACTION = 0.25;
 /** Long keys fill the memory with fewer requests. */
 export const KEY_BYTES = 1000;

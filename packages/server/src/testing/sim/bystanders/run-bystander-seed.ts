@@ -51,7 +51,7 @@ const SETUP_MS_MAX = 60_000;
 
 function drawPlan(prng: Prng): Plan {
   const cause = pick(prng, Object.keys(CAUSES));
-  // What a slow reader keeps grows with the rate of writes, which matters little to the other causes.
+  // A slow reader's backlog grows with the rate of writes, which matters little to the other causes.
   const sizes = drawSizes(prng, cause in SLOW_READERS ? 0.08 : 0.01);
   const { tightLimit, memoryBytes, connectionsMax, valueBytes, putIntervalMs } = sizes;
   const storedKeysFraction = tightLimit === "memory" ? between(prng, 0.5, 0.85) : 0;

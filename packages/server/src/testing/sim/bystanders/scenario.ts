@@ -1,4 +1,4 @@
-/** What the application, the operator, the cause and the activities of one run share. */
+/** Holds the state that the application, the operator, the cause and the activities of one run share. */
 import { type ApiMethod, KV, PutRequest, type PutResponse, RequestOp } from "@kvorum/proto";
 import { Prng } from "../../../base/lib/testing/prng.ts";
 import { RpcError } from "../../../transport/rpc/status.ts";

@@ -42,7 +42,7 @@ export interface Server {
   limits: Limits;
   /** The ports of all runs of the process, the latest last. */
   readonly ports: ClientPort[];
-  /** Of the latest run. */
+  /** Belongs to the latest run of the process. */
   space?: SpaceGuard;
 }
 
