@@ -12,6 +12,7 @@ import {
   type EtcdError,
   EtcdErrors,
   GrpcCode,
+  Health,
   KV,
   ResponseHeader,
   Watch,
@@ -57,9 +58,11 @@ function balancer(...backends: { endpoint: string }[]): Server {
   });
 }
 
-function failingProxy(status: number): Server {
-  return createHttp2Server().on("stream", (stream: ServerHttp2Stream) => {
+function failingProxy(status: number, healthChecksMax = Infinity): Server {
+  let healthChecks = 0;
+  return createHttp2Server().on("stream", (stream: ServerHttp2Stream, headers) => {
     stream.on("error", () => undefined).resume();
+    if (headers[":path"] === Health.check.path && ++healthChecks > healthChecksMax) return;
     stream.respond({ ":status": status });
     stream.end("<html>");
   });
@@ -184,13 +187,6 @@ describe("a balancer", { concurrency: true }, () => {
     assert.deepEqual([other.hasSeenToken, good.hasSeenToken], [false, true]);
   });
 
-  test("a first write leaves a proxy without a backend", async (t) => {
-    const [member] = await startMembers(t);
-    const proxy = await listen(t, failingProxy(502));
-    await open(t, [await listen(t, balancer(proxy, member))]).kv.put({});
-    assert.equal(member.puts, 1);
-  });
-
   test("a call that names the endpoint gets the response of the first member", async (t) => {
     const [learner, voter] = await startMembers(t);
     learner.state = "learner";
@@ -211,6 +207,23 @@ describe("a balancer", { concurrency: true }, () => {
     }
     assert.ok(front.sockets.length < 15, `${front.sockets.length} connections`);
     assert.equal(front.sockets[0]?.destroyed, false);
+  });
+});
+
+// A query that times out counts as blocked, so these do not share the event loop with other tests.
+describe("a first write behind a balancer", () => {
+  test("leaves a proxy without a backend", async (t) => {
+    const [member] = await startMembers(t);
+    const proxy = await listen(t, failingProxy(502));
+    await open(t, [await listen(t, balancer(proxy, member))]).kv.put({});
+    assert.equal(member.puts, 1);
+  });
+
+  test("leaves a proxy that refuses two queries and lets the third time out", async (t) => {
+    const [member] = await startMembers(t);
+    const proxy = await listen(t, failingProxy(502, 2));
+    await open(t, [await listen(t, balancer(proxy, member))]).kv.put({});
+    assert.equal(member.puts, 1);
   });
 });
 

@@ -31,6 +31,7 @@ export async function queryPosition(
   // Half of the call's time is left for the write.
   const waitMs = Math.max(1, Math.min(slowMs, scope.remainingMs / 2 / QUERIES_MAX));
   const isOver = (): boolean => position.updatedAt > after || connection.position !== position;
+  let refusal: EtcdError | undefined;
   for (let count = 0; count < QUERIES_MAX && !isOver(); count++) {
     const round = scope.limit(waitMs);
     const query =
@@ -40,11 +41,11 @@ export async function queryPosition(
     scope.throwIfDone();
     if (position.query === query) position.query = undefined;
     if (error === undefined) continue;
-    // A new connection may lead to another proxy.
-    if (hasOthers || (count === QUERIES_MAX - 1 && error.code !== GrpcCode.DeadlineExceeded))
-      return error;
+    if (hasOthers) return error;
+    if (error.code !== GrpcCode.DeadlineExceeded) refusal = error;
   }
-  return undefined;
+  // A new connection may lead to another proxy. A later query that times out does not disprove a refusal.
+  return isOver() ? undefined : refusal;
 }
 
 async function check(connection: Connection, scope: CallScope): Promise<EtcdError | undefined> {
