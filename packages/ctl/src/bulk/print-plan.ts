@@ -14,7 +14,7 @@ import { printStreamed } from "../printers/print-streamed.ts";
 import { loadSecretWarning } from "../session/secret-warning.ts";
 import type { Listing } from "../report.ts";
 import type { Edit, Plan } from "./plan.ts";
-import type { WayBack } from "./way-back.ts";
+import type { UndoHint } from "./undo-hint.ts";
 import type { WriteOutcome } from "./write-plan.ts";
 
 type VisibleEdit = Edit & { readonly action: keyof typeof SIGNS };
@@ -22,7 +22,7 @@ type VisibleEdit = Edit & { readonly action: keyof typeof SIGNS };
 interface Written {
   /** The revision of the last change; 0 if there was none. */
   readonly revision: number;
-  readonly wayBack?: WayBack | undefined;
+  readonly undoHint?: UndoHint | undefined;
 }
 
 const SIGNS = { create: "+", change: "~", delete: "-" } as const;
@@ -87,7 +87,7 @@ function getTotals({ counts, unchanged, skipped }: Plan, written: Written | unde
     deleted: counts.delete,
     unchanged,
     ...(skippedFields && { skipped: skippedFields }),
-    ...written?.wayBack,
+    ...written?.undoHint,
   };
 }
 

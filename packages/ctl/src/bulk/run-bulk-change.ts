@@ -28,12 +28,12 @@ import { checkProtections } from "./protections.ts";
 import { pause } from "../io/pause.ts";
 import { OPERATIONS_MAX } from "./txn-size.ts";
 import {
-  findWayBack,
-  formatWayBack,
+  findUndoHint,
+  formatUndoHint,
   readPreviousRevision,
   type UndoScope,
-  type WayBack,
-} from "./way-back.ts";
+  type UndoHint,
+} from "./undo-hint.ts";
 
 export interface BulkChange {
   /** Builds the plan and must not write. It is called again with a new plan if its read revision is compacted. */
@@ -53,7 +53,7 @@ export interface Totals {
   readonly unchanged: number;
   /** The revision of the last change; 0 if there was none. */
   readonly revision: number;
-  readonly wayBack?: WayBack | undefined;
+  readonly undoHint?: UndoHint | undefined;
 }
 
 /** Rejects `--diff` without `--dry-run`, because a user could mistake the real run for a preview. */
@@ -123,7 +123,7 @@ async function checkOutputFormat(
 ): Promise<void> {
   const { path, flags, session } = context;
   const printer = await choosePrinter(path, flags, (await session()).flags);
-  const written = { revision: 1, wayBack: undo && { previousRevision: 1, undoCommand: "" } };
+  const written = { revision: 1, undoHint: undo && { previousRevision: 1, undoCommand: "" } };
   const sample =
     summary?.({ changes: 1, unchanged: 0, ...written }) ?? planReport(new Plan(), written, []);
   printer.print(sample, new Output());
@@ -154,17 +154,19 @@ async function write(
   );
   interruption.release();
   const { count, revision, failure, isUncertain } = outcome;
-  const wayBack = previous === undefined ? undefined : findWayBack(plan, undo!, previous, outcome);
-  const totals = { changes: count, unchanged: plan.unchanged, revision, wayBack };
+  const undoHint =
+    previous === undefined ? undefined : findUndoHint(plan, undo!, previous, outcome);
+  const totals = { changes: count, unchanged: plan.unchanged, revision, undoHint };
   try {
-    if (summary === undefined) await printPlan(context, plan, { outcome: { ...outcome, wayBack } });
+    if (summary === undefined)
+      await printPlan(context, plan, { outcome: { ...outcome, undoHint } });
     else if (!failure) await print(summary(totals));
   } finally {
     const hasReplaced = plan.counts.change + plan.counts.delete > 0;
     const isOfInterest =
       hasReplaced && (failure !== undefined || (io.stderrIsTTY && io.isQuiet !== true));
-    if (wayBack !== undefined && (undo!.isAlwaysPrinted === true || isOfInterest)) {
-      for (const line of formatWayBack(wayBack, outcome)) io.err(`${line}\n`);
+    if (undoHint !== undefined && (undo!.isAlwaysPrinted === true || isOfInterest)) {
+      for (const line of formatUndoHint(undoHint, outcome)) io.err(`${line}\n`);
     }
   }
   const error =

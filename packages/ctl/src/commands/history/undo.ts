@@ -3,7 +3,7 @@ import { kvorumctl } from "../../advice/suggested-command.ts";
 import { planUndo, type UndoRequest } from "../../bulk/plan-undo.ts";
 import { checkPreviewFlags, runBulkChange } from "../../bulk/run-bulk-change.ts";
 import type { SkippedKeys } from "../../bulk/skipped-keys.ts";
-import { EMPTY_PREFIX_WARNING } from "../../bulk/way-back.ts";
+import { EMPTY_PREFIX_WARNING } from "../../bulk/undo-hint.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";

@@ -59,12 +59,12 @@ async function rejectKeysOutside(file: KeyFile, prefix: Uint8Array | undefined):
   }
 }
 
-function importReport({ changes: written, unchanged, revision, wayBack }: Totals): Report {
+function importReport({ changes: written, unchanged, revision, undoHint }: Totals): Report {
   const text = `${formatKeyCount(written)} imported`;
   return {
     kind: "listing",
     lines: () => [unchanged === 0 ? text : `${text}, ${unchanged} unchanged`],
-    json: () => ({ ...(written === 0 ? {} : { revision }), written, unchanged, ...wayBack }),
+    json: () => ({ ...(written === 0 ? {} : { revision }), written, unchanged, ...undoHint }),
   };
 }
 

@@ -1,7 +1,7 @@
 import { compare } from "@kvorum/client";
 import { type DeleteRangeRequest, type DeleteRangeResponse, RequestOp } from "@kvorum/proto";
 import { kvorumctl } from "../../advice/suggested-command.ts";
-import { commonPrefix, formatWayBack } from "../../bulk/way-back.ts";
+import { commonPrefix, formatUndoHint } from "../../bulk/undo-hint.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Io } from "../../io/io.ts";
@@ -42,7 +42,7 @@ export function formatUndo(
     to: previousRevision,
     until: revision,
   });
-  return formatWayBack(
+  return formatUndoHint(
     { previousRevision, undoCommand: String(command) },
     { isUncertain: false, revision, transactions: 1 },
   );

@@ -2,7 +2,7 @@
 import type { RestoredState } from "@kvorum/server/offline";
 import { planWriteBack } from "../../../bulk/plan-undo.ts";
 import { runBulkChange } from "../../../bulk/run-bulk-change.ts";
-import { EMPTY_PREFIX_WARNING } from "../../../bulk/way-back.ts";
+import { EMPTY_PREFIX_WARNING } from "../../../bulk/undo-hint.ts";
 import type { CommandContext } from "../../../command.ts";
 import { type KeyRange, prefixRange } from "../../../input/key-range.ts";
 import type { Page } from "../../../keyspace/pages.ts";

@@ -13,7 +13,7 @@ export interface UndoScope {
   readonly isAlwaysPrinted?: boolean;
 }
 
-export interface WayBack {
+export interface UndoHint {
   readonly previousRevision: number;
   readonly undoCommand: string;
 }
@@ -35,12 +35,12 @@ export function commonPrefix(first: Uint8Array, last: Uint8Array): string {
 }
 
 /** Returns undefined if it is certain that nothing was changed. */
-export function findWayBack(
+export function findUndoHint(
   plan: Plan,
   { prefix, includeLeased }: UndoScope,
   readRevision: number,
   { count, revision, firstRevision, isUncertain }: WriteOutcome,
-): WayBack | undefined {
+): UndoHint | undefined {
   if (count === 0 && !isUncertain) return undefined;
   const previousRevision = isUncertain ? readRevision : Math.max(readRevision, firstRevision - 1);
   const { first, last } = plan.bounds!;
@@ -54,8 +54,8 @@ export function findWayBack(
   return { previousRevision, undoCommand: String(command) };
 }
 
-export function formatWayBack(
-  { previousRevision, undoCommand }: WayBack,
+export function formatUndoHint(
+  { previousRevision, undoCommand }: UndoHint,
   {
     isUncertain,
     revision,
