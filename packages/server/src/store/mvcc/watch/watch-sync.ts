@@ -13,7 +13,7 @@ import type { ChangeWindow } from "./change-window.ts";
 import { type HistoryBatch, type HistoryOptions, readHistory } from "./history.ts";
 import { HistoryReads, isReading } from "./history-reads.ts";
 import { ChunkCache } from "./chunk-cache.ts";
-import { type Cohort, Cohorts } from "./cohorts.ts";
+import { type FanOutGroup, FanOutGroups } from "./fan-out-groups.ts";
 import type { ChangeSource } from "./find-changes.ts";
 import { LargeRevision } from "./large-revision.ts";
 import { PreviousVersions } from "./previous-versions.ts";
@@ -29,7 +29,7 @@ const CHUNK_LOADS_MAX = 4;
 const SPAN_MARGIN = 2;
 /** Changes read from the window between clock checks. */
 const WINDOW_STEP = 64;
-/** Maximum changes collected from the window per event-loop iteration, across all cohorts. */
+/** Maximum changes collected from the window per event-loop iteration, across all groups. */
 const WINDOW_CHANGES_MAX = 20_000;
 
 export interface WatchSyncOptions {
@@ -54,7 +54,7 @@ export interface WatchSyncOptions {
  * The loop serves a few hundred watchers per round, taking them from each client in turn:
  *
  * - Within the `ChangeWindow`, a buffer of recent changes, it needs no I/O, so no write can interleave. Watchers with the same
- *   range, position and options form a `Cohort`, whose changes are collected and encoded once.
+ *   range, position and options form a `FanOutGroup`, whose changes are collected and encoded once.
  * - Before the window, it reads the store's history beside the loop, in its client's slices, so that it delays no other watcher.
  *   A user's watchers of one range share that read.
  *
@@ -152,31 +152,31 @@ export class WatchSync {
   /** Catches up as far as one time slice allows. It is synchronous, so no writes can interleave. */
   #catchUpFromWindow(watchers: readonly Watcher[]): void {
     const slicer = new TimeSlicer(this.#options.clock);
-    const cohorts = new Cohorts();
+    const groups = new FanOutGroups();
     // Sort by watch ID: watchers on different streams often have the same ID, and then share an encoded response.
     for (const watcher of watchers.toSorted((a, b) => Number(a.id) - Number(b.id))) {
-      cohorts.add(watcher);
+      groups.add(watcher);
     }
-    const throughRevision = this.#collect(cohorts, slicer);
+    const throughRevision = this.#collect(groups, slicer);
     const previous = new PreviousVersions(this.#options.store);
     const bytesMax = getFanOutShare(this.#options.limits, watchers.length);
-    for (const cohort of cohorts.all) {
-      const changes = this.#selectSendable(cohort, { previous, bytesMax, slicer });
-      const next = cohort.changes[changes.length];
+    for (const group of groups.all) {
+      const changes = this.#selectSendable(group, { previous, bytesMax, slicer });
+      const next = group.changes[changes.length];
       if (next !== undefined && changes.length === 0) {
-        for (const watcher of cohort.watchers) this.#historyReads.add(watcher);
+        for (const watcher of group.watchers) this.#historyReads.add(watcher);
       } else {
-        this.#deliver(cohort.watchers, changes, next ? next.main - 1 : throughRevision, slicer);
+        this.#deliver(group.watchers, changes, next ? next.main - 1 : throughRevision, slicer);
       }
     }
   }
 
   /**
-   * Returns the cohort's first revisions, with previous versions if it needs them. It stops at a revision that exceeds
+   * Returns the group's first revisions, with previous versions if it needs them. It stops at a revision that exceeds
    * `bytesMax`, and when the round has read enough from the store.
    */
   #selectSendable(
-    { watchers, changes }: Cohort,
+    { watchers, changes }: FanOutGroup,
     {
       previous,
       bytesMax,
@@ -207,15 +207,15 @@ export class WatchSync {
   }
 
   /** Collects changes from the window and returns the revision up to which they are complete. */
-  #collect(cohorts: Cohorts, slicer: TimeSlicer): number {
+  #collect(groups: FanOutGroups, slicer: TimeSlicer): number {
     const { window, store } = this.#options;
     let collected = 0;
     let steps = 0;
-    let revision = cohorts.nextRevision;
+    let revision = groups.nextRevision;
     for (; revision <= store.currentRevision; revision++) {
       const changes = window.changesAt(revision)!;
       for (const change of changes) {
-        collected += cohorts.collect(change);
+        collected += groups.collect(change);
       }
       steps += changes.length;
       if (collected >= WINDOW_CHANGES_MAX || (steps >= WINDOW_STEP && slicer.shouldYield)) {
@@ -372,7 +372,7 @@ export class WatchSync {
   }
 
   /**
-   * Delivers `changes`, which are all of the cohort's changes up to `throughRevision`. Each watcher gets as
+   * Delivers `changes`, which are all of the group's changes up to `throughRevision`. Each watcher gets as
    * much as its stream accepts before the slice expires, and at least one watcher makes progress. A corrupt
    * change cancels the watchers that reach it.
    */
