@@ -172,7 +172,7 @@ function createCall(path: string, isStream: boolean, caller: Caller, headers: Me
     setTrailer: () => {},
     sendInitialMetadata: () => {},
     abort: ({ code, message }) => caller.onEnd(code, message),
-    hold: () => Promise.resolve(),
+    reserveUntilEnd: () => Promise.resolve(),
     readBytesMax: Infinity,
     reserve: () => {},
     exchange: undefined,

@@ -8,10 +8,10 @@ const SNAPSHOT_BYTES = 16 * MIB;
 const SCAN_BYTES = 4 * MIB;
 
 export function admitSnapshot(call: Call): Promise<void> {
-  return call.hold("snapshot", SNAPSHOT_BYTES);
+  return call.reserveUntilEnd("snapshot", SNAPSHOT_BYTES);
 }
 
 /** Admits a hash or a history query. */
 export function admitScan(call: Call): Promise<void> {
-  return call.hold("scan", SCAN_BYTES);
+  return call.reserveUntilEnd("scan", SCAN_BYTES);
 }

@@ -2,7 +2,7 @@
  * The Watch service, which multiplexes watchers on one stream. This file handles create and cancel requests.
  * The member manages the watchers, event ordering and backpressure.
  *
- * A watcher is never rejected for a temporary reason, because etcd's grpc-proxy would not tell its client. It is held until it
+ * A watcher is never rejected for a temporary reason, because etcd's grpc-proxy would not tell its client. It is suspended until it
  * can be served, or its stream, if that has no other watcher, ends with Unavailable, which every client retries or reports.
  * Only a client that sets `WATCHER_REFUSAL_METADATA` has a single watcher refused for lack of memory.
  */
@@ -45,15 +45,15 @@ const REFUSAL_DELAY_MS = 1_000;
 /** eetcd resets its stream after the last response, and passes trailers that arrive before that to the application. */
 const END_DELAY_MS = 1_000;
 const TOO_MANY_WATCHERS = new RpcError(GrpcCode.Unavailable, WATCHER_REFUSAL);
-/** A stream reads no further requests while its held ones take this much. */
-const HELD_BYTES_MAX = 256 * 1024;
-const HELD_REQUEST_BYTES = 1024;
+/** A stream reads no further requests while its delayed ones take this much. */
+const DELAYED_BYTES_MAX = 256 * 1024;
+const DELAYED_REQUEST_BYTES = 1024;
 /** Some clients never cancel a watcher that has ended, so a stream remembers only the latest ones. */
 const ENDED_IDS_MAX = 1024;
 const ENDED_ID_BYTES = 64;
 
-/** Clients match the responses to their create requests by order, so none may overtake a held one. */
-interface HeldResponse {
+/** Clients match the responses to their create requests by order, so none may overtake a delayed one. */
+interface DelayedResponse {
   readonly response: WatchResponse;
   readonly bytes: number;
   readonly admitted: Promise<void> | undefined;
@@ -101,8 +101,8 @@ class WatchSession implements RequestReceiver<WatchRequest> {
   readonly #watchers: WatchStreamInterface;
   readonly #clock: Clock;
   readonly #charge: Charge | undefined;
-  readonly #held: HeldResponse[] = [];
-  #heldBytes = 0;
+  readonly #delayed: DelayedResponse[] = [];
+  #delayedBytes = 0;
   /** Resolves when the stream may read its next request. */
   #drained: Deferred<void> | undefined;
   #watcherCount = 0;
@@ -179,7 +179,7 @@ class WatchSession implements RequestReceiver<WatchRequest> {
   }
 
   get #hasRoom(): boolean {
-    return this.#sink.isWritable && this.#heldBytes < HELD_BYTES_MAX;
+    return this.#sink.isWritable && this.#delayedBytes < DELAYED_BYTES_MAX;
   }
 
   /** The client may half-close the stream and keep receiving events. */
@@ -200,7 +200,7 @@ class WatchSession implements RequestReceiver<WatchRequest> {
 
   /** jetcd opens a stream for each watcher and never resets it, so such streams would fill its connection. */
   #endIfExhausted(): void {
-    if (!this.#isHalfClosed || this.#watcherCount > 0 || this.#held.length > 0) return;
+    if (!this.#isHalfClosed || this.#watcherCount > 0 || this.#delayed.length > 0) return;
     if (this.#endTimer !== undefined || this.#call.isCanceled) return;
     this.#endTimer = this.#clock.setTimer(END_DELAY_MS, () => {
       this.#close();
@@ -209,9 +209,9 @@ class WatchSession implements RequestReceiver<WatchRequest> {
   }
 
   #create(request: WatchCreateRequest, admitted: Promise<void> | undefined): void {
-    const isHeld = admitted !== undefined || this.#held.length > 0;
+    const isSuspended = admitted !== undefined || this.#delayed.length > 0;
     const respond = (fields: ResponseFields, watchId?: WatchId): void => {
-      if (isHeld) this.#hold(fields, { admitted, watchId });
+      if (isSuspended) this.#delay(fields, { admitted, watchId });
       else this.#sink.write(this.#createResponse(fields));
     };
     const onCreated = (watchId: WatchId): void => {
@@ -220,7 +220,7 @@ class WatchSession implements RequestReceiver<WatchRequest> {
       respond({ watchId, created: true }, watchId);
     };
     try {
-      this.#watchers.create(request, onCreated, isHeld);
+      this.#watchers.create(request, onCreated, isSuspended);
     } catch (error) {
       const cancelReason = toCancelReason(error);
       respond({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
@@ -229,32 +229,32 @@ class WatchSession implements RequestReceiver<WatchRequest> {
 
   #refuse(): void {
     const cancelReason = new EtcdError(GrpcCode.Unavailable, WATCHER_REFUSAL).toRpcString();
-    this.#hold(
+    this.#delay(
       { watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason },
       { admitted: sleep(this.#clock, REFUSAL_DELAY_MS), watchId: undefined },
     );
   }
 
   /** The header is that of the present, because clients take it for the start of the watcher. */
-  #hold(fields: ResponseFields, hold: Pick<HeldResponse, "admitted" | "watchId">): void {
-    const bytes = HELD_REQUEST_BYTES + this.#call.requestBytes;
-    this.#heldBytes += bytes;
-    this.#held.push({ response: this.#createResponse(fields), bytes, ...hold });
-    if (this.#held.length === 1) void this.#sendHeld();
+  #delay(fields: ResponseFields, until: Pick<DelayedResponse, "admitted" | "watchId">): void {
+    const bytes = DELAYED_REQUEST_BYTES + this.#call.requestBytes;
+    this.#delayedBytes += bytes;
+    this.#delayed.push({ response: this.#createResponse(fields), bytes, ...until });
+    if (this.#delayed.length === 1) void this.#sendDelayed();
   }
 
-  async #sendHeld(): Promise<void> {
-    while (this.#held.length > 0) {
-      const held = this.#held[0]!;
-      await held.admitted;
-      while (held.watchId !== undefined && !this.#call.isCanceled && this.#isStillRefused()) {
+  async #sendDelayed(): Promise<void> {
+    while (this.#delayed.length > 0) {
+      const delayed = this.#delayed[0]!;
+      await delayed.admitted;
+      while (delayed.watchId !== undefined && !this.#call.isCanceled && this.#isStillRefused()) {
         await sleep(this.#clock, REFUSAL_DELAY_MS);
       }
       if (this.#call.isCanceled) return;
-      this.#sink.write(held.response);
-      if (held.watchId !== undefined) this.#watchers.release(held.watchId);
-      this.#held.shift();
-      this.#heldBytes -= held.bytes;
+      this.#sink.write(delayed.response);
+      if (delayed.watchId !== undefined) this.#watchers.release(delayed.watchId);
+      this.#delayed.shift();
+      this.#delayedBytes -= delayed.bytes;
       this.#readIfRoom();
     }
     this.#updateCharge();
@@ -263,17 +263,18 @@ class WatchSession implements RequestReceiver<WatchRequest> {
 
   #isStillRefused(): boolean {
     const charge = this.#charge;
-    return charge !== undefined && this.#call.client.account!.refusesWatcher(charge, "held");
+    return charge !== undefined && this.#call.client.account!.refusesWatcher(charge, "suspended");
   }
 
   #updateCharge(): void {
     const endedBytes = (this.#endedIds?.size ?? 0) * ENDED_ID_BYTES;
-    const bytes = WATCH_STREAM_BYTES + this.#watchers.watcherBytes + this.#heldBytes + endedBytes;
+    const bytes =
+      WATCH_STREAM_BYTES + this.#watchers.watcherBytes + this.#delayedBytes + endedBytes;
     if (this.#charge !== undefined) this.#call.client.account!.resize(this.#charge, bytes);
   }
 
   #shed(bytes: number): void {
-    const hasOthers = this.#watcherCount - this.#held.length > 1;
+    const hasOthers = this.#watcherCount - this.#delayed.length > 1;
     if (bytes >= this.#watchers.watcherBytes || !hasOthers) return this.#call.abort(STREAM_EVICTED);
     this.#watchers.evict(bytes, WATCHER_REFUSAL);
     this.#updateCharge();
@@ -285,10 +286,10 @@ class WatchSession implements RequestReceiver<WatchRequest> {
     if (this.#watchers.cancel(watchId)) this.#watcherCount -= 1;
     else if (this.#endedIds?.delete(watchId) !== true) return;
     const fields = { watchId, canceled: true };
-    const creation = this.#held.find((held) => held.watchId === watchId);
+    const creation = this.#delayed.find((delayed) => delayed.watchId === watchId);
     if (creation === undefined) return void this.#sink.write(this.#createResponse(fields));
     creation.watchId = undefined;
-    this.#hold(fields, { admitted: undefined, watchId: undefined });
+    this.#delay(fields, { admitted: undefined, watchId: undefined });
   }
 
   #createResponse({ watchId, ...fields }: ResponseFields): WatchResponse {

@@ -166,12 +166,12 @@ export interface WatchStreamInterface {
   /**
    * Creates a watcher and returns its id. `onCreated` is called with it before any event can be sent.
    * Throws `WatchCreateError` if the request cannot be served, and an `EtcdError` if the client may not
-   * read every watched key. A held watcher starts now, but gets nothing until `release`.
+   * read every watched key. A suspended watcher starts now, but gets nothing until `release`.
    */
   create(
     request: WatchCreateRequest,
     onCreated: (watchId: WatchId) => void,
-    isHeld?: boolean,
+    isSuspended?: boolean,
   ): WatchId;
   release(watchId: WatchId): void;
   /** Returns false if the stream has no such watcher. */

@@ -472,14 +472,14 @@ class CheckedWatchStream implements WatchStreamInterface {
   create(
     request: WatchCreateRequest,
     onCreated: (watchId: WatchId) => void,
-    isHeld = false,
+    isSuspended = false,
   ): WatchId {
     this.#check(request.key.length === 0 ? { ...request, key: SMALLEST_KEY } : request);
     const onMetered = (watchId: WatchId): void => {
       this.#metered?.add(watchId, request);
       onCreated(watchId);
     };
-    return this.#stream.create(request, onMetered, isHeld);
+    return this.#stream.create(request, onMetered, isSuspended);
   }
 
   release(watchId: WatchId): void {

@@ -18,9 +18,9 @@ export const JSON_TYPE = { "content-type": "application/json" };
 
 /** A larger message is serialized in slices while it is sent. */
 const INLINE_BYTES_MAX = 8 * 1024;
-/** The JSON of a larger message is never held whole. A stream's limit is lower, because one write can reach every watcher. */
-const HELD_UNARY_BYTES_MAX = 1024 * 1024;
-const HELD_STREAM_BYTES_MAX = 24 * 1024;
+/** The JSON of a larger message is never buffered whole. A stream's limit is lower, because one write can reach every watcher. */
+const BUFFERED_UNARY_BYTES_MAX = 1024 * 1024;
+const BUFFERED_STREAM_BYTES_MAX = 24 * 1024;
 
 /** The high-water mark of a stream's queue. A watcher that is paused has to read its events again. */
 const QUEUED_BYTES_MAX = 1024 * 1024;
@@ -129,7 +129,7 @@ export class JsonSink implements ResponseSink<unknown> {
 
   async #respondSliced(message: Uint8Array | LongMessage): Promise<void> {
     const slicer = this.#options.getSlicer();
-    if (message.length <= HELD_UNARY_BYTES_MAX) {
+    if (message.length <= BUFFERED_UNARY_BYTES_MAX) {
       return sendJson(this.#response, 200, JSON_TYPE, await join(this.#json(message), slicer));
     }
     this.#response.writeHead(200, JSON_TYPE);
@@ -155,7 +155,7 @@ export class JsonSink implements ResponseSink<unknown> {
   }
 
   async #writeLine(message: Uint8Array | LongMessage, slicer: Slicer): Promise<void> {
-    if (message.length > HELD_STREAM_BYTES_MAX || isLazy(message)) {
+    if (message.length > BUFFERED_STREAM_BYTES_MAX || isLazy(message)) {
       const preview = this.#slicedLine(getPreview(message), slicer);
       return this.delivery.writeLong(preview, this.#slicedLine(message, slicer));
     }

@@ -12,8 +12,8 @@ import type { RequestRange } from "./request-ranges.ts";
 
 export const DELAY_MS_MAX = 500;
 export const QUEUE_MS_MAX = 30_000;
-export const HELD_REQUESTS_MAX = 8192;
-const HELD_BYTES_MAX = 64 * 1024 * 1024;
+export const DELAYED_REQUESTS_MAX = 8192;
+const DELAYED_BYTES_MAX = 64 * 1024 * 1024;
 const LOG_INTERVAL_MS = 60_000;
 /** Shared, because capturing a stack would cost more than the rest of a rejection. */
 const TOO_MANY_REQUESTS = EtcdError.from(EtcdErrors.tooManyRequests);
@@ -40,8 +40,8 @@ export class Throttle {
   readonly #clock: Clock;
   readonly #log: Log;
   readonly #counts = { delayed: 0, rejected: 0, reported: 0, blocked: 0 };
-  #heldRequests = 0;
-  #heldBytes = 0;
+  #delayedRequests = 0;
+  #delayedBytes = 0;
 
   constructor(clock: Clock, log: Log) {
     this.#clock = clock;
@@ -74,7 +74,7 @@ export class Throttle {
     }
     if (strictest === undefined) return { isAdmitted: true, wait: undefined };
     this.#count("delayed", strictest, request);
-    return { isAdmitted: true, wait: this.#hold(waitMs, bytes, (reply) => reply.resolve()) };
+    return { isAdmitted: true, wait: this.#delay(waitMs, bytes, (reply) => reply.resolve()) };
   }
 
   rejectBlocked(bytes: number): Reply<void> {
@@ -92,7 +92,7 @@ export class Throttle {
       gauge(
         "kvorum_throttled_requests_waiting",
         "Requests that a limit or a block is delaying now.",
-        this.#heldRequests,
+        this.#delayedRequests,
       ),
     ];
   }
@@ -103,27 +103,27 @@ export class Throttle {
     const waitMs = Math.max(DELAY_MS_MAX, bucket.waitMs(nowMs));
     if (waitMs > QUEUE_MS_MAX || !this.#hasRoom(bytes, 0.4)) return undefined;
     bucket.takeRequest(nowMs);
-    return this.#hold(waitMs, bytes, (reply) => reply.resolve());
+    return this.#delay(waitMs, bytes, (reply) => reply.resolve());
   }
 
   /** Rejections get half of the room, so that a flood of them cannot turn other clients' delays into errors. */
   #reject(bytes: number): Reply<void> {
     if (!this.#hasRoom(bytes, 0.5)) return Reply.rejected(TOO_MANY_REQUESTS);
-    return this.#hold(DELAY_MS_MAX, bytes, (reply) => reply.reject(TOO_MANY_REQUESTS));
+    return this.#delay(DELAY_MS_MAX, bytes, (reply) => reply.reject(TOO_MANY_REQUESTS));
   }
 
   #hasRoom(bytes: number, share: number): boolean {
-    const hasBytes = this.#heldBytes + bytes <= HELD_BYTES_MAX * share;
-    return hasBytes && this.#heldRequests < HELD_REQUESTS_MAX * share;
+    const hasBytes = this.#delayedBytes + bytes <= DELAYED_BYTES_MAX * share;
+    return hasBytes && this.#delayedRequests < DELAYED_REQUESTS_MAX * share;
   }
 
-  #hold(delayMs: number, bytes: number, settle: (reply: Reply<void>) => void): Reply<void> {
+  #delay(delayMs: number, bytes: number, settle: (reply: Reply<void>) => void): Reply<void> {
     const reply = new Reply<void>();
-    this.#heldRequests++;
-    this.#heldBytes += bytes;
+    this.#delayedRequests++;
+    this.#delayedBytes += bytes;
     this.#clock.setTimer(Math.ceil(delayMs), () => {
-      this.#heldRequests--;
-      this.#heldBytes -= bytes;
+      this.#delayedRequests--;
+      this.#delayedBytes -= bytes;
       settle(reply);
     });
     return reply;

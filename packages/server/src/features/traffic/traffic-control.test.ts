@@ -17,7 +17,7 @@ import { killClients } from "./clients.ts";
 import type { RequestKind } from "./request-meter.ts";
 import { keyName, prefixName, type RequestRange, txnRanges } from "./request-ranges.ts";
 import { limitSetting, parseRules, protectionSetting } from "../../store/state/traffic-rules.ts";
-import { DELAY_MS_MAX, HELD_REQUESTS_MAX, QUEUE_MS_MAX } from "./throttle.ts";
+import { DELAY_MS_MAX, DELAYED_REQUESTS_MAX, QUEUE_MS_MAX } from "./throttle.ts";
 import { reportTop } from "./top.ts";
 import type { Connection } from "./tracked-connection.ts";
 import { TrafficControl } from "./traffic-control.ts";
@@ -233,8 +233,8 @@ test("responses count toward a byte limit, and report mode only counts", () => {
 
 test("the number of waiting requests is bounded", () => {
   const { send } = setUp({ target: forUser("app"), requestsPerSecond: 1 });
-  const results = Array.from({ length: 2 * HELD_REQUESTS_MAX }, () => send("app", "read"));
-  assert.ok(results.filter(({ outcome }) => outcome === "waiting").length <= HELD_REQUESTS_MAX);
+  const results = Array.from({ length: 2 * DELAYED_REQUESTS_MAX }, () => send("app", "read"));
+  assert.ok(results.filter(({ outcome }) => outcome === "waiting").length <= DELAYED_REQUESTS_MAX);
   assert.equal(results.at(-1)?.outcome, "rejected");
 });
 

@@ -1,6 +1,6 @@
 /**
  * Keeps members with different histories apart. Raft assumes that disks never go back in time; once a majority does, it
- * would merge two histories or overwrite one. A peer's Raft messages are therefore held until the two members have
+ * would merge two histories or overwrite one. A peer's Raft messages are therefore buffered until the two members have
  * compared their logs, which they do on each connection and every few seconds while they apply entries.
  *
  * Divergent members ignore each other. One that cannot form a quorum with the rest stops serving. Nothing is written to
@@ -49,8 +49,8 @@ interface PeerState {
   lacksEntries: boolean;
   /** The applied index at which both members were last equal. */
   settledIndex: number | undefined;
-  held: Message[];
-  heldBytes: number;
+  buffered: Message[];
+  bufferedBytes: number;
   requestedMs: number;
   /** When the peer last sent a request that showed no conflict. One exchange informs both members. */
   agreedMs: number;
@@ -62,10 +62,10 @@ interface PeerState {
 const COMPARE_INTERVAL_MS = 2_000;
 /** Longer, so that one member of a pair keeps asking and the other only responds. */
 const AGREED_INTERVAL_MS = 3_000;
-/** While messages are held, a request that gets no response is repeated after this time. */
+/** While messages are buffered, a request that gets no response is repeated after this time. */
 const RETRY_MS = 300;
 /** A comparison takes a few round trips on a new connection. Raft resends what is dropped, except forwarded proposals. */
-const HELD_BYTES_MAX = 16 * 1024 * 1024;
+const BUFFERED_BYTES_MAX = 16 * 1024 * 1024;
 /** The approximate size of a message in memory, without its entries. */
 const MESSAGE_BYTES = 1024;
 /** A member that cannot finish its replay, for example on a full disk, must still be able to vote. */
@@ -106,7 +106,7 @@ export class DivergenceMonitor {
     return { isStopped: this.#isHalted, peers };
   }
 
-  /** Delivers one peer's messages, holds them, or drops them if the peer has diverged. */
+  /** Delivers one peer's messages, buffers them, or drops them if the peer has diverged. */
   receive(messages: Message[]): void {
     const { transport, deliver } = this.#options;
     const id = messages[0]?.from;
@@ -119,10 +119,10 @@ export class DivergenceMonitor {
       if (peer.conflict === undefined) deliver(messages);
       return;
     }
-    if (peer.heldBytes > HELD_BYTES_MAX) takeHeld(peer);
+    if (peer.bufferedBytes > BUFFERED_BYTES_MAX) takeBuffered(peer);
     for (const message of messages) {
-      peer.held.push(message);
-      peer.heldBytes += MESSAGE_BYTES + payloadsSize(message.entries);
+      peer.buffered.push(message);
+      peer.bufferedBytes += MESSAGE_BYTES + payloadsSize(message.entries);
     }
     this.#compareIfDue(id, peer, this.#options.clock.monotonicMs());
   }
@@ -173,8 +173,8 @@ export class DivergenceMonitor {
       peer = {
         ...unknown,
         lacksEntries: false,
-        held: [],
-        heldBytes: 0,
+        buffered: [],
+        bufferedBytes: 0,
         requestedMs: -Infinity,
         agreedMs: -Infinity,
         hasResponded: false,
@@ -230,7 +230,7 @@ export class DivergenceMonitor {
     peer.hasResponded = true;
     // The verdict on an earlier connection must not undo that on the current one, or drop its messages.
     if (!isConflict && connection !== transport.activeSince(id)) return;
-    const held = takeHeld(peer);
+    const buffered = takeBuffered(peer);
     const isSettled = !isConflict && report.applied.index === own.applied.index;
     peer.comparedOn = connection;
     peer.lacksEntries = !isConflict && report.lastIndex < own.applied.index;
@@ -238,7 +238,7 @@ export class DivergenceMonitor {
     if (isConflict) return this.#setConflict(id, peer, report);
     if (this.#isHalted) return;
     peer.conflict = undefined;
-    deliver(held);
+    deliver(buffered);
   }
 
   #report(isConflict: boolean): LogReport {
@@ -278,9 +278,9 @@ export class DivergenceMonitor {
   }
 }
 
-function takeHeld(peer: PeerState): Message[] {
-  peer.heldBytes = 0;
-  return peer.held.splice(0);
+function takeBuffered(peer: PeerState): Message[] {
+  peer.bufferedBytes = 0;
+  return peer.buffered.splice(0);
 }
 
 function isFromLeader({ type }: Message): boolean {

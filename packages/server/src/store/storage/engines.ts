@@ -7,7 +7,7 @@ import type { Engine, EngineHost, EngineOpener, Engines, EngineSharing } from ".
 import { isLevelFileName } from "./level/check.ts";
 import { checkedLevelOpener } from "./level/classic-level.ts";
 import { createLevelEngines } from "./level/clone.ts";
-import { heldFilesMax } from "./level/held-files.ts";
+import { fileHandlesMax } from "./level/file-handles.ts";
 import { isRocksDirectory } from "./rocks/check.ts";
 import { createRocksEngines, ROCKS_BLOB_OPTIONS } from "./rocks/clone.ts";
 import { checkedRocksOpener } from "./rocks/rocks-engine.ts";
@@ -95,5 +95,5 @@ export async function openSecondary(host: EngineHost, directory: string): Promis
 /** Returns the most file descriptors that any engine uses, given the limit of the process. */
 export function engineFilesMax(openFiles: number): number {
   // LevelDB uses up to a fifth of the limit for open tables.
-  return Math.ceil(openFiles / 5) + heldFilesMax(openFiles);
+  return Math.ceil(openFiles / 5) + fileHandlesMax(openFiles);
 }

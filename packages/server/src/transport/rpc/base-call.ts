@@ -100,8 +100,8 @@ export abstract class BaseCall implements Call {
     this.#ensureReservation()?.reserve(bytes, certainBytes);
   }
 
-  async hold(kind: LongCallKind, bytes: number): Promise<void> {
-    await runWithAdmission(() => this.#ensureReservation()?.hold(kind, bytes));
+  async reserveUntilEnd(kind: LongCallKind, bytes: number): Promise<void> {
+    await runWithAdmission(() => this.#ensureReservation()?.reserveUntilEnd(kind, bytes));
   }
 
   #ensureReservation(): Reservation | undefined {

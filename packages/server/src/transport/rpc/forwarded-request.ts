@@ -56,9 +56,9 @@ export class ForwardedRequest implements StreamOwner {
   /** Set once the whole response is relayed, if the client is still sending. The rest of the request is discarded. */
   #linger: Timer | undefined;
   /** Bytes of the request body that the HTTP/1 server has not read yet. */
-  #heldBytes = 0;
+  #bufferedBytes = 0;
   readonly #fail = (): void => {
-    this.#release(this.#heldBytes);
+    this.#release(this.#bufferedBytes);
     if (this.#linger === undefined) this.#stream.host.reset(this.#stream, Http2Code.INTERNAL_ERROR);
   };
 
@@ -81,10 +81,10 @@ export class ForwardedRequest implements StreamOwner {
     const consume = (): void => this.#stream.host.consume(this.#stream, end - start);
     if (this.#linger !== undefined) consume();
     else {
-      this.#heldBytes += end - start;
-      this.#stream.host.hold(end - start);
+      this.#bufferedBytes += end - start;
+      this.#stream.host.addBuffered(end - start);
       this.#request.write(Buffer.from(bytes.subarray(start, end)), () => {
-        this.#release(Math.min(end - start, this.#heldBytes));
+        this.#release(Math.min(end - start, this.#bufferedBytes));
         consume();
       });
     }
@@ -97,7 +97,7 @@ export class ForwardedRequest implements StreamOwner {
   }
 
   onCanceled(): void {
-    this.#release(this.#heldBytes);
+    this.#release(this.#bufferedBytes);
     this.#linger?.cancel();
     this.#request.destroy();
   }
@@ -125,12 +125,12 @@ export class ForwardedRequest implements StreamOwner {
   }
 
   #release(bytes: number): void {
-    this.#heldBytes -= bytes;
-    if (bytes > 0) this.#stream.host.hold(-bytes);
+    this.#bufferedBytes -= bytes;
+    if (bytes > 0) this.#stream.host.addBuffered(-bytes);
   }
 
   #endResponse(): void {
-    this.#release(this.#heldBytes);
+    this.#release(this.#bufferedBytes);
     this.#linger?.cancel();
     this.#stream.host.sendTrailers(this.#stream, []);
     if (this.#linger !== undefined) this.#request.destroy();

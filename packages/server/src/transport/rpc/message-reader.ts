@@ -68,7 +68,7 @@ export class MessageReader {
   }
 
   #releaseBuffer(): void {
-    if (this.#buffer !== undefined) this.#call.connection.hold(-this.#buffer.length);
+    if (this.#buffer !== undefined) this.#call.connection.addBuffered(-this.#buffer.length);
     this.#buffer = undefined;
     this.#bytes = 0;
     this.#prefixBytes = 0;
@@ -120,7 +120,7 @@ export class MessageReader {
     );
     if (old !== undefined) old.copy(buffer, 0, 0, this.#bytes);
     this.#buffer = buffer;
-    this.#call.connection.hold(buffer.length - (old?.length ?? 0));
+    this.#call.connection.addBuffered(buffer.length - (old?.length ?? 0));
     return buffer;
   }
 

@@ -100,7 +100,7 @@ export interface Call extends ReadMemory {
   /** Ends the call from outside its handler, which sees it as canceled. */
   abort(status: RpcError): void;
   /** Waits until `bytes` of working memory are reserved for the rest of the call. Rejects if the call ends first. */
-  hold(kind: LongCallKind, bytes: number): Promise<void>;
+  reserveUntilEnd(kind: LongCallKind, bytes: number): Promise<void>;
   /** The request and response of a unary call. Undefined until the request arrives, and always for open-ended calls. */
   readonly exchange: Exchange | undefined;
   /** The size of the latest request message. */

@@ -131,7 +131,7 @@ export class StreamingCall
     }
     const detached = detach(bytes);
     this.#queue.push({ bytes: detached, wireBytes, queueIndex: 0 });
-    this.connection.hold(detached.length + QUEUED_MESSAGE_OVERHEAD_BYTES);
+    this.connection.addBuffered(detached.length + QUEUED_MESSAGE_OVERHEAD_BYTES);
     this.#deliver();
   }
 
@@ -163,7 +163,7 @@ export class StreamingCall
   }
 
   #release(next: QueuedMessage): void {
-    this.connection.hold(-next.bytes.length - QUEUED_MESSAGE_OVERHEAD_BYTES);
+    this.connection.addBuffered(-next.bytes.length - QUEUED_MESSAGE_OVERHEAD_BYTES);
   }
 
   /** The sink's high-water mark. It is lowered while the connection has a lot of unsent output. */

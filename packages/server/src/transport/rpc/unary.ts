@@ -82,7 +82,7 @@ export class UnaryCall
     this.#reader?.stop();
     // The client may not have half-closed yet, so do not retain a larger buffer.
     this.#message = bytes.buffer.byteLength > bytes.length ? Buffer.from(bytes) : bytes;
-    this.connection.hold(bytes.length);
+    this.connection.addBuffered(bytes.length);
   }
 
   onSent(): void {
@@ -95,7 +95,7 @@ export class UnaryCall
   }
 
   #releaseMessage(): void {
-    this.connection.hold(-this.#message!.length);
+    this.connection.addBuffered(-this.#message!.length);
     this.#message = undefined;
   }
 

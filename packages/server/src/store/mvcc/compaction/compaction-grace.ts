@@ -18,7 +18,7 @@ interface GracePeriod {
 /**
  * Delays the removal of compacted versions for the readers that lag behind the compaction.
  *
- * A watcher often lags only because the member has throttled, queued or held it, and canceling it at once would make a healthy
+ * A watcher often lags only because the member has throttled, queued or suspended it, and canceling it at once would make a healthy
  * client list its keys again. But a reader that moves at its client's pace must not pin a revision: the removal would wait for
  * the slowest client, and defragmentation, the quota and every later compaction would wait for the removal.
  *

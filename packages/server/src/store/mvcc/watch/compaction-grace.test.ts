@@ -29,7 +29,7 @@ async function setUp(options: TestWatchOptions = {}) {
   return { w, write, pass, compact };
 }
 
-function hold({ stream }: TestClient, key: string, startRevision = 0): number {
+function suspend({ stream }: TestClient, key: string, startRevision = 0): number {
   const request = WatchCreateRequest.create({ key: Buffer.from(key), startRevision, prevKv: true });
   return Number(stream.create(request, () => undefined, true));
 }
@@ -38,23 +38,23 @@ const compactedAt = ({ responses }: TestClient): number[] =>
   responses.filter(({ canceled }) => canceled).map(({ compactRevision }) => compactRevision);
 
 for (const windowBytesMax of [1, 1 << 20]) {
-  test(`a throttled, queued, full or held watcher loses nothing (window of ${windowBytesMax})`, async () => {
+  test(`a throttled, queued, full or suspended watcher loses nothing (window of ${windowBytesMax})`, async () => {
     const { w, write, pass, compact } = await setUp({ responseMs: 50, windowBytesMax });
     const clients = [w.client(), w.client(), w.client(1), w.client(), w.client()] as const;
-    const [throttled, queued, full, held, heldResuming] = clients;
+    const [throttled, queued, full, suspended, suspendedResuming] = clients;
     for (const client of [full, throttled]) client.watch("a", "", { prevKv: true });
-    hold(held, "a");
+    suspend(suspended, "a");
     write();
     queued.watch("a", "", { prevKv: true, startRevision: 3 });
-    hold(heldResuming, "a", 3);
+    suspend(suspendedResuming, "a", 3);
     const removals = [compact()];
     w.t.put("b", "1");
     removals.push(compact());
     await pass(1000);
     full.drain();
     await pass(500);
-    assert.deepEqual([held.responses, heldResuming.responses], [[], []]);
-    for (const { stream } of [held, heldResuming]) stream.release(0);
+    assert.deepEqual([suspended.responses, suspendedResuming.responses], [[], []]);
+    for (const { stream } of [suspended, suspendedResuming]) stream.release(0);
     await pass(100);
     await pass(2000);
     for (const client of clients) {
@@ -64,11 +64,11 @@ for (const windowBytesMax of [1, 1 << 20]) {
   });
 }
 
-test("only a watcher that had to wait behind a held one may start below the compaction", async () => {
+test("only a watcher that had to wait behind a suspended one may start below the compaction", async () => {
   const { w, write, pass, compact } = await setUp();
   const client = w.client();
   write();
-  hold(client, "b", 3);
+  suspend(client, "b", 3);
   compact();
   const late = client.watch("a", "", { startRevision: 3 });
   await pass(100);
@@ -82,14 +82,14 @@ test("only a watcher that had to wait behind a held one may start below the comp
 
 test("a removal that nothing waits for is delayed by up to a minute", async () => {
   const { w, write, pass, compact } = await setUp();
-  const [stalled, held, idle] = [w.client(1), w.client(), w.client()];
-  hold(idle, "b");
+  const [stalled, suspended, idle] = [w.client(1), w.client(), w.client()];
+  suspend(idle, "b");
   write();
   const unneeded = compact();
   await w.settle();
-  assert.equal(unneeded.isDone, true, "a held watcher without events needs no history");
+  assert.equal(unneeded.isDone, true, "a suspended watcher without events needs no history");
   stalled.watch("a");
-  hold(held, "a");
+  suspend(suspended, "a");
   write();
   const removal = compact();
   await pass(59_000);
@@ -97,9 +97,9 @@ test("a removal that nothing waits for is delayed by up to a minute", async () =
   await pass(1000);
   assert.equal(removal.isDone, true);
   stalled.drain();
-  for (const { stream } of [held, idle]) stream.release(0);
+  for (const { stream } of [suspended, idle]) stream.release(0);
   await pass(100);
-  assert.deepEqual([stalled, held, idle].map(compactedAt), [[8], [8], []]);
+  assert.deepEqual([stalled, suspended, idle].map(compactedAt), [[8], [8], []]);
 });
 
 for (const waiter of ["a caller", "the next compaction"]) {
@@ -177,7 +177,7 @@ test("an evicted watcher ends as compacted at a revision from which it misses no
   const { w, write } = await setUp();
   const client = w.client(1);
   for (const key of ["a", "a", "b"]) client.watch(key);
-  hold(client, "c");
+  suspend(client, "c");
   write();
   client.stream.evict(Infinity, "too many");
   assert.deepEqual([compactedAt(client), client.stream.size], [[5, 3, 4], 1]);

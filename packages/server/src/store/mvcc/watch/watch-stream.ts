@@ -100,8 +100,8 @@ export class WatchStream implements WatcherStream, Throttled {
   /** The readers of the large revisions that the sink has not consumed yet. */
   #readers: Set<RevisionReader> | undefined = undefined;
   #nextId = 0;
-  #heldCount = 0;
-  /** Set after a held watcher has resumed, because etcd's Go client has had to hold back the ones behind it. */
+  #suspendedCount = 0;
+  /** Set after a suspended watcher has resumed, because etcd's Go client has had to hold back the ones behind it. */
   #resumeTimer: Timer | undefined = undefined;
   #isPaused = false;
   #isThrottled = false;
@@ -149,19 +149,19 @@ export class WatchStream implements WatcherStream, Throttled {
   needsHistoryBelow(revision: number): boolean {
     if (this.#resumeTimer !== undefined) return true;
     for (const reader of this.#readers ?? []) if (reader.needsHistoryBelow(revision)) return true;
-    if (this.unsyncedCount + this.#heldCount === 0) return false;
+    if (this.unsyncedCount + this.#suspendedCount === 0) return false;
     for (const watcher of this.watchers) if (watcher.needsHistoryBelow(revision)) return true;
     return false;
   }
 
   /**
    * Creates a watcher and returns its ID. `onCreated` receives the ID before any event is sent. The caller
-   * must have checked permissions. Throws `WatchCreateError`. A held watcher starts now, but gets nothing until `release`.
+   * must have checked permissions. Throws `WatchCreateError`. A suspended watcher starts now, but gets nothing until `release`.
    */
   create(
     request: WatchCreateRequest,
     onCreated: (watchId: WatchId) => void,
-    isHeld = false,
+    isSuspended = false,
   ): WatchId {
     const spec = toWatcherSpec(request);
     if (this.#isClosed || (spec.end !== undefined && spec.start >= spec.end)) {
@@ -172,10 +172,10 @@ export class WatchStream implements WatcherStream, Throttled {
     const id = this.#allocateId(getExact(request, "watchId"));
     onCreated(id);
     const watcher = new Watcher(this, id, spec);
-    watcher.isHeld = isHeld;
+    watcher.isSuspended = isSuspended;
     if (this.#resumeTimer === undefined)
       watcher.compactedAtStart = this.#store.state.compactRevision;
-    this.#heldCount += Number(isHeld);
+    this.#suspendedCount += Number(isSuspended);
     this.#watchers.set(id, watcher);
     this.watcherBytes += estimateBytes(watcher);
     this.#progressWatchers += Number(spec.progressNotify);
@@ -186,10 +186,10 @@ export class WatchStream implements WatcherStream, Throttled {
 
   release(watchId: WatchId): void {
     const watcher = this.#watchers.get(watchId);
-    if (watcher?.isHeld !== true || this.#isClosed) return;
-    watcher.isHeld = false;
-    this.#heldCount--;
-    if (watcher.state === "held") this.#store.catchUp(watcher);
+    if (watcher?.isSuspended !== true || this.#isClosed) return;
+    watcher.isSuspended = false;
+    this.#suspendedCount--;
+    if (watcher.state === "suspended") this.#store.catchUp(watcher);
     if (watcher.startRevision === 0) return;
     this.#resumeTimer?.cancel();
     this.#resumeTimer = this.#store.setTimer(NEXT_RESUME_MS, () => (this.#resumeTimer = undefined));
@@ -315,7 +315,7 @@ export class WatchStream implements WatcherStream, Throttled {
     for (const watcher of [...this.watchers].slice(-EVICTIONS_MAX).reverse()) {
       if (this.watcherBytes <= targetBytes || this.#isClosed) return;
       const next = watcher.state === "synced" ? Infinity : watcher.nextRevision;
-      if (!watcher.isHeld)
+      if (!watcher.isSuspended)
         this.sendCompacted(watcher, Math.min(next, currentRevision), cancelReason);
     }
   }
@@ -342,9 +342,9 @@ export class WatchStream implements WatcherStream, Throttled {
     checkCounter("WatchStream.unsyncedCount", this.unsyncedCount, unsynced.length + blocked);
     checkCounter("WatchStream.blocked", this.blocked.size, blocked);
     checkCounter(
-      "WatchStream.heldCount",
-      this.#heldCount,
-      sumOf(all, ({ isHeld }) => isHeld),
+      "WatchStream.suspendedCount",
+      this.#suspendedCount,
+      sumOf(all, ({ isSuspended }) => isSuspended),
     );
     checkCounter("WatchStream.watcherBytes", this.watcherBytes, sumOf(all, estimateBytes));
     const isServed = unsynced.every(({ isQueued, readers }) => isQueued || readers !== undefined);
@@ -383,7 +383,7 @@ export class WatchStream implements WatcherStream, Throttled {
   #notifyIdle(watcher: Watcher): void {
     const revision = this.#store.currentRevision;
     const isDue = !watcher.wasActive && watcher.state === "synced" && !this.#isPaused;
-    if (isDue && !watcher.isHeld && revision >= watcher.startRevision)
+    if (isDue && !watcher.isSuspended && revision >= watcher.startRevision)
       this.#sendControl(watcher.id, revision);
     watcher.wasActive = false;
   }
@@ -416,7 +416,7 @@ export class WatchStream implements WatcherStream, Throttled {
 
   #remove(watcher: Watcher): void {
     this.#watchers.delete(watcher.id);
-    this.#heldCount -= Number(watcher.isHeld);
+    this.#suspendedCount -= Number(watcher.isSuspended);
     this.watcherBytes -= estimateBytes(watcher);
     this.#progressWatchers -= Number(watcher.progressNotify);
     this.#store.removeWatcher(watcher);

@@ -82,7 +82,7 @@ export interface WatchCounts {
  *    writes notify synchronously. So no write falls between catching up and live delivery.
  * 3. A synced watcher leaves that state at the first change that it cannot be sent, before any later one. So no event is skipped.
  * 4. Every lagging watcher has something that will continue it: the sync loop's queue or a read of the history if it is
- *    unsynced, its stream's `resume` or `wake` if it is blocked, and `release` if it is held.
+ *    unsynced, its stream's `resume` or `wake` if it is blocked, and `release` if it is suspended.
  * 5. A lagging watcher pins no history. It compares its position with the retained revision before each step, and is
  *    canceled as compacted if it is behind (`CompactionGrace`).
  * 6. A progress notification promises that all earlier events were sent, so it waits until the stream's `unsyncedCount` is 0.
@@ -204,7 +204,7 @@ export class WatchableStore implements StreamOwner, LaggingReader, SelfChecking 
   }
 
   catchUp(watcher: Watcher): void {
-    if (watcher.isHeld) watcher.setState("held");
+    if (watcher.isSuspended) watcher.setState("suspended");
     else this.#sync.add(watcher);
   }
 
@@ -216,7 +216,7 @@ export class WatchableStore implements StreamOwner, LaggingReader, SelfChecking 
         this.#synced.delete(watcher);
         break;
       case "unsynced":
-      case "held":
+      case "suspended":
         break;
       case "blocked":
         watcher.stream.blocked.delete(watcher);
@@ -338,12 +338,12 @@ export class WatchableStore implements StreamOwner, LaggingReader, SelfChecking 
     const { stream } = watcher;
     // An earlier delivery may have closed the stream.
     if (watcher.state !== "synced" || stream.isClosed) return;
-    if (!watcher.isHeld && !stream.canSendLive(revision)) {
+    if (!watcher.isSuspended && !stream.canSendLive(revision)) {
       this.#leaveSynced(watcher, revision);
       watcher.setState("blocked");
       stream.blocked.push(watcher);
     } else if (
-      watcher.isHeld ||
+      watcher.isSuspended ||
       changes === undefined ||
       (watcher.withPrevious && changes.some((change) => change.lacksPrevious))
     ) {

@@ -11,15 +11,15 @@ export type WatchId = ExactInt64;
 /**
  * The states of a watcher.
  *
- *     synced    has been sent all events up to the store's revision; receives changes as they happen
- *     unsynced  is lagging; the sync loop reads history for it
- *     blocked   is lagging and its stream is full or throttled; resumes when the stream does
- *     held      is lagging and its client has not been told of its creation yet; resumes when it is released
- *     closed    canceled, or not yet added
+ *     synced     has been sent all events up to the store's revision; receives changes as they happen
+ *     unsynced   is lagging; the sync loop reads history for it
+ *     blocked    is lagging and its stream is full or throttled; resumes when the stream does
+ *     suspended  is lagging and its client has not been told of its creation yet; resumes when it is released
+ *     closed     canceled, or not yet added
  *
  *     create ─→ synced ⇄ unsynced ⇄ blocked        a change that the stream cannot accept: synced → blocked
  */
-export type WatcherState = "synced" | "unsynced" | "blocked" | "held" | "closed";
+export type WatcherState = "synced" | "unsynced" | "blocked" | "suspended" | "closed";
 
 /** The keys in [start, end), or only `start`. */
 export interface WatchedRange {
@@ -87,7 +87,7 @@ export class Watcher implements WatchedRange, QueueItem {
   /** The watcher's position in the `FifoQueue` that holds it. */
   queueIndex = 0;
   /** Nothing may be sent for the watcher while this is set. */
-  isHeld = false;
+  isSuspended = false;
   /** The history that was compacted before the watcher's creation is not kept for it. */
   compactedAtStart = -1;
 

@@ -39,7 +39,7 @@ import { LiveFileCheck } from "../lsm/live-file-check.ts";
 import { numberedName, rejectIfPatched } from "../lsm/live-files.ts";
 import { toEngineError } from "./errors.ts";
 import { compactionMarkers, expunge, findObsoleteFiles } from "./expunge.ts";
-import { HeldFiles, heldFilesMax } from "./held-files.ts";
+import { FileHandles, fileHandlesMax } from "./file-handles.ts";
 import { checkLevelFiles, ENOSPC_MARKER } from "./check.ts";
 import { ManifestFollower } from "./manifest-follower.ts";
 import { RenewingIterator } from "./renewing-iterator.ts";
@@ -217,7 +217,7 @@ class ClassicLevelEngine implements Engine {
   readonly #clock: Clock;
   readonly #fs: FileSystem;
   readonly #size: DirectorySize;
-  readonly #heldFiles: HeldFiles;
+  readonly #fileHandles: FileHandles;
   readonly #tableReads: TableReads;
   readonly #manifest: ManifestFollower;
   readonly #splitKeys = new SplitKeys(this);
@@ -237,9 +237,9 @@ class ClassicLevelEngine implements Engine {
     this.#clock = options.clock;
     this.#fs = options.fs;
     this.#size = new DirectorySize(options.fs, directory);
-    this.#heldFiles = new HeldFiles(options.fs, directory, heldFilesMax(openFilesMax()));
+    this.#fileHandles = new FileHandles(options.fs, directory, fileHandlesMax(openFilesMax()));
     const firstRecord = Uint8Array.of(buckets.keyValue);
-    this.#tableReads = new TableReads(this.#heldFiles, firstRecord, options.clock);
+    this.#tableReads = new TableReads(this.#fileHandles, firstRecord, options.clock);
     this.#manifest = new ManifestFollower(options.fs, directory);
     this.#sharing = options.sharing;
     // The other follower waits for writes, which a health check must not.
@@ -405,7 +405,7 @@ class ClassicLevelEngine implements Engine {
     this.#failure ??= new EngineError("engine/closed", `${this.#directory} is closed`);
     await this.#writes.idle;
     await this.#sharing?.onClosing(this.#directory);
-    await this.#heldFiles.close();
+    await this.#fileHandles.close();
     try {
       await this.#db.close();
     } catch (error) {
@@ -413,11 +413,11 @@ class ClassicLevelEngine implements Engine {
     }
   }
 
-  /** Lists the directory, updates the held files and follows the manifest. */
+  /** Lists the directory, updates the open files and follows the manifest. */
   async #scanDirectory(): Promise<readonly string[]> {
     this.#lastScanMs = this.#clock.monotonicMs();
     const names = await this.#fs.readdir(this.#directory);
-    void this.#heldFiles.update(names);
+    void this.#fileHandles.update(names);
     // The next scan retries a failed read, and the next write reports a failed repair.
     this.#followManifest().catch(() => undefined);
     return names;

@@ -2,7 +2,7 @@
  * Reads values directly from LevelDB's tables into the caller's memory. LevelDB allocates a buffer per
  * value, so a large read would trigger a full garbage collection every few dozen megabytes.
  *
- * The tables are those that `HeldFiles` has open, and some may be obsolete, so these reads are only for
+ * The tables are those that `FileHandles` has open, and some may be obsolete, so these reads are only for
  * values where a stale version is acceptable. The caller must ask LevelDB for any value not found here: it
  * may be in a log, or in a table that the search skipped.
  */
@@ -10,7 +10,7 @@ import type { Clock } from "../../../base/env/env.ts";
 import { compareBytes } from "../../../base/lib/bytes.ts";
 import type { SlabArena } from "../../../base/lib/slab-arena.ts";
 import { WarmReads } from "../warm-reads.ts";
-import type { HeldFiles } from "./held-files.ts";
+import type { FileHandles } from "./file-handles.ts";
 import { type BlockHandle, TableIndex, TRAILER_BYTES, findValueInBlock } from "./table-index.ts";
 
 const TABLE = /\.ldb$/;
@@ -36,7 +36,7 @@ interface Table {
 }
 
 export class TableReads {
-  readonly #files: HeldFiles;
+  readonly #files: FileHandles;
   /** The lowest key that is ever requested. */
   readonly #lowestKey: Uint8Array;
   /** Sorted by first key. */
@@ -45,12 +45,12 @@ export class TableReads {
   #cursor = 0;
   /** The files whose index has been read, whether or not it is usable. */
   #seen = new Set<string>();
-  /** The value of `HeldFiles.version` when all held files had last been loaded. */
+  /** The value of `FileHandles.version` when all open files had last been loaded. */
   #loadedVersion = 0;
   #isRefreshing = false;
   readonly #warmReads: WarmReads;
 
-  constructor(files: HeldFiles, from: Uint8Array, clock: Clock) {
+  constructor(files: FileHandles, from: Uint8Array, clock: Clock) {
     this.#files = files;
     this.#warmReads = new WarmReads(clock);
     this.#lowestKey = from;

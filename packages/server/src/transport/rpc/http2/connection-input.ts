@@ -7,7 +7,7 @@ import { ConnectionError } from "./error-codes.ts";
 import type { FrameReader } from "./frame-reader.ts";
 import type { InputSource, TurnScheduler } from "./turn-scheduler.ts";
 
-const HELD_BYTES_MAX = 32 * 1024;
+const BUFFERED_BYTES_MAX = 32 * 1024;
 
 /** A call that has requests, or the end of them, still to deliver to its handler. */
 export interface Deliverer {
@@ -53,7 +53,7 @@ export class ConnectionInput implements InputSource {
       this.#isScheduled = true;
       scheduler.run(this);
     }
-    if (this.retainedBytes < HELD_BYTES_MAX) return;
+    if (this.retainedBytes < BUFFERED_BYTES_MAX) return;
     this.isPaused = true;
     socket.pause();
   }
@@ -85,7 +85,7 @@ export class ConnectionInput implements InputSource {
       if (!(error instanceof ConnectionError)) throw error;
       onError(error);
     }
-    if (this.isPaused && this.retainedBytes < HELD_BYTES_MAX) {
+    if (this.isPaused && this.retainedBytes < BUFFERED_BYTES_MAX) {
       this.isPaused = false;
       if (!isBlocked()) socket.resume();
     }

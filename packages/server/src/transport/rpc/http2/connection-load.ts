@@ -124,7 +124,7 @@ export class ConnectionLoad {
   /** Reports the memory in use to the server's budget. */
   updateMemoryUsage(): void {
     const { flow, sender, writer } = this.#parts;
-    let bytes = this.#streamBytes + this.#runningBytes + flow.heldBytes;
+    let bytes = this.#streamBytes + this.#runningBytes + flow.bufferedBytes;
     let responseBytes = 0;
     if (
       this.#closedReservations.length > 0 &&

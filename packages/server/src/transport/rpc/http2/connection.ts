@@ -195,8 +195,8 @@ export class Http2Connection implements StreamHost, FrameEvents {
   }
 
   /** Accounts for buffered request bytes. `bytes` is negative when they are freed. */
-  hold(bytes: number): void {
-    this.#parts.flow.hold(bytes);
+  addBuffered(bytes: number): void {
+    this.#parts.flow.addBuffered(bytes);
   }
 
   createDelivery(stream: Http2Stream): Delivery {

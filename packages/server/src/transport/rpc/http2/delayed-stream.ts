@@ -24,7 +24,7 @@ export class DelayedStream implements StreamOwner, Deliverer {
   #timer: Timer;
   /** At most one stream window, because nothing replenishes it yet. */
   #chunks: Buffer[] = [];
-  #heldBytes = 0;
+  #bufferedBytes = 0;
 
   constructor(options: DelayedStreamOptions) {
     this.#options = options;
@@ -39,8 +39,8 @@ export class DelayedStream implements StreamOwner, Deliverer {
   onData(bytes: Buffer, start: number, end: number): void {
     this.#chunks.push(Buffer.from(bytes.subarray(start, end)));
     const charge = end - start + QUEUED_MESSAGE_OVERHEAD_BYTES;
-    this.#heldBytes += charge;
-    this.#options.flow.hold(charge);
+    this.#bufferedBytes += charge;
+    this.#options.flow.addBuffered(charge);
   }
 
   /** The stream records the half-close. */
@@ -82,8 +82,8 @@ export class DelayedStream implements StreamOwner, Deliverer {
   }
 
   #release(): void {
-    this.#options.flow.hold(-this.#heldBytes);
-    this.#heldBytes = 0;
+    this.#options.flow.addBuffered(-this.#bufferedBytes);
+    this.#bufferedBytes = 0;
     this.#chunks = [];
   }
 }

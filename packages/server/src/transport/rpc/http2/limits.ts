@@ -146,7 +146,7 @@ export const THROTTLED_EXTRA_WINDOW_BYTES_MAX: number = MIB;
  * Buffered bytes of requests that are incomplete or waiting for their handler, on top of one maximum-size
  * message. Fatal.
  */
-export const HELD_REQUEST_BYTES_MAX: number = 64 * MIB;
+export const BUFFERED_REQUEST_BYTES_MAX: number = 64 * MIB;
 /** Small DATA frames: overhead charged for each queued message, in addition to its size. */
 export const QUEUED_MESSAGE_OVERHEAD_BYTES = 256;
 

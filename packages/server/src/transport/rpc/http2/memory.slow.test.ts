@@ -296,7 +296,7 @@ test("concurrent large messages get extra window one after another, and all comp
 test("large requests whose handlers wait for each other do not count as incomplete", async () => {
   const CALLS = 60;
   const size = 1_200_000;
-  assert.ok(CALLS * size > limits.HELD_REQUEST_BYTES_MAX + size);
+  assert.ok(CALLS * size > limits.BUFFERED_REQUEST_BYTES_MAX + size);
   const all = createDeferred<string>();
   let running = 0;
   const slow = unary(Toy.echo, () => {

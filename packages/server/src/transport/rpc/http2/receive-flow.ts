@@ -11,7 +11,7 @@ import { enhanceYourCalm } from "./error-codes.ts";
 import { encodeWindowUpdate } from "./frames.ts";
 import {
   CONNECTION_WINDOW_BYTES,
-  HELD_REQUEST_BYTES_MAX,
+  BUFFERED_REQUEST_BYTES_MAX,
   EXTRA_WINDOW_BYTES_MAX,
   STREAM_WINDOW_BYTES,
   THROTTLED_EXTRA_WINDOW_BYTES_MAX,
@@ -29,10 +29,10 @@ export class ReceiveFlow {
   readonly #onDemand: (isLarge: boolean) => void;
   readonly #waiting = new Set<Http2Stream>();
   #initialWindow = STREAM_WINDOW_BYTES;
-  #heldBytesMax = HELD_REQUEST_BYTES_MAX;
+  #bufferedBytesMax = BUFFERED_REQUEST_BYTES_MAX;
   #unacknowledged = 0;
   #extraWindow = 0;
-  #held = 0;
+  #bufferedBytes = 0;
   /** Total size of the large messages whose handlers are running. */
   #runningBytes = 0;
   /** True while the server is low on memory. The connection then gets about one large message at a time. */
@@ -46,8 +46,8 @@ export class ReceiveFlow {
   }
 
   /** Buffered bytes of requests that are incomplete or waiting for their handler. */
-  get heldBytes(): number {
-    return this.#held;
+  get bufferedBytes(): number {
+    return this.#bufferedBytes;
   }
 
   get extraWindowBytes(): number {
@@ -56,7 +56,7 @@ export class ReceiveFlow {
 
   /** Buffered bytes, and those of the large messages that are being handled. */
   get requestBytes(): number {
-    return this.#held + this.#runningBytes;
+    return this.#bufferedBytes + this.#runningBytes;
   }
 
   get hasWaitingStreams(): boolean {
@@ -74,7 +74,7 @@ export class ReceiveFlow {
     if (delta === 0) return;
     this.#initialWindow = bytes;
     // A whole connection window may now arrive unthrottled, into buffers that grow by doubling.
-    this.#heldBytesMax = HELD_REQUEST_BYTES_MAX + 2 * CONNECTION_WINDOW_BYTES;
+    this.#bufferedBytesMax = BUFFERED_REQUEST_BYTES_MAX + 2 * CONNECTION_WINDOW_BYTES;
     for (const stream of streams) {
       stream.receiveWindow += delta;
       stream.revokedWindow = Math.max(0, -delta);
@@ -111,7 +111,10 @@ export class ReceiveFlow {
     stream.receiveWindow -= bytes;
     if (stream.receiveWindow >= 0 || bytes === 0) return true;
     // .NET reserves window for a whole message, and sends all of it even after it has acknowledged a lower window.
-    return stream.receiveWindow + stream.revokedWindow >= 0 && this.#held <= HELD_REQUEST_BYTES_MAX;
+    return (
+      stream.receiveWindow + stream.revokedWindow >= 0 &&
+      this.#bufferedBytes <= BUFFERED_REQUEST_BYTES_MAX
+    );
   }
 
   /** Called when the stream has consumed `bytes` bytes, to replenish its window by that amount. */
@@ -156,9 +159,9 @@ export class ReceiveFlow {
   }
 
   /** Accounts for buffered request bytes. `bytes` is negative when they are freed. */
-  hold(bytes: number): void {
-    this.#held += bytes;
-    if (bytes > 0 && this.#held > this.#heldBytesMax + this.#messageBytesMax) {
+  addBuffered(bytes: number): void {
+    this.#bufferedBytes += bytes;
+    if (bytes > 0 && this.#bufferedBytes > this.#bufferedBytesMax + this.#messageBytesMax) {
       throw enhanceYourCalm("too much request data without a complete request");
     }
   }

@@ -29,7 +29,7 @@ export interface StreamHost {
   reset(stream: Http2Stream, code: number): void;
   consume(stream: Http2Stream, bytes: number): void;
   expect(stream: Http2Stream, bytes: number): void;
-  hold(bytes: number): void;
+  addBuffered(bytes: number): void;
 }
 
 /**

@@ -37,7 +37,7 @@ export function dominantClass<Item extends { readonly bytes: number }>(
 }
 
 /** The first watcher of its stream, a further one, or one that has been refused before and is waiting. */
-type WatcherKind = "first" | "further" | "held";
+type WatcherKind = "first" | "further" | "suspended";
 
 /** The sum of all accounts. */
 export interface AccountTotals {
@@ -99,7 +99,7 @@ export class ClientAccount {
       kind === "first"
         ? this.bytes > restricted * FEW_STREAMS
         : restricted >= LARGE_CHARGE_BYTES && charge.bytes >= restricted / 2;
-    if (isRefused) this.#totals?.onWatcherRefused(kind === "held");
+    if (isRefused) this.#totals?.onWatcherRefused(kind === "suspended");
     return isRefused;
   }
 

@@ -109,7 +109,7 @@ export function withBodyAdmission(
     const admit = async (): Promise<void> =>
       runWithAdmission(() => {
         if (socket.destroyed) return;
-        reservation.hold("upload", Math.min(bytes, BODY_BYTES_MAX) * BODY_COPIES);
+        reservation.reserveUntilEnd("upload", Math.min(bytes, BODY_BYTES_MAX) * BODY_COPIES);
       });
     // Admission fails only if the client has disconnected.
     admit().then(

@@ -140,11 +140,11 @@ test("a long-running call keeps its reservation across messages, and is canceled
   const { admission, clock, start } = setUp(192 * MIB);
   const delivery = idleDelivery();
   const running = admission.open(newClient(), delivery);
-  running.hold("snapshot", 40 * MIB);
+  running.reserveUntilEnd("snapshot", 40 * MIB);
   running.markSending(1);
   const next = admission.open(newClient(), idleDelivery());
-  const admitted = runWithAdmission(() => next.hold("snapshot", 40 * MIB));
-  admission.open(newClient(), idleDelivery()).hold("scan", MIB);
+  const admitted = runWithAdmission(() => next.reserveUntilEnd("snapshot", 40 * MIB));
+  admission.open(newClient(), idleDelivery()).reserveUntilEnd("scan", MIB);
   assert.equal(await getStates(await start(100)), "sending");
   clock.advance(10 * STALL_MS);
   assert.deepEqual([admission.queued, delivery.isCanceled], [1, false]);

@@ -138,7 +138,7 @@ export class Reservation implements Holder {
   #lane: Lane | undefined;
   #isSending = false;
   /** True for a long-running call, whose reservation is independent of its message sizes. */
-  #isHeld = false;
+  #isLongRunning = false;
   /** Time elapsed and bytes transferred since the client last transferred `STALL_BYTES`. */
   #slowMs = 0;
   #slowBytes = 0;
@@ -169,21 +169,21 @@ export class Reservation implements Holder {
     if (certainBytes > this.#lanes.options.readBytesMax) throw this.#rejectTooLarge();
     // Each chunk of a stream is admitted separately, so that streams interleave fairly.
     if (this.#isSending) this.release();
-    if (bytes <= Math.max(SMALL_READ_BYTES, this.#lane?.heldBy(this) ?? 0)) return;
+    if (bytes <= Math.max(SMALL_READ_BYTES, this.#lane?.reservedBy(this) ?? 0)) return;
     this.#switchLane(this.#lanes.forRead(bytes)).reserve(this, bytes);
   }
 
   /** Reserves `bytes` until the call ends, or throws `ReadQueued`. */
-  hold(kind: LongCallKind, bytes: number): void {
+  reserveUntilEnd(kind: LongCallKind, bytes: number): void {
     const lane = this.#switchLane(this.#lanes.long[kind]);
-    this.#isHeld = true;
-    if (lane.heldBy(this) === 0) lane.reserve(this, bytes);
+    this.#isLongRunning = true;
+    if (lane.reservedBy(this) === 0) lane.reserve(this, bytes);
   }
 
   /** Replaces the estimate for a read with the memory that its response actually retains. */
   markSending(bytes: number): void {
-    if (!this.#isHeld) {
-      const estimate = this.#lane?.heldBy(this) ?? 0;
+    if (!this.#isLongRunning) {
+      const estimate = this.#lane?.reservedBy(this) ?? 0;
       this.#switchLane(this.#lanes.forRead(Math.max(bytes, estimate))).set(this, bytes);
     }
     this.#isSending = true;
@@ -210,7 +210,7 @@ export class Reservation implements Holder {
 
   /** Counts checks rather than elapsed time, so that a blocked event loop is not blamed on the client. */
   checkProgress(): void {
-    const waitsForClient = this.#isHeld ? this.#delivery.waitsForClient() : this.#isSending;
+    const waitsForClient = this.#isLongRunning ? this.#delivery.waitsForClient() : this.#isSending;
     this.#waitingChecks = waitsForClient ? this.#waitingChecks + 1 : 0;
     this.#slowMs += CHECK_INTERVAL_MS;
     this.#slowBytes += this.#delivery.progress();
@@ -285,7 +285,7 @@ class Lane {
     this.#spareBytes = spareBytes;
   }
 
-  heldBy(holder: Holder): number {
+  reservedBy(holder: Holder): number {
     return this.#holders.get(holder) ?? 0;
   }
 
@@ -294,7 +294,7 @@ class Lane {
   }
 
   reserve(holder: Holder, bytes: number): void {
-    const held = this.heldBy(holder);
+    const held = this.reservedBy(holder);
     const fits = this.#fitsLane(holder, bytes) && this.#fitsClientQuota(holder, bytes);
     if (fits && held > 0) return this.set(holder, bytes);
     if (fits && this.queued === 0 && !this.#hasStartedLargeRead) return this.#admit(holder, bytes);
@@ -309,7 +309,7 @@ class Lane {
 
   set(holder: Holder, bytes: number): void {
     const { client } = holder;
-    const delta = bytes - this.heldBy(holder);
+    const delta = bytes - this.reservedBy(holder);
     this.reservedBytes += delta;
     setUnlessZero(this.#holders, holder, bytes);
     setUnlessZero(this.#clientBytes, client, this.reservedFor(client) + delta);
@@ -350,17 +350,17 @@ class Lane {
 
   /** A read larger than the whole lane is admitted only when no other read counts toward it. */
   #fitsLane(holder: Holder, bytes: number): boolean {
-    const held = this.heldBy(holder);
+    const held = this.reservedBy(holder);
     let others = this.reservedBytes - held;
     if (this.#slow.length > 0 && bytes - held <= this.#spareBytes()) {
       for (const each of this.#slow)
-        if (each.isSlow && each !== holder) others -= this.heldBy(each);
+        if (each.isSlow && each !== holder) others -= this.reservedBy(each);
     }
     return others < 1 || others + bytes <= this.#options.bytesMax;
   }
 
   #fitsClientQuota(holder: Holder, bytes: number): boolean {
-    const others = this.reservedFor(holder.client) - this.heldBy(holder);
+    const others = this.reservedFor(holder.client) - this.reservedBy(holder);
     return others === 0 || others + bytes <= this.#options.bytesMax * CLIENT_FRACTION;
   }
 

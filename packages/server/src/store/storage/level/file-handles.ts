@@ -3,7 +3,7 @@ import { createDeferred, type Deferred } from "../../../base/lib/deferred.ts";
 import { errorCode } from "../../../base/lib/error-code.ts";
 
 /** Matches LevelDB's tables and logs. */
-const HELD_FILE_PATTERN = /\.(?:ldb|log)$/;
+const FILE_PATTERN = /\.(?:ldb|log)$/;
 const FILES_MAX = 1000;
 /**
  * The fraction of the process's open-file limit to use. LevelDB uses the same fraction, and the rest is for
@@ -13,7 +13,7 @@ const FD_FRACTION = 1 / 5;
 
 const OUT_OF_FD_CODES: ReadonlySet<string> = new Set(["EMFILE", "ENFILE"]);
 
-interface HeldFile {
+interface FileHandle {
   readonly file: File;
   /** Number of in-flight reads. */
   reads: number;
@@ -21,8 +21,8 @@ interface HeldFile {
   idle: Deferred<void> | undefined;
 }
 
-/** Returns how many files to hold, given the process's open-file limit. */
-export function heldFilesMax(openFilesMax: number): number {
+/** Returns how many files to keep open, given the process's open-file limit. */
+export function fileHandlesMax(openFilesMax: number): number {
   return Math.min(FILES_MAX, Math.floor(openFilesMax * FD_FRACTION));
 }
 
@@ -34,15 +34,15 @@ export function heldFilesMax(openFilesMax: number): number {
  *
  * Large reads also use the open files (`table-reads.ts`).
  *
- * A file that is not held is deleted as usual. If the process runs out of file descriptors, all files are
- * closed and holding is disabled.
+ * A file that is not open here is deleted as usual. If the process runs out of file descriptors, all files are
+ * closed, and none is opened again.
  */
-export class HeldFiles {
+export class FileHandles {
   readonly #fs: FileSystem;
   readonly #directory: string;
   readonly #filesMax: number;
-  readonly #files = new Map<string, HeldFile>();
-  /** Incremented whenever the set of held files changes. */
+  readonly #files = new Map<string, FileHandle>();
+  /** Incremented whenever the set of open files changes. */
   version = 0;
   #updating: Promise<void> | undefined = undefined;
   #isClosed = false;
@@ -57,20 +57,20 @@ export class HeldFiles {
     return this.#files.keys();
   }
 
-  /** Runs `read` on a file, keeping it open meanwhile. Resolves to undefined if the file is not held. */
+  /** Runs `read` on a file, keeping it open meanwhile. Resolves to undefined if the file is not handle. */
   async read<T>(name: string, read: (file: File) => Promise<T>): Promise<T | undefined> {
-    const held = this.#files.get(name);
-    if (held === undefined) return undefined;
-    held.reads += 1;
+    const handle = this.#files.get(name);
+    if (handle === undefined) return undefined;
+    handle.reads += 1;
     try {
-      return await read(held.file);
+      return await read(handle.file);
     } finally {
-      held.reads -= 1;
-      if (held.reads === 0) held.idle?.resolve();
+      handle.reads -= 1;
+      if (handle.reads === 0) handle.idle?.resolve();
     }
   }
 
-  /** Returns a held file for synchronous use. */
+  /** Returns a handle file for synchronous use. */
   get(name: string): File | undefined {
     return this.#files.get(name)?.file;
   }
@@ -95,11 +95,11 @@ export class HeldFiles {
     await this.#release([...this.#files.keys()].filter((name) => !present.has(name)));
     for (const name of present) {
       if (this.#isClosed || this.#files.size >= this.#filesMax) return;
-      if (HELD_FILE_PATTERN.test(name) && !this.#files.has(name)) await this.#hold(name);
+      if (FILE_PATTERN.test(name) && !this.#files.has(name)) await this.#open(name);
     }
   }
 
-  async #hold(name: string): Promise<void> {
+  async #open(name: string): Promise<void> {
     try {
       const file = await this.#fs.open(`${this.#directory}/${name}`);
       this.#files.set(name, { file, reads: 0, idle: undefined });
@@ -115,16 +115,16 @@ export class HeldFiles {
 
   async #release(names: readonly string[]): Promise<void> {
     for (const name of names) {
-      const held = this.#files.get(name);
-      if (held === undefined) continue;
+      const handle = this.#files.get(name);
+      if (handle === undefined) continue;
       this.#files.delete(name);
       this.version += 1;
-      if (held.reads > 0) {
-        held.idle = createDeferred();
-        await held.idle.promise;
+      if (handle.reads > 0) {
+        handle.idle = createDeferred();
+        await handle.idle.promise;
       }
       // Nothing was written through this descriptor, so errors can be ignored.
-      await held.file.close().catch(() => undefined);
+      await handle.file.close().catch(() => undefined);
     }
   }
 }

@@ -4,7 +4,7 @@ import type { File } from "../../../base/env/file-system.ts";
 import { MemoryFileSystem } from "../../../base/env/testing/memory-file-system.ts";
 import { nodeClock } from "../../../base/env/node-env.ts";
 import { createDeferred } from "../../../base/lib/deferred.ts";
-import { HeldFiles, heldFilesMax } from "./held-files.ts";
+import { FileHandles, fileHandlesMax } from "./file-handles.ts";
 
 /** A file system that records which files are open. */
 class TrackingFileSystem extends MemoryFileSystem {
@@ -38,66 +38,66 @@ async function createTrackingFs(): Promise<TrackingFileSystem> {
 
 test("tables and logs are held open from discovery until deletion", async () => {
   const fs = await createTrackingFs();
-  const held = new HeldFiles(fs, "store", 1000);
-  await held.update(["000001.ldb", "000002.log", "CURRENT", "LOG", "MANIFEST-000003"]);
+  const handles = new FileHandles(fs, "store", 1000);
+  await handles.update(["000001.ldb", "000002.log", "CURRENT", "LOG", "MANIFEST-000003"]);
   assert.deepEqual(fs.opened, new Set(["store/000001.ldb", "store/000002.log"]));
-  await held.update(["000001.ldb", "000004.ldb", "CURRENT"]);
+  await handles.update(["000001.ldb", "000004.ldb", "CURRENT"]);
   assert.deepEqual(fs.opened, new Set(["store/000001.ldb", "store/000004.ldb"]));
-  await held.close();
+  await handles.close();
   assert.equal(fs.opened.size, 0);
-  await held.update(["000001.ldb"]);
+  await handles.update(["000001.ldb"]);
   assert.equal(fs.opened.size, 0);
 });
 
 test("the limit is a fifth of the open-file limit, and at most 1,000", () => {
-  assert.deepEqual([1024, 4096, 20_000, Infinity].map(heldFilesMax), [204, 819, 1000, 1000]);
+  assert.deepEqual([1024, 4096, 20_000, Infinity].map(fileHandlesMax), [204, 819, 1000, 1000]);
 });
 
-test("running out of file descriptors closes all held files and disables holding", async () => {
+test("running out of file descriptors closes all open files and disables holding", async () => {
   const fs = await createTrackingFs();
-  const held = new HeldFiles(fs, "store", 1000);
+  const handles = new FileHandles(fs, "store", 1000);
   fs.descriptorsMax = 3;
-  await held.update(["1.ldb", "2.ldb"]);
+  await handles.update(["1.ldb", "2.ldb"]);
   assert.equal(fs.opened.size, 2);
-  await held.update(["1.ldb", "2.ldb", "3.ldb", "4.ldb", "5.ldb"]);
+  await handles.update(["1.ldb", "2.ldb", "3.ldb", "4.ldb", "5.ldb"]);
   assert.equal(fs.opened.size, 0);
-  await held.update(["1.ldb"]);
+  await handles.update(["1.ldb"]);
   assert.equal(fs.opened.size, 0);
 });
 
 test("the limit is respected, and files that cannot be opened are skipped", async () => {
   const fs = await createTrackingFs();
-  const held = new HeldFiles(fs, "store", 1000);
+  const handles = new FileHandles(fs, "store", 1000);
   const names = Array.from({ length: 1005 }, (_none, index) => `${index}.ldb`);
-  await held.update(["nowhere/1.ldb", ...names]);
+  await handles.update(["nowhere/1.ldb", ...names]);
   assert.equal(fs.opened.size, 1000);
   assert.equal(fs.opened.has("store/nowhere/1.ldb"), false);
-  await held.update(names.slice(10));
+  await handles.update(names.slice(10));
   assert.equal(fs.opened.has("store/1004.ldb"), true);
   assert.equal(fs.opened.size, 995);
-  await held.close();
+  await handles.close();
 });
 
 test("close waits for a running update and leaves no files open", async () => {
   const fs = await createTrackingFs();
-  const held = new HeldFiles(fs, "store", 1000);
-  const update = held.update(["1.ldb", "2.ldb", "3.ldb"]);
-  await held.close();
+  const handles = new FileHandles(fs, "store", 1000);
+  const update = handles.update(["1.ldb", "2.ldb", "3.ldb"]);
+  await handles.close();
   await update;
   assert.equal(fs.opened.size, 0);
 });
 
 test("a file stays open until its reads finish", async () => {
   const fs = await createTrackingFs();
-  const held = new HeldFiles(fs, "store", 1000);
-  await held.update(["1.ldb"]);
+  const handles = new FileHandles(fs, "store", 1000);
+  await handles.update(["1.ldb"]);
   const { promise, resolve } = createDeferred<string>();
-  const read = held.read("1.ldb", () => promise);
-  const updated = held.update([]);
+  const read = handles.read("1.ldb", () => promise);
+  const updated = handles.update([]);
   assert.equal(fs.opened.size, 1);
   resolve("content");
   assert.equal(await read, "content");
   await updated;
   assert.equal(fs.opened.size, 0);
-  assert.equal(await held.read("1.ldb", () => promise), undefined);
+  assert.equal(await handles.read("1.ldb", () => promise), undefined);
 });
