@@ -11,7 +11,7 @@ import { replaceFile } from "../base/env/file-io.ts";
 import { createPrivateDirectory } from "../base/env/private-directory.ts";
 import { sleep } from "../base/env/sleep.ts";
 import { StartError } from "../member/bootstrap/bootstrap.ts";
-import type { Member } from "../store/membership/member.ts";
+import type { ClusterMember } from "../store/membership/member.ts";
 import type { Dialer } from "../member/peer/dialer.ts";
 import { callPeer } from "../member/peer/peer-client.ts";
 import { HEADERS, PATHS } from "../member/peer/protocol.ts";
@@ -47,7 +47,7 @@ export class TlsRequirement {
   }
 
   /** Like `inherit`, for a member that has no data yet, and has not opened its ports. */
-  async inheritFromPeers(dialer: Dialer, peers: readonly Member[]): Promise<boolean> {
+  async inheritFromPeers(dialer: Dialer, peers: readonly ClusterMember[]): Promise<boolean> {
     if (!this.#isOpen) return false;
     const timeoutMs = PROBE_MARGIN_MS + this.#config.flags["election-timeout"];
     const call = { dialer, method: "GET", path: PATHS.members, timeoutMs } as const;

@@ -52,7 +52,7 @@ import type { Build, MemberRelease } from "../base/lib/capabilities.ts";
 import type { MemorySizes } from "../base/memory/memory-sizes.ts";
 import type { ReadMemory } from "../base/memory/read-memory.ts";
 import type { AsyncResult } from "../base/lib/reply.ts";
-import type { Member } from "../store/membership/member.ts";
+import type { ClusterMember } from "../store/membership/member.ts";
 import type { HeaderFields } from "../store/mvcc/watch/watch-response.ts";
 import type { WatchSink } from "../store/mvcc/watch/watch-stream.ts";
 import type { WatchId } from "../store/mvcc/watch/watcher.ts";
@@ -416,7 +416,7 @@ export interface PeerRequests {
 
 /** The member interface used by the peer server. */
 export interface PeerHandler extends PeerRequests, TransportReceiver {
-  members(): Member[];
+  members(): ClusterMember[];
   /** Also true for the members that a joining member was told about, and has not found in its log yet. */
   isPeer(id: bigint): boolean;
   isRemoved(id: bigint): boolean;

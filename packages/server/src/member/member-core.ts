@@ -7,7 +7,7 @@ import { formatDurationMs } from "@kvorum/proto/go";
 import { isNonUser } from "../store/auth/caller.ts";
 import type { Timer } from "../base/env/env.ts";
 import { toError } from "../base/lib/error-code.ts";
-import type { Member as ClusterMember } from "../store/membership/member.ts";
+import type { ClusterMember } from "../store/membership/member.ts";
 import { type Entry, type Message, NONE } from "../consensus/raft/messages.ts";
 import type { RawNode } from "../consensus/raft/raw-node.ts";
 import { AppendPacer } from "./log/append-pacer.ts";

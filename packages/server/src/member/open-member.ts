@@ -7,7 +7,7 @@
  * The running member reapplies the entries after A once they are known to be committed.
  */
 import type { Env } from "../base/env/env.ts";
-import { formatId, type Member } from "../store/membership/member.ts";
+import { formatId, type ClusterMember } from "../store/membership/member.ts";
 import {
   createWal,
   hasWal,
@@ -41,7 +41,7 @@ export interface OpenedMember extends LoadedMember {
   readonly wal: Wal;
   readonly stableLog: StableLog;
   /** Peers to connect to before they appear in the log. */
-  readonly remotes: readonly Member[];
+  readonly remotes: readonly ClusterMember[];
   /** See `BootstrapState.joinsEtcd`. */
   readonly joinsEtcd: boolean;
   /** True if the data directory had no WAL. */

@@ -7,7 +7,7 @@ import { createMessage, type Message } from "./messages.ts";
 import { drain, createEntries, exchange, logTerms, messageFrom } from "./testing/direct.ts";
 import {
   getLeaderId,
-  type Member,
+  type TestNode,
   restartMember,
   startMember,
   TestCluster,
@@ -25,7 +25,7 @@ const THREE_VOTERS = {
  * Returns member 1 of three. Its log holds entries with `terms` from index 2 on, and its term defaults to the
  * last of them.
  */
-function memberWithLog(terms: readonly number[], term = terms.at(-1) ?? 1): Member {
+function memberWithLog(terms: readonly number[], term = terms.at(-1) ?? 1): TestNode {
   const storage = new MemoryStorage();
   storage.applySnapshot({
     metadata: { index: 1, term: 1, confState: THREE_VOTERS },

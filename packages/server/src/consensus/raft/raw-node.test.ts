@@ -17,7 +17,7 @@ import { RawNode } from "./raw-node.ts";
 import { MemoryStorage } from "./testing/memory-storage.ts";
 import { exchange, messageFrom } from "./testing/direct.ts";
 import { createPrng } from "./testing/prng.ts";
-import { type Member, startMember, TestCluster } from "./testing/test-cluster.ts";
+import { type TestNode, startMember, TestCluster } from "./testing/test-cluster.ts";
 
 function confStateWith(...voters: bigint[]) {
   return { voters, learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
@@ -28,7 +28,7 @@ function hasErrorCode(code: RaftErrorCode): (error: unknown) => boolean {
 }
 
 /** Starts a single-voter leader with no outstanding storage work. */
-function startAsyncLeader(): Member {
+function startAsyncLeader(): TestNode {
   const member = startMember(1n, confStateWith(1n), { asyncStorageWrites: true });
   member.raw.campaign();
   while (member.raw.hasReady()) {
@@ -41,7 +41,7 @@ function startAsyncLeader(): Member {
 }
 
 /** Performs a storage message's work and delivers its responses. */
-function completeStorageWork({ raw, storage }: Member, message: Message): void {
+function completeStorageWork({ raw, storage }: TestNode, message: Message): void {
   if (message.to === LOCAL_APPEND_THREAD) storage.append(message.entries);
   for (const response of message.responses) {
     raw.step(response);

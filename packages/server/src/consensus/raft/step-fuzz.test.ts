@@ -8,7 +8,7 @@ import { InvariantError } from "../../base/lib/assert.ts";
 import { RaftError } from "./errors.ts";
 import { createConfState, isLocalMessage, MESSAGE_TYPES } from "./messages.ts";
 import { messageArb, peerMessages } from "./testing/arbitraries.ts";
-import { handleReady, type Member, startMember } from "./testing/test-cluster.ts";
+import { handleReady, type TestNode, startMember } from "./testing/test-cluster.ts";
 
 const smallMessages = messageArb(
   MESSAGE_TYPES.filter((type) => !isLocalMessage(type)),
@@ -16,7 +16,7 @@ const smallMessages = messageArb(
   fc.bigInt({ min: 1n, max: 4n }),
 );
 
-function start(isLeader: boolean): Member {
+function start(isLeader: boolean): TestNode {
   const member = startMember(
     1n,
     { ...createConfState(), voters: isLeader ? [1n] : [1n, 2n, 3n] },

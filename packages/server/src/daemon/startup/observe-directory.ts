@@ -13,7 +13,7 @@ import {
 } from "../../member/bootstrap/unfinished-restore.ts";
 import { checkStoreNotStale, reconcileLog } from "../../member/continue-log.ts";
 import type { Identity } from "../../member/member-options.ts";
-import type { Member } from "../../store/membership/member.ts";
+import type { ClusterMember } from "../../store/membership/member.ts";
 import { EngineError, type Engines } from "../../store/storage/engine.ts";
 import { checkEngine, createEngines } from "../../store/storage/engines.ts";
 import { POINTER, readPointer, storeName } from "../../store/storage/store-pointer.ts";
@@ -38,7 +38,7 @@ import type { StartupContext } from "./context.ts";
 import { isUnusedRestore } from "../../member/bootstrap/repeated-restore.ts";
 
 export interface StoredState {
-  readonly members: readonly Member[];
+  readonly members: readonly ClusterMember[];
   readonly isUnusedRestore?: boolean;
   /** Why the member would stop at an entry of its log. Only a dry run looks for that. */
   readonly entryError?: Error | undefined;

@@ -8,7 +8,7 @@ import {
   JOIN_TIMEOUT_MS,
   observeBootstrap,
 } from "../../member/bootstrap/bootstrap.ts";
-import type { Member } from "../../store/membership/member.ts";
+import type { ClusterMember } from "../../store/membership/member.ts";
 import type { AutoJoinObservation } from "../../features/auto-join/choose-step.ts";
 import type { PreparedJoin } from "../../features/join/joiner/join-cluster.ts";
 import type { ShadowTarget } from "../../features/migration/add-shadow.ts";
@@ -35,7 +35,7 @@ export interface Observation {
   /** Set if the directory is empty. */
   readonly source?: Source;
   /** The member list of the directory, or of the member that runs on it. */
-  readonly members?: readonly Member[] | undefined;
+  readonly members?: readonly ClusterMember[] | undefined;
 }
 
 export async function observe(
@@ -86,7 +86,7 @@ function getListedPeers({ config }: StartupContext): PeerAddress[] {
 /** Also asks the peers that only the flags list, in case the directory's own list is wrong. */
 function observeOthers(
   context: StartupContext,
-  members: readonly Member[],
+  members: readonly ClusterMember[],
   localId: bigint,
   reached?: ReachedUrls,
 ): Promise<PeerState[]> {
@@ -104,7 +104,7 @@ async function askForMembers(
   context: StartupContext,
   peers: readonly PeerAddress[],
   clusterId: bigint,
-): Promise<readonly Member[] | undefined> {
+): Promise<readonly ClusterMember[] | undefined> {
   return (await observePeers(context, peers))
     .flatMap((peer) => (peer.kind === "responding" ? [peer.cluster] : []))
     .find((cluster) => cluster.clusterId === clusterId)?.members;

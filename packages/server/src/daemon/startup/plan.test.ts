@@ -5,7 +5,11 @@ import { parseLaunch } from "../../config/testing/launch.ts";
 import { bootstrapOptions } from "../member-settings.ts";
 import { createNodeEnv } from "../../base/env/node-env.ts";
 import type { RemoteMembership } from "../../member/bootstrap/bootstrap.ts";
-import { computeClusterId, computeMemberId, type Member } from "../../store/membership/member.ts";
+import {
+  computeClusterId,
+  computeMemberId,
+  type ClusterMember,
+} from "../../store/membership/member.ts";
 import type { PreparedJoin } from "../../features/join/joiner/join-cluster.ts";
 import type { EtcdMember } from "../../features/migration/adopt/etcd-directory.ts";
 import type { DirectoryState } from "./observe-directory.ts";
@@ -15,17 +19,17 @@ import { planStart, type StartPlan } from "./plan.ts";
 import { verifyPeers, verifySettings } from "./verify-peers.ts";
 
 const env = createNodeEnv({ logLevel: "error" });
-const [a, b, c] = ["a", "b", "c"].map((name): Member => {
+const [a, b, c] = ["a", "b", "c"].map((name): ClusterMember => {
   const peerURLs = [`http://${name}:2380`];
   const id = computeMemberId(peerURLs, "etcd-cluster");
   return { id, name, peerURLs, clientURLs: ["http://localhost:2379"], isLearner: false };
-}) as [Member, Member, Member];
+}) as [ClusterMember, ClusterMember, ClusterMember];
 const members = [a, b, c];
 const identity = { memberId: a.id, clusterId: computeClusterId(members.map(({ id }) => id)) };
 const unstarted = { ...a, clientURLs: [] };
 const successor = { ...unstarted, id: 9n, name: "" };
 
-const knows = (self: Member, more: Partial<RemoteMembership> = {}): PeerResponse => ({
+const knows = (self: ClusterMember, more: Partial<RemoteMembership> = {}): PeerResponse => ({
   kind: "responding",
   cluster: { clusterId: identity.clusterId, members: [self, b, c], ...more },
 });
@@ -180,7 +184,7 @@ test("a directory that knows only itself is not converted if a listed peer count
 });
 
 test("settings must keep the scheme and the port at which peers dial the member", () => {
-  const check = (args: string, self: Member, ports: number[]): string[] => {
+  const check = (args: string, self: ClusterMember, ports: number[]): string[] => {
     const listeners = ports.map((port) => ({ hostname: "127.0.0.1", port }));
     const observation = { directory: { ...etcd, user: { listeners } }, members, peers: [] };
     return verifySettings(configure(args), self, observation).map(({ level }) => level);

@@ -5,7 +5,7 @@ import type { Config } from "../../config/config.ts";
 import { isSecureUrl, type MemberUrl, parseUrl } from "../../base/lib/member-url.ts";
 import type { RemoteMembership } from "../../member/bootstrap/bootstrap.ts";
 import type { Identity } from "../../member/member-options.ts";
-import { formatId, type Member } from "../../store/membership/member.ts";
+import { formatId, type ClusterMember } from "../../store/membership/member.ts";
 import { type Finding, obstacle, ok, warning } from "./context.ts";
 import type { Observation } from "./observe.ts";
 import { describeFailure, labelPeer, type PeerState } from "./peer-state.ts";
@@ -17,7 +17,7 @@ export function getIdentity(plan: StartPlan): Identity | undefined {
   return "identity" in plan ? plan.identity : "state" in plan ? plan.state : undefined;
 }
 
-function formatMembers(members: readonly Member[]): string {
+function formatMembers(members: readonly ClusterMember[]): string {
   return members
     .map(({ id, isLearner }) => formatId(id) + (isLearner ? " (learner)" : ""))
     .sort()
@@ -58,7 +58,7 @@ export function verifyPeers(
 
 function compare(
   plan: StartPlan,
-  members: readonly Member[] | undefined,
+  members: readonly ClusterMember[] | undefined,
   remote: RemoteMembership,
   label: string,
   mayLag: boolean,
@@ -95,7 +95,7 @@ function compare(
 /** Finds flags that were lost or mistyped, by comparing them with the member's entry in the member list. */
 export function verifySettings(
   { flags, name }: Config,
-  self: Member,
+  self: ClusterMember,
   { directory, members = [] }: Observation,
 ): Finding[] {
   const findings: Finding[] = [];

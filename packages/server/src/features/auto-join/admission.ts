@@ -16,7 +16,7 @@ import {
   computeMemberId,
   formatId,
   isPlainLearner,
-  type Member,
+  type ClusterMember,
 } from "../../store/membership/member.ts";
 import type { RunningJoin } from "../join/feature.ts";
 import type {
@@ -183,7 +183,7 @@ function toOrigin({ address, credential }: Sender): PeerOrigin {
 function checkBuilds(
   { core, releases }: JoinableMember,
   { capabilities }: AdmitRequest,
-  replaces: readonly Member[],
+  replaces: readonly ClusterMember[],
 ): void {
   const staying = releases.list().filter(({ id }) => !replaces.some((known) => known.id === id));
   checkSupport(staying, "invitations", "--auto-join");
@@ -229,12 +229,12 @@ function hostsOf(urls: readonly string[]): string[] {
     .map(({ hostname }) => hostname);
 }
 
-function isEarlierIdentity(known: Member, { name, peerUrls }: AdmitRequest): boolean {
+function isEarlierIdentity(known: ClusterMember, { name, peerUrls }: AdmitRequest): boolean {
   return known.name === name || sharesUrl(known.peerURLs, peerUrls);
 }
 
 /** A certificate replaces only the member on its own host, or the one that it names, which may have moved. */
-function checkReplaceable(known: Member, credential: PeerCredential | undefined): void {
+function checkReplaceable(known: ClusterMember, credential: PeerCredential | undefined): void {
   if (credential === undefined) return;
   const { commonName, memberName } = credential;
   if (known.name !== "" && (memberName ?? commonName) === known.name) return;

@@ -1,12 +1,12 @@
 import type { Transport } from "../../member/interfaces.ts";
-import type { Member } from "../../store/membership/member.ts";
+import type { ClusterMember } from "../../store/membership/member.ts";
 import type { WithReachedUrls } from "../../store/membership/reached-urls.ts";
 
 interface LeaderView {
   readonly leaderId: bigint;
   readonly isLeader: boolean;
   readonly core: {
-    readonly members: readonly Member[];
+    readonly members: readonly ClusterMember[];
     readonly transport: WithReachedUrls<Transport>;
   };
 }

@@ -18,7 +18,7 @@ import {
 import type { GetCaller } from "../../store/auth/caller.ts";
 import type { Log } from "../../base/env/env.ts";
 import { toError } from "../../base/lib/error-code.ts";
-import type { Member } from "../../store/membership/member.ts";
+import type { ClusterMember } from "../../store/membership/member.ts";
 import type { StateMachine } from "../../store/state/state-machine.ts";
 import type { LinearizableReads } from "../../member/log/linearizable-reads.ts";
 import type { Proposals } from "../../member/log/proposals.ts";
@@ -115,7 +115,10 @@ export class ErasureService {
     }
   }
 
-  async *#eraseOn(members: readonly Member[], force: boolean): AsyncGenerator<EraseResponse> {
+  async *#eraseOn(
+    members: readonly ClusterMember[],
+    force: boolean,
+  ): AsyncGenerator<EraseResponse> {
     const { applied, store } = this.#options.state;
     const target = {
       index: applied.index,
@@ -137,7 +140,7 @@ export class ErasureService {
   }
 
   /** Runs a step on a member. Resolves to the reason for a failure, or to undefined on success. Never rejects. */
-  async #runStep(member: Member, step: EraseStep): Promise<string | undefined> {
+  async #runStep(member: ClusterMember, step: EraseStep): Promise<string | undefined> {
     const { memberId, transport } = this.#options;
     const isLocal = member.id === memberId;
     const poll = (): Promise<boolean> =>

@@ -29,7 +29,7 @@ import type { JoiningMembers } from "./joining-members.ts";
 import { alreadyUsedError, type Invitation, matchesSecret } from "../../store/state/invitations.ts";
 import { parseUrlList } from "../../base/lib/member-url.ts";
 import { ValueError, quoteInput } from "../../base/lib/value-error.ts";
-import { formatId, isPlainLearner, type Member } from "../../store/membership/member.ts";
+import { formatId, isPlainLearner, type ClusterMember } from "../../store/membership/member.ts";
 import type { StateMachine } from "../../store/state/state-machine.ts";
 import type { Identity } from "../../member/member-options.ts";
 import type { ServiceOptions } from "../../member/services/service-options.ts";
@@ -67,7 +67,7 @@ interface Applicant {
   /** Undefined on the first attempt without an invitation. */
   readonly record: Invitation | undefined;
   /** The learner that an earlier attempt from the same host added. It has not started. */
-  readonly learner: Member | undefined;
+  readonly learner: ClusterMember | undefined;
 }
 
 export class AdmissionService {
@@ -264,7 +264,7 @@ export class AdmissionService {
 function checkRole(
   { readReplica }: JoinRequest,
   invitation: Invitation | undefined,
-  added: Member | undefined,
+  added: ClusterMember | undefined,
 ): void {
   if (invitation?.isReadReplica && !readReplica) {
     throw failedPrecondition(
@@ -325,7 +325,7 @@ function expiredError({ expiresMs }: Invitation): EtcdError {
 
 type MembershipState = Pick<StateMachine, "cluster" | "invitations">;
 
-function unstartedLearners({ cluster, invitations }: MembershipState): Member[] {
+function unstartedLearners({ cluster, invitations }: MembershipState): ClusterMember[] {
   const isInvited = (id: bigint): boolean =>
     invitations.all.some(({ memberId }) => memberId === id);
   return cluster
@@ -340,7 +340,7 @@ function unstartedLearners({ cluster, invitations }: MembershipState): Member[] 
 function findUnstartedLearner(
   state: MembershipState,
   peerURLs: readonly string[],
-): Member | undefined {
+): ClusterMember | undefined {
   return unstartedLearners(state).find((learner) => areSameUrls(learner.peerURLs, peerURLs));
 }
 

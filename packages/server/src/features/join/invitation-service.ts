@@ -17,7 +17,7 @@ import {
 } from "../../store/state/invitation-status.ts";
 import { hashSecret } from "../../store/state/invitations.ts";
 import { encodeJoinToken, type JoinToken } from "../../base/lib/join-token.ts";
-import type { Member } from "../../store/membership/member.ts";
+import type { ClusterMember } from "../../store/membership/member.ts";
 import { AdmissionService, type AdmissionServiceOptions, checkName } from "./admission-service.ts";
 import { quoteInput } from "../../base/lib/value-error.ts";
 import { getMemberName } from "../../store/state/member-names.ts";
@@ -151,7 +151,7 @@ export class InvitationService {
   #endpoints(): string[] {
     const { identity, state } = this.#options;
     const voters = state.cluster.voters().filter(({ clientURLs }) => clientURLs.length > 0);
-    const rank = (member: Member): number => (member.id === identity.memberId ? 0 : 1);
+    const rank = (member: ClusterMember): number => (member.id === identity.memberId ? 0 : 1);
     return voters.sort((a, b) => rank(a) - rank(b)).flatMap(({ clientURLs }) => clientURLs);
   }
 }

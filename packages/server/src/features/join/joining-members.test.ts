@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { EtcdError, EtcdErrors, type Member as MemberMessage } from "@kvorum/proto";
 import type { Log } from "../../base/env/env.ts";
 import { ManualClock, runEventLoop } from "../../base/env/testing/manual-clock.ts";
-import type { Member } from "../../store/membership/member.ts";
+import type { ClusterMember } from "../../store/membership/member.ts";
 import { JoiningMembers, type JoiningMembersOptions } from "./joining-members.ts";
 
 const log = { info() {}, warn() {} } as unknown as Log;
@@ -12,7 +12,7 @@ const HOUR_MS = 3_600_000;
 /** Learners 1 and 2, of which only 1 was invited. */
 function fixture(name: string) {
   const clock = new ManualClock();
-  const learner = (id: bigint): Member => {
+  const learner = (id: bigint): ClusterMember => {
     return { id, name, peerURLs: [`http://m${id}`], clientURLs: [], isLearner: true };
   };
   const members = new Map([1n, 2n].map((id) => [id, learner(id)]));

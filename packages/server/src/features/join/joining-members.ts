@@ -13,7 +13,7 @@ import type {
 } from "../../base/lib/membership-audit.ts";
 import { failedPrecondition } from "../../base/lib/status-errors.ts";
 import { quoteInput } from "../../base/lib/value-error.ts";
-import { formatId, isPlainLearner, type Member } from "../../store/membership/member.ts";
+import { formatId, isPlainLearner, type ClusterMember } from "../../store/membership/member.ts";
 import type { Invitation } from "../../store/state/invitations.ts";
 import type { StateMachine } from "../../store/state/state-machine.ts";
 import type { RaftDriver } from "../../member/log/raft-driver.ts";
@@ -58,7 +58,7 @@ export interface Addition {
   readonly peerURLs: string[];
   readonly isReadReplica: boolean;
   /** The earlier identities of the new member. */
-  readonly replaces?: readonly Member[];
+  readonly replaces?: readonly ClusterMember[];
   readonly origin?: PeerOrigin | undefined;
 }
 
@@ -95,7 +95,7 @@ export class JoiningMembers {
   }
 
   /** False for a learner that an operator has added, even if it has used an invitation since. */
-  isAbandoned(member: Member): boolean {
+  isAbandoned(member: ClusterMember): boolean {
     const { state, clock, isConnected, timeoutMs } = this.#options;
     const [record, times] = [this.findRecord(member.id), this.#times.get(member.id)];
     if (!isPlainLearner(member) || record === undefined || times === undefined) return false;
@@ -148,13 +148,13 @@ export class JoiningMembers {
   }
 
   /** Returns the members that must leave, voters last. Throws an `EtcdError` if the addition would fail even then. */
-  #planRemovals({ id, peerURLs, isReadReplica, replaces = [] }: Addition): Member[] {
+  #planRemovals({ id, peerURLs, isReadReplica, replaces = [] }: Addition): ClusterMember[] {
     const { state, membership } = this.#options;
     for (const member of replaces) this.#checkStopped(member);
     const abandoned = state.cluster
       .members()
       .filter((member) => this.isAbandoned(member) && !replaces.some(({ id }) => id === member.id));
-    const check = (evicted: readonly Member[]): Member[] => {
+    const check = (evicted: readonly ClusterMember[]): ClusterMember[] => {
       const leaving = [...evicted, ...replaces].filter(
         (member) => !state.cluster.isRemoved(member.id),
       );
@@ -174,7 +174,7 @@ export class JoiningMembers {
     }
   }
 
-  #checkStopped({ id, name, peerURLs }: Member): void {
+  #checkStopped({ id, name, peerURLs }: ClusterMember): void {
     if (!this.#options.isConnected(id)) return;
     throw failedPrecondition(
       `member ${quoteInput(name)} is still running at ${peerURLs.join(", ")}: ` +
@@ -189,7 +189,7 @@ export class JoiningMembers {
     return timeoutMs > 0 && nowMs - sinceMs > timeoutMs;
   }
 
-  async #promote({ id, name, peerURLs }: Member): Promise<void> {
+  async #promote({ id, name, peerURLs }: ClusterMember): Promise<void> {
     const { membership, log, audit } = this.#options;
     try {
       await membership.promoteAsLeader(id);
@@ -201,7 +201,7 @@ export class JoiningMembers {
     }
   }
 
-  async #remove(member: Member, reason: RemovalReason, origin?: PeerOrigin): Promise<void> {
+  async #remove(member: ClusterMember, reason: RemovalReason, origin?: PeerOrigin): Promise<void> {
     const { membership, log, audit } = this.#options;
     const { id: memberId, peerURLs: peerUrls } = member;
     const name = member.name || (this.findRecord(memberId)?.name ?? "");

@@ -4,7 +4,7 @@
  * cluster from which it was restored.
  */
 import { decodeMemberChange, toChangeKind } from "../../store/membership/member-change.ts";
-import { formatId, type Member } from "../../store/membership/member.ts";
+import { formatId, type ClusterMember } from "../../store/membership/member.ts";
 import { decodeConfChangeV1 } from "../../consensus/raft/codec.ts";
 import {
   type ConfState,
@@ -15,7 +15,7 @@ import {
 import { decodeRaftRequest, peekRequestKind } from "../../store/state/raft-request.ts";
 import { decodeV2Membership, type Membership } from "./etcd-protocol/v2-store.ts";
 
-export function toConfState(members: readonly Member[]): ConfState {
+export function toConfState(members: readonly ClusterMember[]): ConfState {
   const state = createConfState();
   for (const { id, isLearner } of members) (isLearner ? state.learners : state.voters).push(id);
   return state;
@@ -53,7 +53,7 @@ export function replayMembership(
 ): Membership {
   const members = new Map(start.members.map((member) => [member.id, member]));
   const removed = new Set(start.removed);
-  const update = (id: bigint, fields: Partial<Member>): void => {
+  const update = (id: bigint, fields: Partial<ClusterMember>): void => {
     if (members.has(id)) members.set(id, { ...members.get(id)!, ...fields });
   };
   const applyChange = (data: Uint8Array): void => {

@@ -1,7 +1,7 @@
 /** Checks etcd's versions and this member's flags before it takes part in a migrating cluster. */
 import { findEtcdConversionProblem, getConvertibleMinor } from "@kvorum/proto";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
-import type { Member } from "../../store/membership/member.ts";
+import type { ClusterMember } from "../../store/membership/member.ts";
 import type { Dialer } from "../../member/peer/dialer.ts";
 import { callPeer } from "../../member/peer/peer-client.ts";
 import { PATHS } from "../../member/peer/protocol.ts";
@@ -14,7 +14,7 @@ export const STOPPED_FILE = "etcd-mismatch";
 /** etcd's cluster version while its leader does not know the versions of all members. */
 export const UNDECIDED_VERSION = "3.0.0";
 
-type Peer = Pick<Member, "name" | "peerURLs">;
+type Peer = Pick<ClusterMember, "name" | "peerURLs">;
 
 type Versions = Partial<Record<"etcdserver" | "etcdcluster" | "kvorum", string>>;
 

@@ -20,7 +20,7 @@ import {
 import { quote } from "@kvorum/proto/go";
 import { failedPrecondition } from "../../base/lib/status-errors.ts";
 import type { ProposedChange } from "../../member/cluster-rules.ts";
-import { formatId, type Member } from "../../store/membership/member.ts";
+import { formatId, type ClusterMember } from "../../store/membership/member.ts";
 import { hasPut } from "../../store/state/quota.ts";
 import type { RaftRequest } from "../../store/state/raft-request.ts";
 import type { StateMachine } from "../../store/state/state-machine.ts";
@@ -145,7 +145,7 @@ export class VersionGate {
   }
 
   /** A member that is not connected may run any release of the cluster's version. */
-  #findOlder(behavior: EtcdBehavior): Member | undefined {
+  #findOlder(behavior: EtcdBehavior): ClusterMember | undefined {
     const { state, memberId, findPeer } = this.#options;
     return state.cluster.members().find(({ id }) => {
       const peer = id === memberId ? "kvorum" : findPeer(id);

@@ -5,7 +5,7 @@ import { nodeClock } from "../../base/env/node-env.ts";
 import { ManualClock } from "../../base/env/testing/manual-clock.ts";
 import { MemoryFileSystem } from "../../base/env/testing/memory-file-system.ts";
 import { silentLog } from "../../base/env/testing/silent-log.ts";
-import type { Member } from "../../store/membership/member.ts";
+import type { ClusterMember } from "../../store/membership/member.ts";
 import { Mover } from "./mover.ts";
 import { MoveFiles, MOVES_FILE } from "./moves-file.ts";
 
@@ -31,7 +31,8 @@ async function setUp(target: string, host: string) {
       dataDir: "/data",
       localId: 1n,
       localUrls: url(host),
-      members: () => [...listed].map(([id, peerURLs]) => ({ id, peerURLs }) as unknown as Member),
+      members: () =>
+        [...listed].map(([id, peerURLs]) => ({ id, peerURLs }) as unknown as ClusterMember),
       ready: Promise.resolve(),
       progress: () => progress,
       updateMember: (id, peerURLs) => Promise.resolve(listed.set(id, peerURLs)),

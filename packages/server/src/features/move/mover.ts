@@ -8,7 +8,7 @@ import type { Env } from "../../base/env/env.ts";
 import { tryStat } from "../../base/env/file-io.ts";
 import { FilePoller } from "../../base/env/file-poller.ts";
 import { toError } from "../../base/lib/error-code.ts";
-import { formatId, type Member } from "../../store/membership/member.ts";
+import { formatId, type ClusterMember } from "../../store/membership/member.ts";
 import {
   FINISHED_FILE,
   LIST_REQUEST_FILE,
@@ -25,7 +25,7 @@ export interface MoverOptions {
   readonly localId: bigint;
   /** The peer URLs that this process advertises. */
   readonly localUrls: readonly string[];
-  readonly members: () => readonly Member[];
+  readonly members: () => readonly ClusterMember[];
   /** Resolves once the member has reached a quorum, so that its member list is current. */
   readonly ready: Promise<void>;
   /** Returns the last applied entry, and the last that a restart would not have to learn from a quorum again. */
@@ -147,7 +147,7 @@ export class Mover {
    * Peer URLs are unique, so members that exchange addresses would wait for each other. A member whose new URL is still
    * listed therefore releases its old one first. Its peers dial the URLs that it announces in the meantime.
    */
-  #updateList({ id, peerURLs: listed }: Member, move: Move): void {
+  #updateList({ id, peerURLs: listed }: ClusterMember, move: Move): void {
     const { members, updateMember } = this.#options;
     const isTaken = members().some(
       (other) => other.id !== id && sharesUrl(other.peerURLs, move.peerURLs),

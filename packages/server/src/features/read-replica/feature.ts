@@ -8,7 +8,7 @@ import { ResponseHeaders } from "../../api/response-headers.ts";
 import { normalizePeerUrls } from "../../api/validate.ts";
 import type { Feature, FeatureHost } from "../../member/feature.ts";
 import type { ApiExtension, MemberInterface } from "../../member/interfaces.ts";
-import { formatId, type Member } from "../../store/membership/member.ts";
+import { formatId, type ClusterMember } from "../../store/membership/member.ts";
 import { gauge, labels, type MetricFamily } from "../../base/metrics/metric-family.ts";
 import { NONE } from "../../consensus/raft/messages.ts";
 
@@ -29,7 +29,7 @@ export function readReplicaFeature(): Feature {
   };
 }
 
-function localMember({ state, opened }: FeatureHost): Member | undefined {
+function localMember({ state, opened }: FeatureHost): ClusterMember | undefined {
   return state.cluster.member(opened.identity.memberId);
 }
 

@@ -8,7 +8,7 @@ import { nodeClock } from "../../base/env/node-env.ts";
 import { listStatuses } from "../../store/state/invitation-status.ts";
 import { Invitations } from "../../store/state/invitations.ts";
 import { encodeMemberChange } from "../../store/membership/member-change.ts";
-import type { Member } from "../../store/membership/member.ts";
+import type { ClusterMember } from "../../store/membership/member.ts";
 import { decodeConfChangeV1, encodeConfChange } from "../../consensus/raft/codec.ts";
 import {
   type ConfChangeType,
@@ -32,11 +32,11 @@ import { saveArchiveFlag } from "./recorded-archive.ts";
 
 const log = { warn() {} } as unknown as Log;
 
-function createMember(id: bigint): Member {
+function createMember(id: bigint): ClusterMember {
   return { id, name: `m${id}`, peerURLs: [`http://m${id}`], clientURLs: [], isLearner: false };
 }
 
-function changeEntry(index: number, type: ConfChangeType, member: Member): Entry {
+function changeEntry(index: number, type: ConfChangeType, member: ClusterMember): Entry {
   const context = encodeMemberChange({ requestId: 1n, isPromote: false, member });
   return { term: 2, index, ...encodeConfChange({ type, nodeId: member.id, context, id: 0n }) };
 }

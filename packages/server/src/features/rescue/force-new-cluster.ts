@@ -12,7 +12,7 @@
 import type { Env } from "../../base/env/env.ts";
 import { replaceFile, tryStat } from "../../base/env/file-io.ts";
 import { decodeMemberChange, encodeMemberChange } from "../../store/membership/member-change.ts";
-import { formatId, type Member, toVoter } from "../../store/membership/member.ts";
+import { formatId, type ClusterMember, toVoter } from "../../store/membership/member.ts";
 import { ReachedUrls, withReachedUrl } from "../../store/membership/reached-urls.ts";
 import type { Rescue } from "../../store/membership/rescue.ts";
 import { decodeConfChangeV1, encodeConfChange } from "../../consensus/raft/codec.ts";
@@ -236,7 +236,7 @@ export function toNormalEntry(data: Uint8Array): Pick<Entry, "type" | "data"> {
 
 async function checkOthersAreDown(
   { identity, env, dataDir, fetchMembership }: ForcedMember,
-  others: readonly Member[],
+  others: readonly ClusterMember[],
 ): Promise<void> {
   const reached = await ReachedUrls.read(env, dataDir);
   const urls = others.flatMap(({ id, peerURLs }) => withReachedUrl(peerURLs, reached.get(id)));
@@ -259,7 +259,7 @@ export function stillRespondingError(responding: readonly string[]): StartError 
 
 function createConfChange(
   type: "ConfChangeRemoveNode" | "ConfChangeAddNode",
-  member: Member,
+  member: ClusterMember,
 ): ConfChange {
   const isPromote = type === "ConfChangeAddNode";
   const subject = isPromote ? toVoter(member) : member;

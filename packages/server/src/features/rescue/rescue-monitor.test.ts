@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { MemoryFileSystem } from "../../base/env/testing/memory-file-system.ts";
 import { immediateClock } from "../../base/env/testing/immediate-clock.ts";
 import { silentLog } from "../../base/env/testing/silent-log.ts";
-import type { Member } from "../../store/membership/member.ts";
+import type { ClusterMember } from "../../store/membership/member.ts";
 import {
   decodeRescueReport,
   type Rescue,
@@ -17,7 +17,7 @@ import { RescueMonitor } from "./rescue-monitor.ts";
 const ALL = [1, 2, 3];
 const REPLICA = 9;
 
-function createMember(id: number): Member {
+function createMember(id: number): ClusterMember {
   const peerURLs = [`url${id}`];
   const member = { id: BigInt(id), name: `m${id}`, peerURLs, clientURLs: [], isLearner: false };
   return id === REPLICA ? { ...member, isLearner: true, isReadReplica: true } : member;

@@ -7,7 +7,7 @@ import { type RescueDetails, type RivalMember, sharesUrl } from "@kvorum/proto";
 import type { Env } from "../../base/env/env.ts";
 import { sleep } from "../../base/env/sleep.ts";
 import type { Cluster } from "../../store/membership/cluster.ts";
-import { formatId, type Member } from "../../store/membership/member.ts";
+import { formatId, type ClusterMember } from "../../store/membership/member.ts";
 import { withReachedUrl, type WithReachedUrls } from "../../store/membership/reached-urls.ts";
 import {
   excludes,
@@ -352,12 +352,12 @@ export class RescueMonitor {
     });
   }
 
-  #members(): Member[] {
+  #members(): ClusterMember[] {
     const members = this.#options.cluster().members();
     return members.filter(({ id }) => !this.isExcluded(id));
   }
 
-  #peers(): Member[] {
+  #peers(): ClusterMember[] {
     const { memberId, transport } = this.#options;
     return this.#members()
       .filter(({ id }) => id !== memberId)

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { computeMemberId, type Member } from "../../store/membership/member.ts";
+import { computeMemberId, type ClusterMember } from "../../store/membership/member.ts";
 import {
   bootstrap,
   type BootstrapOptions,
@@ -22,14 +22,14 @@ function options(overrides: Partial<BootstrapOptions>): BootstrapOptions {
   };
 }
 
-function createMember(name: string, clientURLs: string[] = []): Member {
+function createMember(name: string, clientURLs: string[] = []): ClusterMember {
   const peerURLs = [`http://${name}:2380`];
   return { id: computeMemberId(peerURLs, "token"), name, peerURLs, clientURLs, isLearner: false };
 }
 
 /** Returns a `fetchMembership` stub that responds only at `urls`. */
 function stubFetchMembership(
-  members: Member[],
+  members: ClusterMember[],
   urls: readonly string[],
 ): BootstrapOptions["fetchMembership"] {
   const response: RemoteMembership = { clusterId: 7n, members };

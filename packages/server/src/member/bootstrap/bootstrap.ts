@@ -10,7 +10,7 @@ import {
   computeClusterId,
   computeMemberId,
   formatId,
-  type Member,
+  type ClusterMember,
 } from "../../store/membership/member.ts";
 import { encodeConfChange } from "../../consensus/raft/codec.ts";
 import type { Entry, HardState } from "../../consensus/raft/messages.ts";
@@ -31,7 +31,7 @@ export class DiscoveryError extends StartError {}
 /** The cluster membership as reported by a peer. */
 export interface RemoteMembership {
   readonly clusterId: bigint;
-  readonly members: readonly Member[];
+  readonly members: readonly ClusterMember[];
   /** True if the peer runs etcd, or is migrating from it. */
   readonly speaksEtcd?: boolean;
 }
@@ -82,7 +82,7 @@ export interface BootstrapState {
   readonly entries: readonly Entry[];
   readonly hardState: HardState;
   /** Peers to connect to before they appear in the log. */
-  readonly remotes: readonly Member[];
+  readonly remotes: readonly ClusterMember[];
   /** True if the member joins a cluster that may have etcd members. */
   readonly joinsEtcd?: boolean;
 }
@@ -170,7 +170,7 @@ async function configuredMembers(settings: BootstrapSettings): Promise<InitialCl
 
 /** Computes the initial state of a new cluster. Every initial member gets the same cluster ID and entries. */
 export function newClusterState(initial: InitialCluster, token: string): BootstrapState {
-  const members = initial.members.map(({ name, peerURLs }): Member => {
+  const members = initial.members.map(({ name, peerURLs }): ClusterMember => {
     const id = computeMemberId(peerURLs, token);
     return { id, name, peerURLs, clientURLs: [], isLearner: false };
   });
@@ -184,7 +184,7 @@ export function newClusterState(initial: InitialCluster, token: string): Bootstr
   };
 }
 
-function bootstrapEntry(member: Member, position: number): Entry {
+function bootstrapEntry(member: ClusterMember, position: number): Entry {
   const context = encodeMemberChange({ requestId: 0n, isPromote: false, member });
   const change = { type: "ConfChangeAddNode", nodeId: member.id, context, id: 0n } as const;
   return { term: BOOTSTRAP_TERM, index: position + 1, ...encodeConfChange(change) };
@@ -218,7 +218,7 @@ function bootstrapNewCluster(
   return state;
 }
 
-export function hasStarted(member: Member): boolean {
+export function hasStarted(member: ClusterMember): boolean {
   return member.clientURLs.length > 0;
 }
 
@@ -250,7 +250,7 @@ function checkNotAddedElsewhere(
 }
 
 /** A member that lost its data has forgotten its votes and acknowledged entries, so it must join as a new member. */
-function lostDataHint(member: Member, { dataDirectory = "" }: BootstrapSettings): string {
+function lostDataHint(member: ClusterMember, { dataDirectory = "" }: BootstrapSettings): string {
   const location = dataDirectory === "" ? "" : ` (${dataDirectory})`;
   return (
     `, and has lost its data: its data directory${location} is empty. If that is the correct directory, ` +
@@ -280,7 +280,7 @@ function joinCluster(
       return [];
     }
   });
-  const hasRun = ({ id }: Member): boolean =>
+  const hasRun = ({ id }: ClusterMember): boolean =>
     remotes.some(({ members }) => members.some((one) => one.id === id && hasStarted(one)));
   const match = matches.find(({ self }) => !hasRun(self)) ?? matches[0];
   if (match === undefined) {
@@ -313,7 +313,7 @@ function findLocalMember(
   options: BootstrapSettings,
   { initial: { members, local }, resolved }: BootstrapObservation,
   remote: RemoteMembership,
-): Member {
+): ClusterMember {
   const { memberId } = options;
   if (memberId !== undefined) {
     const known = remote.members.find(({ id }) => id === memberId);
@@ -355,7 +355,7 @@ function checkUrlsMatch(local: InitialMember, advertised: readonly string[]): vo
 
 function checkMembersMatch(
   local: readonly InitialMember[],
-  remote: readonly Member[],
+  remote: readonly ClusterMember[],
   resolved: BootstrapObservation["resolved"],
 ): void {
   const prefix = "error validating peerURLs";

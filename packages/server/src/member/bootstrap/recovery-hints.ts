@@ -3,7 +3,7 @@ import { shellQuote } from "@kvorum/proto/text";
 import { CorruptionError, REPLACE_MEMBER } from "../../base/lib/corruption-error.ts";
 import { isWalDamage, WalError } from "../../consensus/wal/errors.ts";
 import type { DataLocation } from "../../store/state/opened-directory.ts";
-import { formatId, type Member } from "../../store/membership/member.ts";
+import { formatId, type ClusterMember } from "../../store/membership/member.ts";
 import type { LostEntriesError } from "../../consensus/raft/errors.ts";
 
 export const HOW_TO_RESTORE: string =
@@ -15,7 +15,7 @@ export function howToReplace({
   id,
   name,
   peerURLs,
-}: Omit<Member, "clientURLs" | "isLearner">): string {
+}: Omit<ClusterMember, "clientURLs" | "isLearner">): string {
   return (
     `run "kvorumctl member remove ${formatId(id)}" and ` +
     `"kvorumctl member add ${name === "" ? "NAME" : shellQuote(name)} --peer-urls=${shellQuote(peerURLs.join(","))}", ` +
@@ -57,7 +57,7 @@ export function adviseOnDamage<T>(error: T, location: DataLocation): T {
 
 export function describeLostEntries(
   { message }: LostEntriesError,
-  member: Omit<Member, "clientURLs" | "isLearner">,
+  member: Omit<ClusterMember, "clientURLs" | "isLearner">,
   dataDirectory: string,
 ): string {
   return (

@@ -4,7 +4,7 @@
  */
 import { getRestoreTerm } from "@kvorum/proto";
 import type { Log } from "../../base/env/env.ts";
-import { formatId, type Member } from "../../store/membership/member.ts";
+import { formatId, type ClusterMember } from "../../store/membership/member.ts";
 import type { StableLog } from "../log/stable-log.ts";
 import type { Identity } from "../member-options.ts";
 import { tryDecodeRaftRequest } from "../../store/state/raft-request.ts";
@@ -44,12 +44,12 @@ export function isUnusedRestore(log: StableLog): boolean {
 function findSelfInEarlierRestore(
   { memberId, clusterId }: Identity,
   remote: RemoteMembership | undefined,
-): Member | undefined {
+): ClusterMember | undefined {
   if (remote?.clusterId !== clusterId) return undefined;
   return remote.members.find((member) => member.id === memberId && hasStarted(member));
 }
 
-function formatEarlierRestoreError(self: Member, url: string): string {
+function formatEarlierRestoreError(self: ClusterMember, url: string): string {
   return (
     `member ${formatId(self.id)} was restored, but ${url} still runs an earlier restore of the same snapshot: ` +
     `stop and restore all members; to rejoin the running cluster instead, ${howToReplace(self)}`
@@ -59,7 +59,7 @@ function formatEarlierRestoreError(self: Member, url: string): string {
 /** Call only for an unused restore. Rejects with StartError if a peer belongs to an earlier restore. */
 export async function checkNoEarlierRestore(
   identity: Identity,
-  members: readonly Member[],
+  members: readonly ClusterMember[],
   fetchMembership: BootstrapOptions["fetchMembership"],
 ): Promise<void> {
   const probe = async (url: string): Promise<void> => {
@@ -91,7 +91,7 @@ export class EarlierRestoreFilter {
   }
 
   /** Returns false if messages from a peer with this origin ID must be dropped. Raft resends them. */
-  accepts(originId: bigint, peer: Member | undefined): boolean {
+  accepts(originId: bigint, peer: ClusterMember | undefined): boolean {
     const state = this.#origins.get(originId);
     if (state === "earlier") return false;
     // A member added after the restore cannot be checked, because its URL is not known here.
@@ -100,7 +100,7 @@ export class EarlierRestoreFilter {
     return false;
   }
 
-  async #check(originId: bigint, { peerURLs }: Member): Promise<void> {
+  async #check(originId: bigint, { peerURLs }: ClusterMember): Promise<void> {
     const { fetchMembership, identity, isUnused, log } = this.#options;
     this.#origins.set(originId, "checking");
     for (const url of peerURLs) {

@@ -5,7 +5,7 @@
 import { sharesUrl } from "@kvorum/proto";
 import type { Log } from "../../base/env/env.ts";
 import type { InitialMember } from "../../base/lib/initial-cluster.ts";
-import type { Member } from "../../store/membership/member.ts";
+import type { ClusterMember } from "../../store/membership/member.ts";
 import { type BootstrapOptions, PROBE_MARGIN_MS, StartError } from "./bootstrap.ts";
 import { HOW_TO_RESTORE } from "./recovery-hints.ts";
 
@@ -15,7 +15,7 @@ import { HOW_TO_RESTORE } from "./recovery-hints.ts";
  * because an operator may restore one member with unchanged flags and add the others later.
  */
 export async function checkRestoredMembership(
-  restored: { readonly clusterId: bigint; readonly members: readonly Member[] },
+  restored: { readonly clusterId: bigint; readonly members: readonly ClusterMember[] },
   { name, initialCluster, initialState, fetchMembership }: BootstrapOptions,
   log: Pick<Log, "warn">,
 ): Promise<void> {

@@ -3,7 +3,7 @@ import { isMember } from "../../store/auth/caller.ts";
 import type { Log } from "../../base/env/env.ts";
 import { fail } from "../../base/lib/assert.ts";
 import { decodeMemberChange, toChangeKind } from "../../store/membership/member-change.ts";
-import { formatId, type Member } from "../../store/membership/member.ts";
+import { formatId, type ClusterMember } from "../../store/membership/member.ts";
 import { CorruptRecordError, formatVersions } from "../../store/mvcc/records/corrupt-records.ts";
 import { LongWrite } from "../../store/mvcc/txn/long-write.ts";
 import { decodeConfChangeV1 } from "../../consensus/raft/codec.ts";
@@ -271,7 +271,7 @@ export class EntryApplier {
     return confState;
   }
 
-  #afterMemberChange(kind: "add" | "remove" | "update", member: Member): void {
+  #afterMemberChange(kind: "add" | "remove" | "update", member: ClusterMember): void {
     const { memberId, transport, log, onRemoved } = this.#options;
     const fields = { "member-id": formatId(member.id), "peer-urls": member.peerURLs };
     log.info(`applied a membership change: ${kind} member`, fields);

@@ -1,6 +1,6 @@
 /** Derives the membership from log entries that have not been applied, and may not be committed. */
 import { decodeMemberChange, toChangeKind } from "../../store/membership/member-change.ts";
-import { type Member, toVoter } from "../../store/membership/member.ts";
+import { type ClusterMember, toVoter } from "../../store/membership/member.ts";
 import { decodeConfChangeV1 } from "../../consensus/raft/codec.ts";
 import type { Entry } from "../../consensus/raft/messages.ts";
 import type { StateMachine } from "../../store/state/state-machine.ts";
@@ -30,7 +30,7 @@ export function removedBy({ type, data }: Entry): bigint | undefined {
 export function committedMembers(
   state: ReplicatedMembers,
   stableLog: ReadableLog,
-): Map<bigint, Member> {
+): Map<bigint, ClusterMember> {
   const { commit } = stableLog.initialState().hardState;
   const entries = stableLog.entries(state.applied.index + 1, commit + 1, Infinity);
   return applyChanges(state.cluster.members(), entries);
@@ -41,7 +41,7 @@ export function latestMembers(
   state: ReplicatedMembers,
   stableLog: ReadableLog,
   memberId: bigint,
-): Map<bigint, Member> {
+): Map<bigint, ClusterMember> {
   const pending = uncommittedEntries(stableLog).filter((entry) => removedBy(entry) !== memberId);
   return applyChanges(committedMembers(state, stableLog).values(), pending);
 }
@@ -51,9 +51,9 @@ export function latestMembers(
  * blank. An addition that apply will reject is included, because removing an unknown member is harmless.
  */
 export function applyChanges(
-  initial: Iterable<Member>,
+  initial: Iterable<ClusterMember>,
   entries: readonly Entry[],
-): Map<bigint, Member> {
+): Map<bigint, ClusterMember> {
   const members = new Map([...initial].map((member) => [member.id, member]));
   for (const { type, data } of entries) {
     if (type !== "EntryConfChange") continue;

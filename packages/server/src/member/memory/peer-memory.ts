@@ -4,12 +4,12 @@
  * log would outlive its member, and etcd and earlier releases would not know it.
  */
 import { EtcdError, GrpcCode } from "@kvorum/proto";
-import { formatId, type Member } from "../../store/membership/member.ts";
+import { formatId, type ClusterMember } from "../../store/membership/member.ts";
 import type { MemoryReport, Transport } from "../interfaces.ts";
 
 const INTERVAL_MS = 1_000;
 
-export type Peer = Pick<Member, "id" | "name" | "isLearner">;
+export type Peer = Pick<ClusterMember, "id" | "name" | "isLearner">;
 
 export interface PeerMemoryOptions {
   readonly peers: () => readonly Peer[];

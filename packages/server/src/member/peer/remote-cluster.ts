@@ -3,7 +3,7 @@
  * bootstraps a cluster.
  */
 import { decodeMembers } from "../../store/membership/member-codec.ts";
-import type { Member } from "../../store/membership/member.ts";
+import type { ClusterMember } from "../../store/membership/member.ts";
 import type { Dialer } from "./dialer.ts";
 import { parseHex } from "./identity.ts";
 import { callPeer, type PeerReply } from "./peer-client.ts";
@@ -11,7 +11,7 @@ import { HEADERS, PATHS } from "./protocol.ts";
 
 export interface RemoteCluster {
   readonly clusterId: bigint;
-  readonly members: readonly Member[];
+  readonly members: readonly ClusterMember[];
   readonly speaksEtcd?: boolean;
 }
 

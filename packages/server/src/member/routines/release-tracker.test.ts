@@ -4,18 +4,18 @@ import { ClusterMemberAttrSetRequest } from "@kvorum/proto";
 import { silentLog } from "../../base/env/testing/silent-log.ts";
 import { Reply } from "../../base/lib/reply.ts";
 import { KVORUM_VERSION } from "../../base/lib/version.ts";
-import type { Member } from "../../store/membership/member.ts";
+import type { ClusterMember } from "../../store/membership/member.ts";
 import { ReleaseTracker, type ReleaseTrackerOptions } from "./release-tracker.ts";
 import { rulesFor } from "../../features/migration/testing/rules-for.ts";
 
-function createMember(id: bigint, clientURLs: string[], release?: string): Member {
+function createMember(id: bigint, clientURLs: string[], release?: string): ClusterMember {
   const fields = { id, name: `m${id}`, peerURLs: [], clientURLs, isLearner: false };
   return release === undefined ? fields : { ...fields, release };
 }
 
 /** The releases as seen by member 1. `reported` holds the releases that connected peers report. */
 function createTracker(
-  members: readonly Member[],
+  members: readonly ClusterMember[],
   reported: ReadonlyMap<bigint, string>,
   reply: () => Reply<undefined> = () => new Reply(),
   isMigrating = false,

@@ -3,7 +3,7 @@ import { isLoopbackHost, isUnspecifiedHost, sharesUrl } from "@kvorum/proto";
 import { shellQuote } from "@kvorum/proto/text";
 import { type MemberUrl, parseUrlList } from "../../base/lib/member-url.ts";
 import { failedPrecondition } from "../../base/lib/status-errors.ts";
-import { formatId, type Member } from "../../store/membership/member.ts";
+import { formatId, type ClusterMember } from "../../store/membership/member.ts";
 
 const DEFAULT_PORT = "2380";
 const DEFAULT_URLS = [`http://localhost:${DEFAULT_PORT}`, `https://localhost:${DEFAULT_PORT}`];
@@ -15,7 +15,7 @@ export interface PeerUrlFlags {
 
 /** Throws an `EtcdError` if `local` is listed at the default URL against its flags, and a new member cannot reach it there. */
 export function checkListedUrl(
-  { id, peerURLs }: Pick<Member, "id" | "peerURLs">,
+  { id, peerURLs }: Pick<ClusterMember, "id" | "peerURLs">,
   flags: PeerUrlFlags,
   newUrls: readonly string[],
 ): void {

@@ -15,7 +15,7 @@ import {
 import {
   computeMemberId,
   isPlainLearner,
-  type Member,
+  type ClusterMember,
   toVoter,
 } from "../../store/membership/member.ts";
 import { type ConfChangeType, NONE } from "../../consensus/raft/messages.ts";
@@ -141,7 +141,7 @@ export class MembershipService implements ClusterInterface {
   }
 
   /** Returns the record of the new member. Throws an `EtcdError` if it cannot be added now. */
-  checkAdd({ peerURLs, isLearner, isReadReplica }: NewMember, id: bigint = NONE): Member {
+  checkAdd({ peerURLs, isLearner, isReadReplica }: NewMember, id: bigint = NONE): ClusterMember {
     const { guard } = this.#options;
     if (isReadReplica) this.checkLearner(id, peerURLs, true);
     else if (isLearner) guard.checkAddLearner();
@@ -156,7 +156,7 @@ export class MembershipService implements ClusterInterface {
   }
 
   /** Returns the member's record. Throws an `EtcdError` if it cannot be removed now. */
-  checkRemove(id: bigint): Member {
+  checkRemove(id: bigint): ClusterMember {
     const { cluster, guard } = this.#options;
     const existing = cluster().member(id);
     if (existing === undefined) throw EtcdError.from(EtcdErrors.memberNotFound);
@@ -264,7 +264,7 @@ export class MembershipService implements ClusterInterface {
     return { member: toMessage(member), members };
   }
 
-  #validate(type: ConfChangeType, member: Member, isPromote: boolean): void {
+  #validate(type: ConfChangeType, member: ClusterMember, isPromote: boolean): void {
     const { cluster, driver, learnersMax } = this.#options;
     this.#options.rules.checkMemberChange({
       peerURLs: isPromote || type === "ConfChangeRemoveNode" ? [] : member.peerURLs,
@@ -278,7 +278,7 @@ export class MembershipService implements ClusterInterface {
 
   async #change(
     type: ConfChangeType,
-    member: Member,
+    member: ClusterMember,
     isPromote: boolean,
   ): Promise<MemberMessage[]> {
     const { ids, cluster, driver, proposals } = this.#options;
@@ -298,16 +298,20 @@ export class MembershipService implements ClusterInterface {
   }
 }
 
-function additionType({ isLearner }: Member): ConfChangeType {
+function additionType({ isLearner }: ClusterMember): ConfChangeType {
   return isLearner ? "ConfChangeAddLearnerNode" : "ConfChangeAddNode";
 }
 
-function newLearner(id: bigint, peerURLs: readonly string[], isReadReplica: boolean): Member {
+function newLearner(
+  id: bigint,
+  peerURLs: readonly string[],
+  isReadReplica: boolean,
+): ClusterMember {
   const learner = { id, name: "", peerURLs, clientURLs: [], isLearner: true };
   return isReadReplica ? { ...learner, isReadReplica } : learner;
 }
 
-function toMessage(member: Member): MemberMessage {
+function toMessage(member: ClusterMember): MemberMessage {
   return MemberMessage.create({
     ID: member.id,
     name: member.name,

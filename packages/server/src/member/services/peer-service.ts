@@ -8,7 +8,7 @@ import {
   GrpcCode,
 } from "@kvorum/proto";
 import type { Clock, Log } from "../../base/env/env.ts";
-import { formatId, type Member as ClusterMember } from "../../store/membership/member.ts";
+import { formatId, type ClusterMember } from "../../store/membership/member.ts";
 import { type Message, NONE, type NodeId } from "../../consensus/raft/messages.ts";
 import type { StateMachine } from "../../store/state/state-machine.ts";
 import type { BootstrapOptions } from "../bootstrap/bootstrap.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Cluster } from "../../store/membership/cluster.ts";
-import type { Member } from "../../store/membership/member.ts";
+import type { ClusterMember } from "../../store/membership/member.ts";
 import { SimTime } from "../../testing/sim/sim-clock.ts";
 import { ReconfigurationGuard } from "./reconfiguration-guard.ts";
 
@@ -17,11 +17,17 @@ interface Voter {
 
 /** Member 1 is the local member, and member 9 is a learner. */
 async function createGuard(others: readonly Voter[], strict = true): Promise<ReconfigurationGuard> {
-  const voters = [{}, ...others].map((voter: Voter, i): Member & Voter => {
+  const voters = [{}, ...others].map((voter: Voter, i): ClusterMember & Voter => {
     const name = voter.started === false ? "" : `m${i + 1}`;
     return { id: BigInt(i + 1), name, peerURLs: [], clientURLs: [], isLearner: false, ...voter };
   });
-  const learner: Member = { id: 9n, name: "", peerURLs: [], clientURLs: [], isLearner: true };
+  const learner: ClusterMember = {
+    id: 9n,
+    name: "",
+    peerURLs: [],
+    clientURLs: [],
+    isLearner: true,
+  };
   const time = new SimTime();
   await time.run(NOW_MS);
   const activeSince = (id: bigint): number | undefined => {

@@ -5,7 +5,7 @@
 import { EtcdError, EtcdErrors, quorumSize } from "@kvorum/proto";
 import type { Clock } from "../../base/env/env.ts";
 import type { Cluster } from "../../store/membership/cluster.ts";
-import type { Member } from "../../store/membership/member.ts";
+import type { ClusterMember } from "../../store/membership/member.ts";
 import type { Transport } from "../interfaces.ts";
 
 /** A member counts as connected once it has been active for this long. */
@@ -20,7 +20,7 @@ export interface ReconfigurationGuardOptions {
   readonly strict: boolean;
 }
 
-function startedCount(members: readonly Member[]): number {
+function startedCount(members: readonly ClusterMember[]): number {
   return members.filter((member) => member.name !== "").length;
 }
 
@@ -86,7 +86,7 @@ export class ReconfigurationGuard {
   }
 
   /** Counts the connected members, including this one. */
-  #connectedCount(members: readonly Member[]): number {
+  #connectedCount(members: readonly ClusterMember[]): number {
     const { clock, transport, localId } = this.#options;
     const cutoffMs = clock.monotonicMs() - HEALTH_INTERVAL_MS;
     return members.filter((member) => {

@@ -9,7 +9,7 @@ import { openBackend } from "../storage/open-backend.ts";
 import { Cluster, type MemberChangeKind } from "./cluster.ts";
 import { decodeMemberChange, encodeMemberChange, type MemberChange } from "./member-change.ts";
 import { decodeMember, decodeMembers, encodeMember } from "./member-codec.ts";
-import { computeClusterId, computeMemberId, formatId, type Member } from "./member.ts";
+import { computeClusterId, computeMemberId, formatId, type ClusterMember } from "./member.ts";
 
 async function emptyBackend(): Promise<Backend> {
   const fs = new MemoryFileSystem({ clock: nodeClock });
@@ -17,11 +17,11 @@ async function emptyBackend(): Promise<Backend> {
   return openBackend(await new MemoryEngines(fs).open("store"));
 }
 
-function createMember(id: bigint, isLearner = false): Member {
+function createMember(id: bigint, isLearner = false): ClusterMember {
   return { id, name: "", peerURLs: [`http://m${id}:2380`], clientURLs: [], isLearner };
 }
 
-function change(member: Member, isPromote = false): MemberChange {
+function change(member: ClusterMember, isPromote = false): MemberChange {
   return { requestId: 1n, isPromote, member };
 }
 
@@ -69,7 +69,10 @@ test("invalid changes are rejected", async () => {
 
 test("read replicas do not count as learners, and keep their role until they are promoted", async () => {
   const { cluster, backend } = await setUp();
-  const replica = (id: bigint): Member => ({ ...createMember(id, true), isReadReplica: true });
+  const replica = (id: bigint): ClusterMember => ({
+    ...createMember(id, true),
+    isReadReplica: true,
+  });
   for (const member of [replica(3n), createMember(4n, true), replica(5n)]) {
     cluster.validate("add", change(member), LEARNERS_MAX);
     cluster.apply("add", change(member));
@@ -121,7 +124,7 @@ test("changes, names, removed IDs and the version survive a restart", async () =
 });
 
 test("records preserve IDs too large for a double, whatever the names contain", () => {
-  const tricky: Member = {
+  const tricky: ClusterMember = {
     id: 0xfffffffffffffffdn,
     name: 'a"},{"id":12,"name":"',
     peerURLs: ["http://x:1", 'http://"id":7'],

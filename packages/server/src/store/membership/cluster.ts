@@ -14,13 +14,15 @@ import { buckets } from "../storage/buckets.ts";
 import { entryBatches } from "../storage/entry-batches.ts";
 import { decodeMember, encodeMember } from "./member-codec.ts";
 import type { MemberChange } from "./member-change.ts";
-import { formatId, isPlainLearner, type Member, toVoter } from "./member.ts";
+import { formatId, isPlainLearner, type ClusterMember, toVoter } from "./member.ts";
 import { failedPrecondition } from "../../base/lib/status-errors.ts";
 
 export type MemberChangeKind = "add" | "remove" | "update";
 
 /** The attributes that a member publishes about itself. A peer publishes only the build. */
-export type Attributes = Partial<Pick<Member, "name" | "clientURLs" | "release" | "capabilities">>;
+export type Attributes = Partial<
+  Pick<ClusterMember, "name" | "clientURLs" | "release" | "capabilities">
+>;
 
 export const CLUSTER_VERSION_KEY: Buffer = Buffer.from("clusterVersion");
 /**
@@ -42,7 +44,7 @@ const REMOVED = Buffer.from("removed");
 
 export class Cluster {
   readonly #backend: Backend;
-  readonly #members = new Map<bigint, Member>();
+  readonly #members = new Map<bigint, ClusterMember>();
   readonly #removed = new Set<bigint>();
   #version: string | undefined;
   #originId: bigint | undefined;
@@ -78,7 +80,7 @@ export class Cluster {
   }
 
   /** Returns the members sorted by ID. */
-  members(): Member[] {
+  members(): ClusterMember[] {
     return [...this.#members.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
   }
 
@@ -90,11 +92,11 @@ export class Cluster {
     return this.#removed.size;
   }
 
-  member(id: bigint): Member | undefined {
+  member(id: bigint): ClusterMember | undefined {
     return this.#members.get(id);
   }
 
-  voters(): Member[] {
+  voters(): ClusterMember[] {
     return this.members().filter((member) => !member.isLearner);
   }
 
@@ -239,14 +241,14 @@ export class Cluster {
     if (learners >= learnersMax) throw EtcdError.from(EtcdErrors.tooManyLearners);
   }
 
-  #validateUrls(member: Member): void {
+  #validateUrls(member: ClusterMember): void {
     for (const other of this.#members.values()) {
       const shared = other.peerURLs.some((url) => member.peerURLs.includes(url));
       if (other.id !== member.id && shared) throw EtcdError.from(EtcdErrors.peerUrlExists);
     }
   }
 
-  #put(member: Member): void {
+  #put(member: ClusterMember): void {
     this.#members.set(member.id, member);
     const key = Buffer.from(formatId(member.id));
     this.#backend.put(buckets.members, key, Buffer.from(encodeMember(member)));
@@ -265,7 +267,7 @@ export function isMigratingStore(store: Pick<Backend, "get">): boolean {
   return store.get(buckets.meta, MIGRATING_KEY) !== undefined;
 }
 
-function validatePromote(existing: Member | undefined): void {
+function validatePromote(existing: ClusterMember | undefined): void {
   if (existing === undefined) throw EtcdError.from(EtcdErrors.memberNotFound);
   if (!existing.isLearner) throw EtcdError.from(EtcdErrors.memberNotLearner);
 }

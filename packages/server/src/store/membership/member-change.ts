@@ -4,13 +4,13 @@
  */
 import type { ConfChangeType } from "../../consensus/raft/messages.ts";
 import { decodeMember, encodeMember } from "./member-codec.ts";
-import type { Member } from "./member.ts";
+import type { ClusterMember } from "./member.ts";
 
 export interface MemberChange {
   /** The ID of the request waiting for this change, or 0n for bootstrap entries. */
   readonly requestId: bigint;
   readonly isPromote: boolean;
-  readonly member: Member;
+  readonly member: ClusterMember;
 }
 
 export function encodeMemberChange(change: MemberChange): Uint8Array {

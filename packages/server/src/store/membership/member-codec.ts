@@ -3,9 +3,9 @@
  * entry context. Kvorum adds `isReadReplica`, the release and the capabilities, which etcd ignores. IDs are unsigned 64-bit decimal
  * numbers, which JSON.parse cannot represent exactly, so decoding quotes them first.
  */
-import type { Member } from "./member.ts";
+import type { ClusterMember } from "./member.ts";
 
-export function encodeMember(member: Member): string {
+export function encodeMember(member: ClusterMember): string {
   const parts = [`"id":${member.id}`, `"peerURLs":${JSON.stringify(member.peerURLs)}`];
   if (member.isLearner) parts.push('"isLearner":true');
   if (member.isReadReplica) parts.push('"isReadReplica":true');
@@ -20,7 +20,7 @@ function stringList(value: unknown): string[] {
   return Array.isArray(value) ? value.map(String) : [];
 }
 
-function toMember(value: unknown): Member {
+function toMember(value: unknown): ClusterMember {
   if (typeof value !== "object" || value === null) throw new SyntaxError("member is not an object");
   const fields = value as Record<string, unknown>;
   if (typeof fields["id"] !== "string") throw new SyntaxError("member has no id");
@@ -45,7 +45,7 @@ function quoteIds(text: string): string {
 }
 
 /** Throws SyntaxError if the text is not a member. */
-export function decodeMember(text: string): Member {
+export function decodeMember(text: string): ClusterMember {
   return toMember(JSON.parse(quoteIds(text)));
 }
 
@@ -58,7 +58,7 @@ export function toEtcdRecord(record: Uint8Array): Uint8Array {
 }
 
 /** Throws SyntaxError if the text is not a list of members. */
-export function decodeMembers(text: string): Member[] {
+export function decodeMembers(text: string): ClusterMember[] {
   const list: unknown = JSON.parse(quoteIds(text));
   if (!Array.isArray(list)) throw new SyntaxError("members are not a list");
   return list.map(toMember);

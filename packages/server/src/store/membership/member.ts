@@ -6,7 +6,8 @@
  */
 import { createHash } from "node:crypto";
 
-export interface Member {
+/** A member as the replicated membership records it. `Member` is the running server, or etcd's message. */
+export interface ClusterMember {
   readonly id: bigint;
   /** Empty until the member has started and published its attributes. */
   readonly name: string;
@@ -23,18 +24,21 @@ export interface Member {
   readonly capabilities?: readonly string[];
 }
 
+/** @deprecated Use `ClusterMember`. */
+export type Member = ClusterMember;
+
 /** True for etcd's kind of learner, which is waiting for its promotion. */
-export function isPlainLearner({ isLearner, isReadReplica }: Member): boolean {
+export function isPlainLearner({ isLearner, isReadReplica }: ClusterMember): boolean {
   return isLearner && isReadReplica !== true;
 }
 
 /** True for a learner until it is promoted, and for a read replica until it has started. */
-export function isJoining(member: Member | undefined): boolean {
+export function isJoining(member: ClusterMember | undefined): boolean {
   return member !== undefined && (member.isReadReplica ? member.name === "" : member.isLearner);
 }
 
 /** Returns the member as it is after its promotion. */
-export function toVoter(member: Member): Member {
+export function toVoter(member: ClusterMember): ClusterMember {
   const { isReadReplica: _isReadReplica, ...kept } = member;
   return { ...kept, isLearner: false };
 }

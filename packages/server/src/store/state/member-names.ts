@@ -4,7 +4,7 @@
  * every release since 0.2.0 applies, stores and sends in its Raft snapshots.
  */
 import { InvitationChange } from "@kvorum/proto";
-import { formatId, type Member } from "../membership/member.ts";
+import { formatId, type ClusterMember } from "../membership/member.ts";
 import type { Invitations } from "./invitations.ts";
 
 /** The marker counts as redeemed, but not by the new member, because the leader would then promote or remove it. */
@@ -13,7 +13,7 @@ const REDEEMER_ID = 1n;
 const recordId = (memberId: bigint): string => `${formatId(memberId)}/name`;
 
 /** Returns the published name, or else the one under which the member was added or joined, or else an empty string. */
-export function getMemberName(invitations: Invitations, { id, name }: Member): string {
+export function getMemberName(invitations: Invitations, { id, name }: ClusterMember): string {
   if (name !== "") return name;
   const joined = invitations.all.find((record) => record.memberId === id && record.name !== "");
   return (invitations.get(recordId(id)) ?? joined)?.name ?? "";
@@ -21,7 +21,7 @@ export function getMemberName(invitations: Invitations, { id, name }: Member): s
 
 export function createNameRecord(
   invitations: Invitations,
-  { id, name }: Pick<Member, "id" | "name">,
+  { id, name }: Pick<ClusterMember, "id" | "name">,
   nowMs: number,
 ): InvitationChange {
   return InvitationChange.create({

@@ -1,10 +1,10 @@
 /** Reads a cluster's TLS requirement, which `daemon/tls-requirement.ts` records. */
-import type { Member } from "../membership/member.ts";
+import type { ClusterMember } from "../membership/member.ts";
 import { TLS_REQUIRED_RECORD } from "./cluster-settings.ts";
 
 interface ClusterView {
   readonly settings: { readonly rawValues: ReadonlyMap<string, string> };
-  readonly cluster: { members(): readonly Pick<Member, "peerURLs" | "clientURLs">[] };
+  readonly cluster: { members(): readonly Pick<ClusterMember, "peerURLs" | "clientURLs">[] };
 }
 
 export const isPlaintext = (url: string): boolean => /^\s*http:/i.test(url);

@@ -2,7 +2,13 @@
 import { parseInt64, parseUint64 } from "@kvorum/proto/go";
 import { toSafeJson } from "../../../plain-json.ts";
 import { InputError } from "@kvorum/proto/text";
-import { isScalar, type Member, findMember, missingSpaceHint, type Node } from "../syntax/tree.ts";
+import {
+  isScalar,
+  type MapMember,
+  findMember,
+  missingSpaceHint,
+  type Node,
+} from "../syntax/tree.ts";
 
 const MAX_DISPLAYED_NAME_LENGTH = 40;
 
@@ -13,7 +19,7 @@ export function encodeUtf8(text: string): Buffer | undefined {
 
 export class EntryFields {
   readonly line: number;
-  readonly #members: readonly Member[];
+  readonly #members: readonly MapMember[];
   readonly #acceptsNumbers: boolean;
 
   /** With `acceptsNumbers`, a JSON number or boolean is read as its text, as in YAML. */

@@ -5,7 +5,7 @@ import type { FileEntry, LocatedRecord } from "../record.ts";
 import {
   compactJson,
   type MapNode,
-  type Member,
+  type MapMember,
   findMember,
   type Node,
   KVS_FIELD,
@@ -60,7 +60,7 @@ export class ListingShape implements Shape {
     throw new InputError(this.#lastPair.line, message);
   }
 
-  #chooseDialect(node: Node, head: readonly Member[]): Dialect {
+  #chooseDialect(node: Node, head: readonly MapMember[]): Dialect {
     if (this.#format === "get") return "get";
     const isEtcdctl = this.#format === "etcdctl" || this.#format === "etcdctl-keys";
     if (isEtcdctl || findMember(head, "header") !== undefined) return "etcdctl";
@@ -70,7 +70,7 @@ export class ListingShape implements Shape {
     throw new InputError(node.line, message);
   }
 
-  #readPair(node: Node, head: readonly Member[]): LocatedRecord {
+  #readPair(node: Node, head: readonly MapMember[]): LocatedRecord {
     this.#dialect ??= this.#chooseDialect(node, head);
     const fields = new EntryFields(node);
     this.#pairCount++;

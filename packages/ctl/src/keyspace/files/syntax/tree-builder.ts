@@ -8,7 +8,7 @@ import {
 } from "@kvorum/proto/text";
 import { isAlias, isMap, isScalar, isSeq, type ParsedNode, Scalar, type YAMLMap } from "yaml";
 import { isAmbiguousComment, type Warn } from "../warnings.ts";
-import { type Member, missingSpaceHint, type Node, type ScalarNode } from "./tree.ts";
+import { type MapMember, missingSpaceHint, type Node, type ScalarNode } from "./tree.ts";
 import type { Anchors } from "./yaml-anchors.ts";
 import type { ParsedYaml } from "./parse-yaml.ts";
 
@@ -93,9 +93,9 @@ export class TreeBuilder {
     return text.slice(start, end).includes("\n") ? FOLDED_LINES : undefined;
   }
 
-  #buildMembers({ items }: YAMLMap.Parsed, depth: number): Member[] {
-    const members: Member[] = [];
-    let merged: Member[] = [];
+  #buildMembers({ items }: YAMLMap.Parsed, depth: number): MapMember[] {
+    const members: MapMember[] = [];
+    let merged: MapMember[] = [];
     for (const pair of items) {
       const sources = mergeSources(pair);
       if (sources === undefined) members.push(this.#buildMember(pair, depth));
@@ -107,7 +107,7 @@ export class TreeBuilder {
     return members.concat(merged.filter(({ name }) => !names.has(name) && names.add(name)));
   }
 
-  #buildMergedMembers(sources: readonly ParsedNode[], key: ParsedNode, depth: number): Member[] {
+  #buildMergedMembers(sources: readonly ParsedNode[], key: ParsedNode, depth: number): MapMember[] {
     const maps = sources.map((source) => this.build(source, depth));
     if (maps.length > 0 && maps.every((map) => map.kind === "map")) {
       return maps.flatMap(({ members }) => members);
@@ -116,7 +116,7 @@ export class TreeBuilder {
     throw new InputError(this.#yaml.lineAt(key.range[0]), text);
   }
 
-  #buildMember({ key, value }: YamlPair, depth: number): Member {
+  #buildMember({ key, value }: YamlPair, depth: number): MapMember {
     const name = isMap(key) || isSeq(key) ? undefined : this.build(key, depth, false);
     const line = this.#yaml.lineAt(key.range[0]);
     if (name === undefined || !("text" in name)) {

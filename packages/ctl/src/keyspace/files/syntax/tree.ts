@@ -18,7 +18,7 @@ export interface ListNode {
   readonly items: readonly Node[];
 }
 
-export interface Member {
+export interface MapMember {
   readonly name: string;
   readonly line: number;
   readonly value: Node;
@@ -27,7 +27,7 @@ export interface Member {
 export interface MapNode {
   readonly kind: "map";
   readonly line: number;
-  readonly members: readonly Member[];
+  readonly members: readonly MapMember[];
 }
 
 export type Node = ScalarNode | ListNode | MapNode;
@@ -43,7 +43,7 @@ export type Fragment =
   /** An item of a top-level list. */
   | { readonly kind: "item"; readonly node: Node; readonly startsDocument: boolean }
   /** An item of the list `kvs` in a top-level map, with the members that precede the list. */
-  | { readonly kind: "pair"; readonly node: Node; readonly head: readonly Member[] }
+  | { readonly kind: "pair"; readonly node: Node; readonly head: readonly MapMember[] }
   /**
    * Any other top-level value. A map with a `kvs` list is yielded after the list's items, with an empty placeholder
    * list.
@@ -58,7 +58,7 @@ export const kvsPlaceholder = (line: number): JsonMember => ({
 
 export const isScalar = (node: Node): node is ScalarNode => "text" in node;
 
-export const findMember = (members: readonly Member[], memberName: string): Node | undefined =>
+export const findMember = (members: readonly MapMember[], memberName: string): Node | undefined =>
   members.find(({ name }) => name === memberName)?.value;
 
 export function isNull(node: Node): boolean {

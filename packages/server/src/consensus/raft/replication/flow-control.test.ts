@@ -4,12 +4,17 @@ import { test } from "node:test";
 import { isRaftError, RaftError } from "../errors.ts";
 import { createConfState, type Message, type Snapshot } from "../messages.ts";
 import { drain, createEntries, exchange, logTerms, messageFrom } from "../testing/direct.ts";
-import { type Member, type Overrides, startMember, TestCluster } from "../testing/test-cluster.ts";
+import {
+  type TestNode,
+  type Overrides,
+  startMember,
+  TestCluster,
+} from "../testing/test-cluster.ts";
 
 const isDropped = (error: unknown): boolean => isRaftError(error, "ErrProposalDropped");
 
 /** Starts member 1 as the leader of 2 and 3. Only member 2 responds, under the test's control. */
-function startLeader(overrides: Overrides = {}): Member {
+function startLeader(overrides: Overrides = {}): TestNode {
   const member = startMember(1n, { ...createConfState(), voters: [1n, 2n, 3n] }, overrides);
   member.raw.campaign();
   drain(member);
@@ -18,7 +23,7 @@ function startLeader(overrides: Overrides = {}): Member {
   return member;
 }
 
-function propose(member: Member, ...payloads: (string | Uint8Array)[]): Message[] {
+function propose(member: TestNode, ...payloads: (string | Uint8Array)[]): Message[] {
   member.raw.propose(payloads.map((payload) => Buffer.from(payload)));
   return appendsToFollower(drain(member));
 }

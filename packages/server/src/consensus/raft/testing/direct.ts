@@ -1,6 +1,6 @@
 /** Helpers for tests that drive one member directly and play the role of all other members. */
 import { createMessage, type Entry, type Message, type MessageType } from "../messages.ts";
-import { handleReady, type Member } from "./test-cluster.ts";
+import { handleReady, type TestNode } from "./test-cluster.ts";
 
 /** A message to member 1 from `from`, in `term`, with `fields` set. */
 export function messageFrom(
@@ -16,12 +16,12 @@ export function messageFrom(
 }
 
 /** Steps a message, processes the resulting Readies, and returns the messages sent. */
-export function exchange(member: Member, message: Message): Message[] {
+export function exchange(member: TestNode, message: Message): Message[] {
   member.raw.step(message);
   return drain(member);
 }
 
-export function drain(member: Member): Message[] {
+export function drain(member: TestNode): Message[] {
   const sent: Message[] = [];
   while (member.raw.hasReady()) {
     sent.push(...handleReady(member));
@@ -40,7 +40,7 @@ export function createEntries(first: number, terms: readonly number[]): Entry[] 
 }
 
 /** Returns the terms of a member's whole log, including the unstable tail. */
-export function logTerms({ raw }: Member): number[] {
+export function logTerms({ raw }: TestNode): number[] {
   const { log } = raw.raft;
   return log.entries(log.firstIndex(), Number.POSITIVE_INFINITY).map(({ term }) => term);
 }

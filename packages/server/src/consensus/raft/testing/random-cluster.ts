@@ -27,9 +27,9 @@ import {
 } from "../messages.ts";
 import { formatTrackerConfig } from "../tracker/tracker-config.ts";
 import { createPrng } from "./prng.ts";
-import { applyEntry, type Member, restartMember, stepIgnoringErrors } from "./test-cluster.ts";
+import { applyEntry, type TestNode, restartMember, stepIgnoringErrors } from "./test-cluster.ts";
 
-interface RandomMember extends Member {
+interface RandomMember extends TestNode {
   appendWork: Message[];
   applyWork: Message[];
   /** Index that the state machine has reached. */

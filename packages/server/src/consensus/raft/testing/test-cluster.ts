@@ -9,7 +9,7 @@ import { createPrng } from "./prng.ts";
 
 export type Overrides = Partial<Omit<Config, "id" | "storage">>;
 
-export interface Member {
+export interface TestNode {
   id: NodeId;
   raw: RawNode;
   storage: MemoryStorage;
@@ -24,7 +24,7 @@ export interface Member {
  * and decoded in transit. Use it to test one specific behavior; use RandomCluster for random faults.
  */
 export class TestCluster {
-  readonly members: Member[];
+  readonly members: TestNode[];
   drop: (message: Message) => boolean = () => false;
   /** All delivered or dropped messages, for tests to inspect. */
   readonly traffic: Message[] = [];
@@ -42,12 +42,12 @@ export class TestCluster {
     this.members = ids.map((id) => startMember(id, confState, overrides));
   }
 
-  get(id: number): Member {
+  get(id: number): TestNode {
     return this.members[id - 1]!;
   }
 
   /** Makes a member campaign, and runs until the cluster is quiescent. */
-  elect(id: number): Member {
+  elect(id: number): TestNode {
     this.get(id).raw.campaign();
     this.settle();
     return this.get(id);
@@ -111,7 +111,7 @@ export class TestCluster {
 }
 
 /** Starts a member whose log begins after a snapshot at index 1 with `confState`. */
-export function startMember(id: NodeId, confState: ConfState, overrides: Overrides = {}): Member {
+export function startMember(id: NodeId, confState: ConfState, overrides: Overrides = {}): TestNode {
   const storage = new MemoryStorage();
   storage.applySnapshot({ metadata: { index: 1, term: 1, confState }, data: new Uint8Array(0) });
   return restartMember(id, storage, overrides);
@@ -122,7 +122,7 @@ export function restartMember(
   id: NodeId,
   storage: MemoryStorage,
   overrides: Overrides = {},
-): Member {
+): TestNode {
   const { index, confState } = storage.snapshot().metadata;
   const raw = new RawNode({
     electionTick: 10,
@@ -138,7 +138,7 @@ export function restartMember(
 }
 
 /** Processes one Ready in synchronous mode, and returns the messages to send. */
-export function handleReady(member: Member): Message[] {
+export function handleReady(member: TestNode): Message[] {
   const { raw, storage } = member;
   const ready = raw.ready();
   if (ready.hardState !== undefined) storage.setHardState(ready.hardState);
@@ -155,7 +155,7 @@ export function handleReady(member: Member): Message[] {
   return ready.messages;
 }
 
-export function applyEntry(member: Member, entry: Entry): void {
+export function applyEntry(member: TestNode, entry: Entry): void {
   if (entry.type !== "EntryNormal") {
     member.confState = member.raw.applyConfChange(decodeConfChange(entry));
   } else if (entry.data.length > 0) {
@@ -172,7 +172,7 @@ export function stepIgnoringErrors(raw: RawNode, message: Message): void {
   }
 }
 
-export function getLeaderId(member: Member): number | undefined {
+export function getLeaderId(member: TestNode): number | undefined {
   const { lead } = member.raw.basicStatus();
   return lead === NONE ? undefined : Number(lead);
 }

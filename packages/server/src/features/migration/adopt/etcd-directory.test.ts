@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { replaceFile } from "../../../base/env/file-io.ts";
 import { crc32c } from "../../../base/lib/crc32c.ts";
-import type { Member } from "../../../store/membership/member.ts";
+import type { ClusterMember } from "../../../store/membership/member.ts";
 import { encodeFields, type FieldValue } from "../etcd-protocol/fields.ts";
 import { encodeV2Store } from "../etcd-protocol/v2-store.ts";
 import { add, member, type Payload, promote, remove, update, v2 } from "../testing/etcd-entries.ts";
@@ -12,7 +12,7 @@ import { readEtcdMember } from "./etcd-directory.ts";
 const SNAP = "/data/member/snap";
 const SNAP_FILE = "0000000000000001-0000000000000001.snap";
 const EMPTY: Payload = { type: "EntryNormal", data: Buffer.alloc(0) };
-const learner = (id: number): Member => member(id, { isLearner: true });
+const learner = (id: number): ClusterMember => member(id, { isLearner: true });
 const pair = (first: number, second: number): FieldValue[] => [
   [1, first],
   [2, second],

@@ -8,7 +8,7 @@ import { crc32c } from "../../../base/lib/crc32c.ts";
 import { toError } from "../../../base/lib/error-code.ts";
 import { StartError } from "../../../member/bootstrap/bootstrap.ts";
 import type { Identity } from "../../../member/member-options.ts";
-import { formatId, type Member } from "../../../store/membership/member.ts";
+import { formatId, type ClusterMember } from "../../../store/membership/member.ts";
 import {
   createConfState,
   EMPTY_BYTES,
@@ -40,7 +40,7 @@ export interface EtcdMember {
   /** Has the members and removed IDs as of `applied`, in place of the database's own. */
   readonly header: DatabaseHeader;
   /** The members as of the last entry that is known to be committed, sorted by ID. */
-  readonly members: readonly Member[];
+  readonly members: readonly ClusterMember[];
   /** The last entry that the database contains, and the membership after it. */
   readonly applied: SnapshotMetadata;
   /** The entry before `entries`, at or before `applied`. */
@@ -170,7 +170,7 @@ function findMembership(
   );
   if (replayed.members.length === 0 && index > 0) return fallback;
   // A crash can leave the database ahead of the log, by entries that may have changed the members.
-  const describe = (list: readonly Member[]): string =>
+  const describe = (list: readonly ClusterMember[]): string =>
     list
       .map(({ id, isLearner }) => `${id} ${isLearner}`)
       .sort()

@@ -1,9 +1,9 @@
 /** etcd's v2 store, a JSON tree in a Raft snapshot. Before 3.7 etcd requires it, and 3.5 reads its members there. */
 import { decodeMember } from "../../../store/membership/member-codec.ts";
-import { formatId, type Member } from "../../../store/membership/member.ts";
+import { formatId, type ClusterMember } from "../../../store/membership/member.ts";
 
 export interface Membership {
-  readonly members: readonly Member[];
+  readonly members: readonly ClusterMember[];
   /** Hexadecimal IDs. */
   readonly removed: readonly string[];
 }
@@ -28,7 +28,7 @@ function toNode(path: string, content: Tree | string): V2Node {
   return { Path: path || "/", Children: Object.fromEntries(children) };
 }
 
-function memberTree({ name, peerURLs, clientURLs, isLearner }: Member): Tree {
+function memberTree({ name, peerURLs, clientURLs, isLearner }: ClusterMember): Tree {
   const raftAttributes = JSON.stringify({ peerURLs, ...(isLearner && { isLearner }) });
   if (clientURLs.length === 0 && name === "") return { raftAttributes };
   return { raftAttributes, attributes: JSON.stringify({ name, clientURLs }) };
@@ -36,7 +36,7 @@ function memberTree({ name, peerURLs, clientURLs, isLearner }: Member): Tree {
 
 /** `removed` are hexadecimal IDs. */
 export function encodeV2Store(
-  members: readonly Member[],
+  members: readonly ClusterMember[],
   removed: readonly string[],
   version: string | undefined,
 ): Buffer {

@@ -1,13 +1,13 @@
 /** Log entries in etcd's format. */
 import { encodeMember } from "../../../store/membership/member-codec.ts";
-import type { Member } from "../../../store/membership/member.ts";
+import type { ClusterMember } from "../../../store/membership/member.ts";
 import type { ConfChangeType, Entry } from "../../../consensus/raft/messages.ts";
 import { encodeFields, type FieldValue } from "../etcd-protocol/fields.ts";
 import { encodeEtcdConfChange } from "../etcd-protocol/raftpb.ts";
 
 export type Payload = Pick<Entry, "type" | "data">;
 
-export function member(id: number, fields: Partial<Member> = {}): Member {
+export function member(id: number, fields: Partial<ClusterMember> = {}): ClusterMember {
   return {
     id: BigInt(id),
     name: "",
@@ -28,13 +28,13 @@ function change(type: ConfChangeType, id: number | bigint, json: string): Payloa
   return { type: "EntryConfChange", data };
 }
 
-export const add = (added: Member): Payload =>
+export const add = (added: ClusterMember): Payload =>
   change(
     added.isLearner ? "ConfChangeAddLearnerNode" : "ConfChangeAddNode",
     added.id,
     encodeMember(added),
   );
-export const update = (updated: Member): Payload =>
+export const update = (updated: ClusterMember): Payload =>
   change("ConfChangeUpdateNode", updated.id, encodeMember(updated));
 export const promote = (id: number): Payload =>
   change("ConfChangeAddNode", id, `{"id":${id},"isPromote":true}`);

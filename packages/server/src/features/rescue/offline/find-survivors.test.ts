@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Member } from "../../../store/membership/member.ts";
+import type { ClusterMember } from "../../../store/membership/member.ts";
 import { mayBeRemoved, rankSurvivors } from "./find-survivors.ts";
 import type { Survivor } from "./survivor.ts";
 
-function createMember(id: number): Member {
+function createMember(id: number): ClusterMember {
   return { id: BigInt(id), name: `m${id}`, peerURLs: [], clientURLs: [], isLearner: false };
 }
 

@@ -2,7 +2,7 @@
 import { quorumSize } from "@kvorum/proto";
 import { ValueError } from "../../../base/lib/value-error.ts";
 import type { LogPosition } from "../../../member/log/stable-log.ts";
-import type { Member } from "../../../store/membership/member.ts";
+import type { ClusterMember } from "../../../store/membership/member.ts";
 import { isUncommitted } from "../../../store/membership/rescue.ts";
 import type { DataLocation, RescueDeps } from "../../../store/state/opened-directory.ts";
 import { type ProbePeer, requireMembersStopped } from "./require-members-stopped.ts";
@@ -12,7 +12,7 @@ export interface SurvivorRanking {
   /** Ordered from most to least up to date; the first is the one to recover from. Never empty. */
   readonly survivors: readonly [Survivor, ...Survivor[]];
   /** The voting members whose data is not among the survivors. */
-  readonly lost: readonly Member[];
+  readonly lost: readonly ClusterMember[];
   /** True if the lost members form a quorum, and so could have committed a write that no survivor has. */
   readonly mayLackWrites: boolean;
   /** The survivors that applied other entries than the first one, so each may hold writes that the other lacks. */
@@ -53,7 +53,7 @@ function contradicts({ compareStamp }: Survivor, { stamp }: Survivor): boolean {
   return stamp !== undefined && compareStamp(stamp) === "diverged";
 }
 
-function getVoters({ members }: Survivor): Member[] {
+function getVoters({ members }: Survivor): ClusterMember[] {
   return members.filter(({ isLearner }) => !isLearner);
 }
 
@@ -118,7 +118,7 @@ export interface RecoverableData extends SurvivorRanking {
   /** Corrupt directories that no member can start from. They are left untouched. */
   readonly damaged: readonly CorruptDirectory[];
   /** The members whose probe timed out, so that they may still be running. */
-  readonly silent: readonly Member[];
+  readonly silent: readonly ClusterMember[];
 }
 
 /**

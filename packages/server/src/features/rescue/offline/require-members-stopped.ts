@@ -7,7 +7,7 @@ import type { FileSystem } from "../../../base/env/file-system.ts";
 import { errorCode } from "../../../base/lib/error-code.ts";
 import { isSecureUrl, parseUrl } from "../../../base/lib/member-url.ts";
 import { ValueError } from "../../../base/lib/value-error.ts";
-import type { Member } from "../../../store/membership/member.ts";
+import type { ClusterMember } from "../../../store/membership/member.ts";
 import { Dialer, type SecureOptions } from "../../../member/peer/dialer.ts";
 import { NoResponseError } from "../../../member/peer/peer-client.ts";
 import { queryRemoteCluster } from "../../../member/peer/remote-cluster.ts";
@@ -30,12 +30,12 @@ export type ProbePeer = (url: string) => Promise<ProbeResult>;
 export async function requireMembersStopped(
   survivors: readonly Survivor[],
   probe: ProbePeer,
-): Promise<readonly Member[]> {
+): Promise<readonly ClusterMember[]> {
   const members = new Map(
     survivors.flatMap((survivor) => survivor.members.map((member) => [member.id, member])),
   );
   const clusterId = survivors[0]?.clusterId;
-  const silent = new Set<Member>();
+  const silent = new Set<ClusterMember>();
   const results = await Promise.all(
     [...members.values()].map(async (member) => {
       const former = survivors.flatMap(({ reached }) => reached?.get(member.id) ?? []);
@@ -67,7 +67,7 @@ export async function requireMembersStopped(
   );
 }
 
-function unidentifiedPeerMessage({ member, url }: { member: Member; url: string }): string {
+function unidentifiedPeerMessage({ member, url }: { member: ClusterMember; url: string }): string {
   return (
     `a server at ${url}, the peer URL of ${member.name || "a member"}, requires a client certificate: ` +
     "stop it, or pass a member's peer certificate with --cert and --key"

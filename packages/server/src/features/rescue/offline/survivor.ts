@@ -24,7 +24,7 @@ import { readRescueRecord } from "../rescue-record.ts";
 import type { LogPosition, StableLog } from "../../../member/log/stable-log.ts";
 import { readAutoJoinRecord } from "../auto-join-record.ts";
 import { revokeInvitations } from "../revoke-invitations.ts";
-import { formatId, type Member } from "../../../store/membership/member.ts";
+import { formatId, type ClusterMember } from "../../../store/membership/member.ts";
 import { ReachedUrls } from "../../../store/membership/reached-urls.ts";
 import { excludes } from "../../../store/membership/rescue.ts";
 import { EngineError } from "../../../store/storage/engine.ts";
@@ -39,7 +39,7 @@ import {
 } from "../../../store/state/opened-directory.ts";
 
 export interface Survivor extends DataLocation {
-  readonly self: Member;
+  readonly self: ClusterMember;
   readonly clusterId: bigint;
   /** Distinguishes clusters that were bootstrapped one after another from the same members. */
   readonly originId: bigint | undefined;
@@ -47,12 +47,12 @@ export interface Survivor extends DataLocation {
    * The members of its cluster. If a membership change may be uncommitted, this includes both the old and the
    * new members.
    */
-  readonly members: readonly Member[];
+  readonly members: readonly ClusterMember[];
   readonly reached?: ReachedUrls;
   /** The cluster that this one was restored from. */
   readonly source?: SourceCluster | undefined;
   /** Also returns the name of a member that has not started. */
-  readonly getName: (member: Member) => string;
+  readonly getName: (member: ClusterMember) => string;
   /** Reports whether, according to this survivor's data, the cluster has removed the given member. */
   readonly hasRemoved: (id: bigint) => boolean;
   /** Reports whether a rescue that this survivor descends from excluded the given member. */
