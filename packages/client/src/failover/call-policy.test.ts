@@ -31,22 +31,34 @@ function respondLate(status: EtcdStatus, isRepeatable: boolean) {
     endpointCount: 3,
   });
   assert.ok(action.kind === "fail" && action.error instanceof EtcdError);
-  return [policy.toReported(action.error).message, policy.isOutcomeUnknown(action.error)];
+  return {
+    message: policy.toReported(action.error).message,
+    isOutcomeUnknown: policy.isOutcomeUnknown(action.error),
+  };
 }
 
 test("a lack of quorum that is reported after the deadline is a timeout, and keeps its outcome", () => {
   const { message } = EtcdErrors.contextDeadlineExceeded;
-  assert.deepEqual(respondLate(EtcdErrors.timeout, true), [message, true]);
-  assert.deepEqual(respondLate(EtcdErrors.timeoutDueToConnectionLost, true), [message, true]);
-  assert.deepEqual(respondLate(EtcdErrors.noLeader, true), [message, false]);
-  assert.deepEqual(respondLate(EtcdErrors.noLeader, false), [message, false]);
+  assert.deepEqual(respondLate(EtcdErrors.timeout, true), { message, isOutcomeUnknown: true });
+  assert.deepEqual(respondLate(EtcdErrors.timeoutDueToConnectionLost, true), {
+    message,
+    isOutcomeUnknown: true,
+  });
+  assert.deepEqual(respondLate(EtcdErrors.noLeader, true), { message, isOutcomeUnknown: false });
+  assert.deepEqual(respondLate(EtcdErrors.noLeader, false), { message, isOutcomeUnknown: false });
 });
 
 test("a rejection that arrives after the deadline is still reported", () => {
   const { permissionDenied } = EtcdErrors;
-  assert.deepEqual(respondLate(permissionDenied, true), [permissionDenied.message, false]);
+  assert.deepEqual(respondLate(permissionDenied, true), {
+    message: permissionDenied.message,
+    isOutcomeUnknown: false,
+  });
 });
 
 test("a write that cannot be repeated reports the error that left its outcome unknown", () => {
-  assert.deepEqual(respondLate(EtcdErrors.timeout, false), [EtcdErrors.timeout.message, true]);
+  assert.deepEqual(respondLate(EtcdErrors.timeout, false), {
+    message: EtcdErrors.timeout.message,
+    isOutcomeUnknown: true,
+  });
 });

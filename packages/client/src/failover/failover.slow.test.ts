@@ -50,7 +50,12 @@ describe("failover", () => {
       const { client, members, puts } = await setUp(t);
       members[0].state = state;
       await client.kv.put({});
-      assert.deepEqual([puts()[0], puts().toSorted((a, b) => a - b)], [0, [0, 0, 1]]);
+      assert.equal(puts()[0], 0, "the refusing member applies nothing");
+      assert.deepEqual(
+        puts().toSorted((a, b) => a - b),
+        [0, 0, 1],
+        "one member applies the write once",
+      );
     });
   }
 
@@ -133,7 +138,8 @@ describe("failover", () => {
     const { client, members, leases } = await setUp(t);
     for (const member of members) member.lostResponse = EtcdErrors.timeout;
     const { ID, TTL } = await client.lease.grant({ TTL: 60 });
-    assert.deepEqual([[...leases], TTL], [[ID], 60]);
+    assert.deepEqual([...leases], [ID]);
+    assert.equal(TTL, 60);
     await client.lease.revoke(ID);
     await assert.rejects(client.lease.revoke(ID), EtcdErrors.leaseNotFound);
   });
@@ -153,7 +159,8 @@ describe("failover", () => {
 
   test("only a prompt 'no leader' shows that a write was not applied", () => {
     const noLeader = EtcdError.from(EtcdErrors.noLeader);
-    assert.deepEqual([mayBeApplied(noLeader, 300), mayBeApplied(noLeader, 7000)], [false, true]);
+    assert.equal(mayBeApplied(noLeader, 300), false);
+    assert.equal(mayBeApplied(noLeader, 7000), true);
     assert.equal(mayBeApplied(new EtcdError(14, "read ECONNRESET"), 0), true);
     assert.equal(mayBeApplied(new EtcdError(14, "No connection established"), 0), false);
     assert.equal(mayBeApplied(EtcdError.from(EtcdErrors.unhealthy), 0), false);
@@ -193,7 +200,8 @@ describe("one cluster", () => {
     const ids = new Set<bigint>();
     const { client, puts } = await setUp(t, { clusterId: 3n, onClusterId: (id) => ids.add(id) });
     await client.kv.put({});
-    assert.deepEqual([puts(), [...ids]], [[1, 0, 0], [7n]]);
+    assert.deepEqual(puts(), [1, 0, 0]);
+    assert.deepEqual([...ids], [7n]);
   });
 
   test("a lone endpoint brings a new ID only if it was a member, and the others are down", () => {
@@ -206,9 +214,12 @@ describe("one cluster", () => {
         ]),
         isComplete,
       );
-    assert.deepEqual(
-      [vote(["a"], true), vote(["a"], false), vote(["b"], true)],
-      ["adopted", "unchanged", "unchanged"],
+    assert.equal(
+      vote(["a"], true),
+      "adopted",
+      "the endpoint was a member, and the others are down",
     );
+    assert.equal(vote(["a"], false), "unchanged", "the others may still respond");
+    assert.equal(vote(["b"], true), "unchanged", "the endpoint was not a member");
   });
 });

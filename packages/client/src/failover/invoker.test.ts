@@ -24,7 +24,8 @@ for (const [definition, isWrite] of CASES) {
       const responses = invoker.serverStream(method, {});
       assert.equal((await responses.next()).done, false);
       await assert.rejects(responses.next(), (error: EtcdError) => {
-        assert.deepEqual([error.is(status), isOutcomeUnknown(error)], [true, isWrite]);
+        assert.equal(error.is(status), true);
+        assert.equal(isOutcomeUnknown(error), isWrite);
         return true;
       });
     });

@@ -39,5 +39,8 @@ test("the result does not depend on the ID that was parsed before", () => {
 
 test("the hash is that of 0.7.0, because members of different releases must agree on it", () => {
   const { hash0, hash1, hash2 } = parseWriteId(`${POSITION}.0123456789abcdef_`);
-  assert.deepEqual([hash0, hash1, hash2], [1796279731, -1293334012, 930116788]);
+  assert.deepEqual(
+    { hash0, hash1, hash2 },
+    { hash0: 1796279731, hash1: -1293334012, hash2: 930116788 },
+  );
 });

@@ -94,6 +94,8 @@ test("during a long apply, later entries wait and earlier ones are reported as a
 
 test("a slow stall is reported when applying resumes", async () => {
   const { clock, queue, slow, state } = setUp();
+
+  // Only the second pause exceeds the threshold.
   for (const pauseMs of [100, 101]) {
     state.isPaused = true;
     queue.push(entries(1, 1), () => undefined);
@@ -102,12 +104,16 @@ test("a slow stall is reported when applying resumes", async () => {
     state.isPaused = false;
     queue.resume();
   }
-  assert.deepEqual([slow, queue.slowTotal], [[101], 1]);
+  assert.deepEqual(slow, [101]);
+  assert.equal(queue.slowTotal, 1);
+
+  // A long apply counts as a stall too.
   const other = setUp();
   other.state.longAt = 1;
   other.queue.push(entries(1, 1), () => undefined);
   await other.time.run(2_000);
-  assert.deepEqual([other.slow, other.queue.slowTotal], [[1000], 1]);
+  assert.deepEqual(other.slow, [1000]);
+  assert.equal(other.queue.slowTotal, 1);
 });
 
 test("a snapshot supersedes the entries after a long apply, which runs to completion", async () => {

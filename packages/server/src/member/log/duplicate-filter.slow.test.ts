@@ -61,7 +61,8 @@ test("concurrent attempts through all members, and one after a restart of all, a
     await Promise.all([0, 1, 2].map((position) => cluster.restart(position, flags)));
     responses.push(await attempt().put(PUT));
     for (const { header, prevKv } of responses) {
-      assert.deepEqual([header!.revision, String(Buffer.from(prevKv!.value))], [3, "old"]);
+      assert.equal(header!.revision, 3);
+      assert.equal(String(Buffer.from(prevKv!.value)), "old");
     }
     assert.equal(await version(), 2);
   }));
@@ -113,7 +114,8 @@ test("a rejection is the result of later attempts too", () =>
     await assert.rejects(run, EtcdErrors.leaseNotFound);
     await cluster.api.leaseGrant({ ID: 7n, TTL: 600 });
     await assert.rejects(run, EtcdErrors.leaseNotFound);
-    assert.deepEqual([await version(), attempt.recordedErrors], [0, 2]);
+    assert.equal(await version(), 0);
+    assert.equal(attempt.recordedErrors, 2);
   }));
 
 test("a resend succeeds although its first attempt has used up the quota", () =>
@@ -136,7 +138,8 @@ test("a full table accepts new writes, and declines a copy whose record it has e
     await attempt().put(PUT);
     for (let count = 0; count < 50; count++) await newWrite()().put(PUT);
     await assert.rejects(async () => attempt().put(PUT), WRITE_ID_EXPIRED);
-    assert.deepEqual([await version(), attempt.recordedErrors], [51, 0]);
+    assert.equal(await version(), 51);
+    assert.equal(attempt.recordedErrors, 0);
   }));
 
 test("a reused ID does not report success for a different write", () =>
@@ -154,6 +157,8 @@ test("a reused ID is rejected for a request with the same key, also after a rest
   SimWorld.run(async (world) => {
     const { cluster, newWrite, flags } = await start(world);
     type Write = (api: MemberInterface) => PromiseLike<unknown>;
+
+    // Each pair is two requests that differ: first in the ID of a lease.
     const grant =
       (ID: bigint): Write =>
       (api) =>
@@ -164,6 +169,8 @@ test("a reused ID is rejected for a request with the same key, also after a rest
       [grant(0n), grant(4n)],
       [grant(5n), grant(5n + (1n << 40n))],
     ];
+
+    // Then in a value, with the same checksum.
     for (const length of [5, 100, 5000]) {
       // Adding the polynomial to a message does not change its CRC-32C.
       const value = Buffer.alloc(length);
@@ -180,6 +187,8 @@ test("a reused ID is rejected for a request with the same key, also after a rest
           );
       pairs.push([toPut(value), toPut(sameCrc)], [toTxn(value), toTxn(sameCrc)]);
     }
+
+    // Then in a password.
     const add =
       (password: string): Write =>
       (api) =>
@@ -200,10 +209,14 @@ test("a reused ID is rejected for a request with the same key, also after a rest
       [change(""), change("one")],
       [change("", "one"), change("", "two")],
     );
+
+    // The first request of each pair is applied, and all members restart.
     const writes = pairs.map(([first, second]) => ({ first, second, attempt: newWrite() }));
     for (const { first, attempt } of writes) await first(attempt());
     await world.clock.sleep(5000);
     await Promise.all([0, 1, 2].map((position) => cluster.restart(position, flags)));
+
+    // Its write ID is rejected for the second request, and still accepted for the first.
     for (const [position, { first, second, attempt }] of writes.entries()) {
       await assert.rejects(async () => second(attempt()), REUSED, `pair ${position}`);
       await first(attempt());
@@ -218,15 +231,19 @@ test("a result goes only to its user, and only while that user has the permissio
     await cluster.api.changeAuth("authEnable", {});
     const root = await logIn(cluster.api, "root", "pw");
     const app = await logIn(cluster.api, "app", "pw");
+
+    // Another user does not get the write's result.
     const attempt = newWrite();
     await attempt(app).put(PUT);
     await assert.rejects(async () => attempt(root).put(PUT), WRITE_ID_EXPIRED);
+
     // The resend passes the check at its receipt, and follows the revocation in the log.
     const revoked = root.changeAuth("authUserRevokeRole", { name: "app", role: "root" });
     await assert.rejects(async () => attempt(app).put(PUT), EtcdErrors.authOldRevision);
     await revoked;
     await assert.rejects(async () => attempt(app).put(PUT), EtcdErrors.permissionDenied);
-    assert.deepEqual([await version(root), attempt.recordedErrors], [1, 0]);
+    assert.equal(await version(root), 1);
+    assert.equal(attempt.recordedErrors, 0);
   }));
 
 for (const removal of ["purge", "compaction"]) {

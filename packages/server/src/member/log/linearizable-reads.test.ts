@@ -68,13 +68,19 @@ test("a confirmed read waits until its read index is applied locally", async () 
 test("the response to any attempt confirms a read, but no read that began later", async () => {
   for (const answered of [0, 1, 2]) {
     const { reads, advance } = setUp();
+
+    // A read makes three attempts.
     const read = reads.wait();
     const attempts = [reads.nextRound()!];
     assert.equal(reads.retry(RETRY_MS - 1, false), undefined);
     await advance(RETRY_MS);
     attempts.push(reads.retry(RETRY_MS, false)!, reads.retry(RETRY_MS, true)!);
+
+    // A later read starts a round of its own.
     const later = reads.wait();
     reads.nextRound();
+
+    // An unknown response confirms nothing, and a known one only the first read.
     reads.confirm(Buffer.alloc(8), 10);
     assert.ok(!read.isSettled);
     reads.confirm(attempts[answered]!, 10);
@@ -174,14 +180,21 @@ test("a read runs as soon as it is linearizable, and its result or error is prop
     throw new Error("no");
   });
   const later = reads.runLinearizable(() => Promise.resolve("later"));
+
+  // The reads are confirmed, but their index is not applied yet.
   reads.confirm(reads.nextRound()!, 11);
   assert.deepEqual(seen, []);
+
+  // They run while it is applied.
   state.applied = 12;
   reads.onApplied(12);
   assert.deepEqual(seen, [12]);
-  assert.ok(read.isSettled && failed.isSettled && !later.isSettled);
+  assert.ok(read.isSettled);
+  assert.ok(failed.isSettled);
+  assert.ok(!later.isSettled);
   await assert.rejects(Promise.resolve(failed), /no/);
-  assert.deepEqual([await read, await later], [1, "later"]);
+  assert.equal(await read, 1);
+  assert.equal(await later, "later");
 });
 
 test("an error thrown by a listener is not swallowed", () => {
@@ -203,16 +216,22 @@ test("leader-only reads are rejected on loss of leadership, and other reads cont
   const { reads, state } = setUp();
   let count = 0;
   const asLeader = (): PromiseLike<void> => reads.runAsLeader(() => void (count += 1));
+
+  // Of three leader-only reads, one is confirmed, one is in a round, and one waits for the next.
   const rejected = [asLeader()];
   reads.confirm(reads.nextRound()!, 11);
   rejected.push(asLeader());
   const round = reads.nextRound()!;
   rejected.push(asLeader());
   const read = reads.wait();
+
+  // The member loses its leadership.
   reads.rejectLeaderOnly();
   for (const item of rejected) {
     await assert.rejects(Promise.resolve(item), hasStatus(EtcdErrors.notLeader));
   }
+
+  // Later confirmations complete only the ordinary read.
   state.applied = 11;
   reads.onApplied(11);
   reads.confirm(round, 11);

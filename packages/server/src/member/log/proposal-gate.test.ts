@@ -63,7 +63,8 @@ test("a denied write costs no entry, and one that a lagging member would deny is
   denied.add("never").add("just granted");
   put(client("never"));
   put(client("just granted"));
-  assert.deepEqual([proposals.takeQueued(), errors], [[], []]);
+  assert.deepEqual(proposals.takeQueued(), []);
+  assert.deepEqual(errors, []);
   denied.delete("just granted");
   reads.confirm(reads.nextRound()!, 1);
   assert.deepEqual(getUsers(proposals.takeQueued()), ["just granted"]);

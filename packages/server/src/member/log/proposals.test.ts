@@ -71,11 +71,15 @@ test("queued proposals are taken in order and requeued at the front", async () =
   const taken = proposals.takeQueued();
   assert.deepEqual(decodeKeys(taken), ["a", "b", "c"]);
   assert.ok(!proposals.hasQueued);
+
+  // A new proposal arrives and a taken one settles before the requeue.
   all.push(proposals.submit("put", put("d"), ANONYMOUS));
   proposals.settle(taken[1]!, undefined, undefined);
   proposals.requeue(taken);
   assert.deepEqual(decodeKeys(proposals.takeQueued()), ["a", "c", "d"]);
   assert.equal(await all[1], undefined);
+
+  // Stopping rejects the rest.
   proposals.stop();
   for (const position of [0, 2, 3]) {
     await assert.rejects(asPromise(all[position]!), hasStatus(EtcdErrors.stopped));
@@ -107,8 +111,11 @@ test("a proposal overtaken by later ones still completes or times out", async ()
   const { proposals } = setUp();
   const all = ["a", "b", "c", "d"].map((key) => proposals.submit("put", put(key), ANONYMOUS));
   const [a, b, c, d] = proposals.takeQueued();
+
+  // The third proposal overtakes the first two.
   assert.equal(proposals.findByData(c!.data), c);
   proposals.settle(c!, undefined, undefined);
+
   // The entry was delayed, and is a copy because it went through another leader.
   assert.equal(proposals.findByData(a!.data), undefined);
   assert.equal(proposals.findById(a!.id, Buffer.from(a!.data)), a);
@@ -117,6 +124,8 @@ test("a proposal overtaken by later ones still completes or times out", async ()
   assert.equal(proposals.findById(d!.id, Buffer.from(d!.data)), d);
   proposals.settle(d!, undefined, undefined);
   assert.equal(proposals.pendingCount, 1);
+
+  // The second one never arrives.
   proposals.expire(TIMEOUT_MS);
   await Promise.all([all[0], all[2], all[3]]);
   await assert.rejects(asPromise(all[1]!), hasStatus(EtcdErrors.timeout));
@@ -169,11 +178,15 @@ test("the size limit applies to the fields that etcd logs", async () => {
 
 test("proposals that are too large, over the limit or after stop are rejected and not retained", async () => {
   const { proposals } = setUp(100);
+
+  // A request is too large.
   const long = PutRequest.create({ key: Buffer.alloc(200) });
   await assert.rejects(
     asPromise(proposals.submit("put", long, ANONYMOUS)),
     hasStatus(EtcdErrors.requestTooLarge),
   );
+
+  // The pending proposals reach the limit.
   const waiting = Array.from({ length: 61_440 }, (_, i) => proposals.register(BigInt(i)));
   await assert.rejects(
     asPromise(proposals.submit("put", put("a"), ANONYMOUS)),
@@ -182,9 +195,13 @@ test("proposals that are too large, over the limit or after stop are rejected an
   const revoked = proposals.submit("leaseRevoke", { ID: 1n }, MEMBER);
   assert.ok(!revoked.isSettled, "a lease revocation is admitted despite the limit");
   revoked.catch(() => undefined);
+
+  // Two of them complete, which makes room for a put.
   proposals.complete(4n, undefined);
   proposals.complete(5n, undefined);
   proposals.submit("put", put("a"), ANONYMOUS).catch(() => undefined);
+
+  // Stopping rejects pending and new proposals.
   proposals.stop();
   await assert.rejects(asPromise(waiting[0]!), hasStatus(EtcdErrors.stopped));
   await assert.rejects(
@@ -216,6 +233,8 @@ for (const place of ["in the queue", "at the gate", "after Raft dropped it", "af
         void proposals.submit("put", put("x"), ANONYMOUS, { cost: 5000 });
       }
       const ahead = proposals.takeQueued(1);
+
+      // The first of two proposals is canceled.
       const call = { isCanceled: false };
       const abandoned = proposals.submit("put", put("a"), { ...ANONYMOUS, call }, { cost: 500 });
       void proposals.submit("put", put("b"), ANONYMOUS, { cost: 500 });
@@ -225,10 +244,13 @@ for (const place of ["in the queue", "at the gate", "after Raft dropped it", "af
       else proposals.requeue(taken);
       if (ticks) proposals.expire(0);
       assert.equal(abandoned.isSettled, ticks);
+
+      // Only the second one is proposed.
       for (const pending of ahead) proposals.settle(pending, undefined, undefined);
       assert.deepEqual(decodeKeys(proposals.takeQueued(2)), ["b"]);
       await assert.rejects(asPromise(abandoned), hasStatus(EtcdErrors.contextCanceled));
-      assert.deepEqual([proposals.pendingCount, proposals.failedTotal], [1, 0]);
+      assert.equal(proposals.pendingCount, 1);
+      assert.equal(proposals.failedTotal, 0);
     });
   }
 }

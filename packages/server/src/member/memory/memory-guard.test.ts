@@ -121,10 +121,10 @@ const deletion = (mib: number) => ({ keys: 1000 * mib, heapBytes: 0, totalBytes:
 test("members with enough memory exchange one report, and free nothing", async () => {
   const { a, run } = createPair();
   await run();
-  assert.deepEqual(
-    [a.collections, a.cacheFraction, a.exchanges, a.guard.details],
-    [0, 1, 1, undefined],
-  );
+  assert.equal(a.collections, 0);
+  assert.equal(a.cacheFraction, 1);
+  assert.equal(a.exchanges, 1);
+  assert.equal(a.guard.details, undefined);
 });
 
 test("garbage, buffers, clients and memory that the allocator keeps never stop writes", async () => {
@@ -140,11 +140,14 @@ test("data displaces caches, which get their memory back", async () => {
   a.clients.used = sizes(20, 80);
   a.index = 560;
   await run();
-  assert.deepEqual([a.cacheFraction, a.clients.budget.process / MIB], [0.25, 100]);
+  assert.equal(a.cacheFraction, 0.25);
+  assert.equal(a.clients.budget.process / MIB, 100);
   assert.ok(a.indexCache < 5);
   Object.assign(a, { index: 0, garbage: 100 });
   await run();
-  assert.deepEqual([a.cacheFraction, a.clients.budget.process / MIB, a.garbage], [1, 620, 0]);
+  assert.equal(a.cacheFraction, 1);
+  assert.equal(a.clients.budget.process / MIB, 620);
+  assert.equal(a.garbage, 0);
 });
 
 /** Adds data through `writer` for as long as that accepts it. */
@@ -166,15 +169,20 @@ test("data that grows through another member is refused before it restricts stea
     a.clients.used = sizes(150, 340);
     await run();
     assert.equal(b.guard.shortage, undefined);
+
+    // The data grows until its writes are refused.
     await run(growData(b, members, field));
     assert.match(b.guard.writeError!, /"m0" is near .*, of which its clients need \d+ MiB/);
     assert.ok(usage(a) < 0.9);
     assert.ok(a.guard.details!.reservedBytes! > 0, "the status must explain the lower budget");
+
     // A leak beside them is restrained, which does not open their memory to the data.
     const { budget, used } = a.clients;
     Object.assign(a.clients, { used: budget, unrestrained: used });
     await run(growData(b, members, field));
     assert.deepEqual(a.clients.budget, budget);
+
+    // Writes resume once the clients have left.
     Object.assign(a.clients, { used: NO_MEMORY, unrestrained: undefined });
     await run();
     b.guard.checkWrite();
@@ -231,7 +239,8 @@ test("data that nothing refuses displaces steady clients before it ends the memb
   await run();
   a.index = b.index = 500;
   await run(() => a.guard.checkWrite());
-  assert.deepEqual([b.clients.budget.process / MIB, b.isHalted], [220, false]);
+  assert.equal(b.clients.budget.process / MIB, 220);
+  assert.equal(b.isHalted, false);
 });
 
 test("a voter's data stops the writes of all members at either limit", async () => {
@@ -244,7 +253,8 @@ test("a voter's data stops the writes of all members at either limit", async () 
     await run();
     const error = { code: GrpcCode.ResourceExhausted, message };
     for (const { guard } of [a, b]) assert.throws(() => guard.checkWrite(), error);
-    assert.ok(a.clients.budget.heap > 0 && !a.isHalted);
+    assert.ok(a.clients.budget.heap > 0);
+    assert.ok(!a.isHalted);
     Object.assign(a, { leases: 0, index: 0 });
     await run();
     for (const { guard } of [a, b]) guard.checkWrite();
@@ -378,9 +388,7 @@ test("a full member fails only the live restores that would not fit", async () =
 test("a second store fits only beside a small one", () => {
   const fits = (used: object): boolean =>
     fitsSecondStore(Object.assign(createPair().a, used), sizes(500, 1000));
-  assert.deepEqual([{ buffers: 500 }, { index: 300 }, { leases: 200 }].map(fits), [
-    true,
-    false,
-    false,
-  ]);
+  assert.equal(fits({ buffers: 500 }), true);
+  assert.equal(fits({ index: 300 }), false);
+  assert.equal(fits({ leases: 200 }), false);
 });

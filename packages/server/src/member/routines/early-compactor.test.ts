@@ -66,7 +66,8 @@ test("early compaction: a follower acts only for a write that waits", async () =
   const { space, raised, run } = await setUp(hot(100), 8, { isLeader: () => false });
   assert.deepEqual(await run(), []);
   const [, compacted] = await Promise.all([space.check(1), run()]);
-  assert.deepEqual([compacted, raised], [[71], []]);
+  assert.deepEqual(compacted, [71]);
+  assert.deepEqual(raised, []);
 });
 
 test("early compaction: a waiting write raises the alarm if no compaction helps", async () => {

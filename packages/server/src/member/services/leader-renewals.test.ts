@@ -31,9 +31,13 @@ test("renewals reflect grants and revocations that the leader has not applied", 
     const api = follower.api!;
     await api.leaseGrant({ ID: 1n, TTL: 2 });
     await api.leaseGrant({ ID: 2n, TTL: 60 });
+
+    // A grant and a revocation commit while the leader applies nothing.
     const release = holdApply(leader);
     await api.leaseGrant({ ID: 3n, TTL: 30 });
     await api.leaseRevoke({ ID: 2n });
+
+    // Renewals continue for longer than the shortest TTL.
     for (let round = 0; round < 8; round++) {
       for (const via of [api, leader.api!]) {
         assert.equal(await via.leaseRenew(1n), 2);
@@ -43,6 +47,8 @@ test("renewals reflect grants and revocations that the leader has not applied", 
       }
       await world.clock.sleep(600);
     }
+
+    // The leader catches up, and no renewed lease has expired.
     release();
     assert.equal((await api.leaseLeases()).leases.length, 2);
   }));

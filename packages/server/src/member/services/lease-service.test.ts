@@ -53,7 +53,8 @@ test("a lease's keys are read before or after a long deletion, never during it",
   assert.equal(withoutKeys.grantedTTL, 60);
   const { header } = await deletion.finish();
   const after = await concurrent;
-  assert.deepEqual([after.keys, after.header?.revision], [[], header?.revision]);
+  assert.deepEqual(after.keys, []);
+  assert.equal(after.header?.revision, header?.revision);
 });
 
 test("a keep-alive is resent to the next leader if the current one never responds", async () => {
@@ -73,6 +74,8 @@ test("a keep-alive is resent to the next leader if the current one never respond
   const clock = new ManualClock();
   const parts = { driver, transport, reads: { isStopped: false }, timeoutMs: 60_000 };
   const options = { state, clock, ...parts } as unknown as LeaseServiceOptions;
+
+  // The renewal goes to the leader that never responds, and then another is elected.
   const renewed = new LeaseService(options).leaseRenew(LEASE, () => MEMBER);
   driver.leader = 2n;
   for (const listener of listeners) listener();
@@ -84,11 +87,15 @@ test("a keep-alive is resent to the next leader if the current one never respond
 
 test("a follower forwards requests without waiting for responses, unless each needs a connection", async () => {
   const { state } = await setUp();
-  const countForwarded = (needsConnection: boolean): number[] => {
-    const counts = [0, 0];
-    const count = (kind: number) => () => new Promise(() => counts[kind]!++);
+  const countForwarded = (needsConnection: boolean) => {
+    const counts = { renewals: 0, lookups: 0 };
+    const count = (kind: keyof typeof counts) => () => new Promise(() => counts[kind]++);
     const needsConnectionPerLease = () => needsConnection;
-    const leader = { leaseRenew: count(0), leaseTimeToLive: count(1), needsConnectionPerLease };
+    const leader = {
+      leaseRenew: count("renewals"),
+      leaseTimeToLive: count("lookups"),
+      needsConnectionPerLease,
+    };
     const driver = { isLeader: false, leader: 1n, onLeaderChange: () => () => undefined };
     const parts = { driver, transport: { peer: () => leader }, reads: {}, timeoutMs: 60_000 };
     const options = { state, clock: new ManualClock(), ...parts };
@@ -99,6 +106,6 @@ test("a follower forwards requests without waiting for responses, unless each ne
     }
     return counts;
   };
-  assert.deepEqual(countForwarded(false), [2_000, 2_000]);
-  assert.deepEqual(countForwarded(true), [512, 128]);
+  assert.deepEqual(countForwarded(false), { renewals: 2_000, lookups: 2_000 });
+  assert.deepEqual(countForwarded(true), { renewals: 512, lookups: 128 });
 });

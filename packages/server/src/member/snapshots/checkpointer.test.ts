@@ -218,6 +218,8 @@ test("a checkpoint during snapshot installation is not applied to the old log", 
 
 test("a failure stops checkpointing, and stop waits for the checkpoint in progress", async () => {
   const { time, checkpointer, state, events } = setUp();
+
+  // The stop arrives during a checkpoint.
   checkpointer.onApplied();
   await time.run(210);
   let stopped = false;
@@ -227,6 +229,8 @@ test("a failure stops checkpointing, and stop waits for the checkpoint in progre
   await time.run(1_000);
   assert.ok(stopped);
   assert.deepEqual(events, ["checkpoint 0"]);
+
+  // After a failed checkpoint, no other starts.
   const other = setUp();
   other.state.fails = true;
   other.checkpointer.onApplied();
@@ -242,5 +246,6 @@ test("the log keeps the entries of a partly applied batch, which Raft may still 
   Object.assign(state, { applied: 90, raftApplied: 40 });
   checkpointer.onApplied();
   await time.run(1_000);
-  assert.deepEqual([checkpointer.durableIndex, stableLog.firstIndex()], [90, 41]);
+  assert.equal(checkpointer.durableIndex, 90);
+  assert.equal(stableLog.firstIndex(), 41);
 });

@@ -44,11 +44,14 @@ async function runCheckAs(memberId: bigint, others: readonly PeerState[]) {
 
 test("a sole member needs the alarm until space is freed", async () => {
   const { disk, diskSpace, transferees } = await runCheck();
-  assert.deepEqual([disk.isLow, disk.needsAlarm, transferees], [true, true, []]);
+  assert.equal(disk.isLow, true);
+  assert.equal(disk.needsAlarm, true);
+  assert.deepEqual(transferees, []);
   diskSpace.isLow = false;
   disk.tick(2000);
   await nextIteration();
-  assert.deepEqual([disk.isLow, disk.needsAlarm], [false, false]);
+  assert.equal(disk.isLow, false);
+  assert.equal(disk.needsAlarm, false);
 });
 
 test("a member that is not needed for quorum transfers leadership and raises no alarm", async () => {
@@ -65,7 +68,8 @@ test("a member that is not needed for quorum transfers leadership and raises no 
 
 test("a learner never needs the alarm", async () => {
   const { disk } = await runCheckAs(9n, ["gone", "gone"]);
-  assert.deepEqual([disk.isLow, disk.needsAlarm], [true, false]);
+  assert.equal(disk.isLow, true);
+  assert.equal(disk.needsAlarm, false);
 });
 
 test("the alarm is needed if no quorum has free space", async () => {

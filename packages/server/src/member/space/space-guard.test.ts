@@ -70,13 +70,19 @@ test("space: compacted revisions raise no alarm, before or after their removal",
 test("space: writes that far outpace a compaction are throttled, and the compaction gets priority", async () => {
   const { store, state, raised, guard } = await openAt60PercentOfQuota();
   const { pins } = store.store.state;
+
+  // A pin stalls a compaction while writes go on.
   pins.pin(1);
   const removed = store.store.compact(store.store.currentRevision);
   await overwrite(store, 500);
   assert.throws(() => guard.check(1), /too many requests/);
   assert.deepEqual(raised, []);
+
+  // The compaction gets priority.
   guard.tick(0);
   assert.equal(state.scheduler.hasCompactionDebt, true);
+
+  // Applying is throttled only once a second compaction is queued.
   await overwrite(store, 3000);
   store.put("key", "x".repeat(600 * KB));
   guard.tick(0);
@@ -85,6 +91,8 @@ test("space: writes that far outpace a compaction are throttled, and the compact
   guard.tick(0);
   store.put("key", "x".repeat(600 * KB));
   assert.equal(guard.isApplyThrottled, true);
+
+  // The compactions finish, which ends both measures.
   pins.unpin(1);
   while (store.store.compactionsQueued > 0) {
     await store.checkpoint().then(() => yieldToEventLoop(state.clock));

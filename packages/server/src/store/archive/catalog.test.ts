@@ -65,7 +65,8 @@ test("positions and times come from the objects, whatever the order in which the
   await (await archive.addTimeline({ id: "0".repeat(16), startMs: at(2000).timeMs })).write("s1");
   const [older, newer] = summarize(await archive.timelines());
   assert.deepEqual(older!.spans, [{ start: at(9), end: at(1000), snapshots: 3 }]);
-  assert.deepEqual([older!.isCurrent, newer!.isCurrent], [false, true]);
+  assert.equal(older!.isCurrent, false);
+  assert.equal(newer!.isCurrent, true);
 });
 
 test("a listing that a merge has torn is repeated", async (t) => {

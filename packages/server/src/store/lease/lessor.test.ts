@@ -80,12 +80,16 @@ test("only the primary tracks expiry", async () => {
   assert.deepEqual(t.expired(), []);
   assert.throws(() => t.lessor.renew(1n), hasStatus(EtcdErrors.notPrimaryLessor));
   assert.equal(t.lessor.remainingSeconds(1n), undefined);
+
+  // The countdown starts with the promotion.
   t.lessor.promote(0);
   assert.equal(t.lessor.remainingSeconds(1n), 10);
   t.nowMs += 9_999;
   assert.deepEqual(t.expired(), []);
   t.nowMs += 1;
   assert.deepEqual(t.expired(), [1n]);
+
+  // It ends with the demotion.
   t.lessor.demote();
   assert.deepEqual(t.expired(), []);
 });
@@ -110,11 +114,17 @@ test("an expired lease is reported again if its revocation was lost, but never a
   t.nowMs = 10_000;
   assert.deepEqual(t.expired(), [1n]);
   assert.deepEqual(t.expired(), []);
+
+  // The revocation was lost.
   t.nowMs = 13_000;
   assert.deepEqual(t.expired(), [1n]);
+
+  // The revocation arrives.
   t.lessor.revoke(1n);
   t.nowMs = 99_000;
   assert.deepEqual(t.expired(), []);
+
+  // A new lease with the same ID starts its own countdown.
   t.lessor.grant(1n, 10);
   assert.deepEqual(t.expired(), []);
 });
@@ -231,7 +241,8 @@ test("a mass expiry does not delay the leases of other clients, or those with ke
   t.nowMs = 11_000;
   assert.ok(t.lessor.findExpired(), "one call checks only some of the leases");
   const first = t.expired(3);
-  assert.ok(first.includes(-1n) && first.includes(-2n));
+  assert.ok(first.includes(-1n));
+  assert.ok(first.includes(-2n));
 });
 
 test("a lease does not expire while a renewal is waiting for its response", async () => {
@@ -267,16 +278,23 @@ test("a new primary refreshes thousands of leases in batches, and renewed ones i
   t.lessor.promote(0);
   assert.equal(t.lessor.remainingSeconds(5000n), 10, "the countdown has not started");
   assert.equal(t.lessor.renew(4000n), 10);
+
+  // Before its batch, a lease cannot expire and can be renewed.
   t.nowMs = 30_000;
   assert.ok(!t.expired(10_000).includes(5000n));
   assert.equal(t.lessor.renew(5000n), 10);
   t.lessor.grant(9999n, 10);
   await waitForIterations(3);
+
+  // Only the leases that were refreshed at the promotion have expired.
   t.nowMs = 39_999;
   const early = t.expired(10_000);
-  assert.ok(early.includes(2n) && early.includes(4000n));
-  assert.ok(!early.includes(5000n) && !early.includes(4998n) && !early.includes(9999n));
+  for (const id of [2n, 4000n]) assert.ok(early.includes(id), `lease ${id} must have expired`);
+  for (const id of [5000n, 4998n, 9999n])
+    assert.ok(!early.includes(id), `lease ${id} must be alive`);
   early.forEach((id) => t.lessor.revoke(id));
+
+  // The other short leases follow.
   t.nowMs = 60_000;
   const all = [...early, ...t.expired(10_000)];
   assert.equal(new Set(all).size, 2501);
@@ -313,6 +331,7 @@ test("a lease never expires within its TTL of the last grant, renewal or promoti
   const aliveUntil = new Map<bigint, number>();
   t.lessor.promote(0);
   for (let step = 0; step < 3000; step++) {
+    // Time passes, and then a grant, a renewal or a change of leader may follow.
     t.nowMs += prng.nextInt(400);
     const id = BigInt(1 + prng.nextInt(40));
     const action = prng.nextInt(10);
@@ -329,6 +348,8 @@ test("a lease never expires within its TTL of the last grant, renewal or promoti
         aliveUntil.set(leaseId, t.nowMs + 500 + ttlSeconds * 1000);
       }
     }
+
+    // No lease expires early or late.
     for (const leaseId of t.expired()) {
       assert.ok(t.nowMs >= aliveUntil.get(leaseId)!, `lease ${leaseId} expired early`);
       t.lessor.revoke(leaseId);
@@ -414,6 +435,8 @@ test("expired leases match a reference model under random revocations and renewa
           t.lessor.promote(0);
           for (const [id, { ttlMs }] of model) start(id, ttlMs);
         }
+
+        // The lessor reports the leases that are due in the model.
         const due = [...model].filter(([, { reportMs }]) => reportMs <= t.nowMs);
         for (const [, lease] of due) lease.reportMs = t.nowMs + 3000;
         const ids = due.map(([id]) => id).sort((a, b) => Number(a - b));

@@ -74,16 +74,21 @@ test("count ignores limit and filters; more reports that the limit truncated the
     t.put(key, key);
   }
   const limited = t.range("a", "z", { limit: 2 });
-  assert.deepEqual([limited.kvs.length, limited.count, limited.more], [2, 4, true]);
+  assert.equal(limited.kvs.length, 2);
+  assert.equal(limited.count, 4);
+  assert.equal(limited.more, true);
   const exact = t.range("a", "z", { limit: 4 });
-  assert.deepEqual([exact.kvs.length, exact.count, exact.more], [4, 4, false]);
+  assert.equal(exact.kvs.length, 4);
+  assert.equal(exact.count, 4);
+  assert.equal(exact.more, false);
   const filtered = t.range("a", "z", { minModRevision: 4, limit: 1 });
-  assert.deepEqual(
-    [formatKvs(filtered.kvs), filtered.count, filtered.more],
-    [["c=c@4,4,1"], 4, true],
-  );
+  assert.deepEqual(formatKvs(filtered.kvs), ["c=c@4,4,1"]);
+  assert.equal(filtered.count, 4);
+  assert.equal(filtered.more, true);
   const counted = t.range("a", "z", { countOnly: true });
-  assert.deepEqual([counted.kvs.length, counted.count, counted.more], [0, 4, false]);
+  assert.equal(counted.kvs.length, 0);
+  assert.equal(counted.count, 4);
+  assert.equal(counted.more, false);
 });
 
 for (const count of [2, 300]) {
@@ -131,7 +136,8 @@ test("sorting works for each target, and order NONE sorts ascending", async () =
   assert.equal(t.range("a", "z", descending).kvs[0]?.key.toString(), "c");
   // With order NONE the limit is applied before sorting.
   const limitedBeforeSort = t.range("a", "z", { sortTarget: VALUE, sortOrder: NONE, limit: 1 });
-  assert.deepEqual([limitedBeforeSort.kvs[0]?.key.toString(), limitedBeforeSort.more], ["a", true]);
+  assert.equal(limitedBeforeSort.kvs[0]?.key.toString(), "a");
+  assert.equal(limitedBeforeSort.more, true);
 });
 
 test("future and compacted revisions are rejected, but the compact revision itself is readable", async () => {
@@ -221,7 +227,9 @@ test("a key with only a tombstone stays in the index across a restart", async ()
   await t.checkpoint();
   await t.restart();
   const keyIndex = t.store.state.index.get("a");
-  assert.deepEqual([keyIndex?.main, keyIndex?.isDeleted, keyIndex?.length], [3, true, 1]);
+  assert.equal(keyIndex?.main, 3);
+  assert.equal(keyIndex?.isDeleted, true);
+  assert.equal(keyIndex?.length, 1);
   t.put("a", "2");
   assert.deepEqual(formatKvs(t.range("a").kvs), ["a=2@4,4,1"]);
 });

@@ -55,21 +55,28 @@ for (const [name, backup, hasStamps] of [
       await cluster.whenArchived();
       await world.clock.sleep(3_000);
       const revert = saveDisk(cluster);
+
+      // The archive advances past the saved disk.
       await cluster.restart(0, { backup });
       await write(cluster, 3, "old");
       await cluster.whenArchived();
       const { timeline } = cluster.status;
+
+      // During an outage, the member returns to the saved disk and writes a longer history.
       world.archive.faults = ARCHIVE_OUTAGE;
       await world.clock.sleep(2_000);
       const written = world.archive.written.length;
       await revert(cluster, { backup });
       if (!hasStamps) t.mock.method(LogHash.prototype, "compare", () => "unknown");
       await write(cluster, 20, "new");
+
+      // The new history goes to a new timeline, and the old one gets nothing.
       world.archive.faults = NO_ARCHIVE_FAULTS;
       await cluster.whenArchived();
       assert.ok(world.archive.written.slice(written).every(([name]) => !name.includes(timeline)));
       const plan = planRestore(await world.timelines(), {});
-      assert.deepEqual([plan.timeline.id, plan.after.revision], [cluster.status.timeline, 21]);
+      assert.equal(plan.timeline.id, cluster.status.timeline);
+      assert.equal(plan.after.revision, 21);
       assert.notEqual(plan.snapshot.stamp, undefined);
       assert.equal(cluster.status.divergedFrom, timeline);
     }));
@@ -80,6 +87,8 @@ for (const [name, backup, hasStamps] of [
       await cluster.whenArchived();
       await world.clock.sleep(3_000);
       const { timeline } = cluster.status;
+
+      // The member restarts between an upload and its report.
       await write(cluster, 1, "1");
       const written = world.archive.written.length;
       await world.waitFor("the upload", () => world.archive.written.length > written, 1);
@@ -87,9 +96,12 @@ for (const [name, backup, hasStamps] of [
       await cluster.restart(0, { backup });
       if (!hasStamps) t.mock.method(LogHash.prototype, "compare", () => "unknown");
       assert.equal(cluster.status.progress!.restorableRevision, 1);
+
+      // It finds its own upload in the archive.
       world.archive.faults = NO_ARCHIVE_FAULTS;
       await cluster.whenArchived();
-      assert.deepEqual([cluster.status.timeline, cluster.status.divergedFrom], [timeline, ""]);
+      assert.equal(cluster.status.timeline, timeline);
+      assert.equal(cluster.status.divergedFrom, "");
     }));
 }
 
@@ -100,6 +112,8 @@ test("two copies that archive at once both leave the timeline, whose mixed end i
     await original.whenArchived();
     await world.clock.sleep(35_000);
     const { timeline } = original.status;
+
+    // A copy of the disk starts, and both clusters write until they notice each other.
     await saveDisk(original)(copy);
     const hasLeft = (): boolean =>
       [original, copy].every(({ status }) => status.timeline !== timeline);
@@ -108,6 +122,8 @@ test("two copies that archive at once both leave the timeline, whose mixed end i
       await Promise.all([write(original, 1, "original"), write(copy, 1, "copy")]);
     }
     await Promise.all([original.whenArchived(), copy.whenArchived()]);
+
+    // The shared timeline is restorable only up to the copy, and a restore must choose a successor.
     const timelines = await world.timelines();
     assert.equal(timelines.length, 3);
     assert.equal(findSpans(timelines[0]!).at(-1)!.end.revision, 2);
@@ -130,15 +146,13 @@ test("another URL of the same archive continues it, with the log that an outage 
       await cluster.restart(0, { ...BACKUP, store: { url } });
       world.archive.faults = NO_ARCHIVE_FAULTS;
       await cluster.whenArchived();
-      assert.deepEqual(
-        [cluster.status.progress!.url, cluster.status.progress!.gapsTotal],
-        [url, 0],
-      );
+      assert.equal(cluster.status.progress!.url, url);
+      assert.equal(cluster.status.progress!.gapsTotal, 0);
     }
     const spans = findSpans((await world.timelines())[0]!);
     assert.deepEqual(
-      spans.map(({ start, end }) => [start.revision, end.revision]),
-      [[1, 7]],
+      spans.map(({ start, end }) => ({ from: start.revision, to: end.revision })),
+      [{ from: 1, to: 7 }],
     );
   }));
 
@@ -153,6 +167,8 @@ for (const [part, pattern] of [
       await cluster.whenArchived();
       await write(cluster, 3, "1");
       await world.clock.sleep(3_000);
+
+      // The deletion is reported as a gap.
       const { objects } = world.archive;
       const deleted = [...objects].filter(
         ([name]) => name.includes("/snapshots/") && pattern.test(name),
@@ -160,11 +176,17 @@ for (const [part, pattern] of [
       for (const [name] of deleted) objects.delete(name);
       await world.waitFor("the gap", () => cluster.status.progress!.gapsTotal === 1);
       assert.equal(cluster.status.progress!.lastGap!.afterRevision, 0);
+
+      // Only the next snapshot and what follows it are restorable.
       await cluster.whenArchived();
       await world.clock.sleep(5_000);
       assert.match(cluster.status.progress!.damage, /is missing, so nothing before revision 4 can/);
       const [{ isStartLost, problems, spans } = assert.fail()] = summarize(await world.timelines());
-      assert.deepEqual([isStartLost, problems.length, spans[0]!.start.revision], [true, 1, 4]);
+      assert.equal(isStartLost, true);
+      assert.equal(problems.length, 1);
+      assert.equal(spans[0]!.start.revision, 4);
+
+      // Putting the objects back repairs the timeline.
       for (const [name, data] of deleted) objects.set(name, data);
       await world.waitFor("the repair", () => cluster.status.progress!.damage === "");
       assert.equal(findSpans((await world.timelines())[0]!)[0]!.start.revision, 1);
@@ -201,6 +223,8 @@ for (const retention of [
       const cluster = await world.startCluster(withSkew(0));
       await cluster.whenArchived();
       for (let taken = 0; taken < 2; taken++) await takeSnapshot(world, cluster);
+
+      // The clock jumps ahead at a restart, again while the member runs, and then back.
       await cluster.restart(0, withSkew(30 * DAY_MS));
       for (const days of [30, 60, 0]) {
         step(days * DAY_MS);
@@ -208,7 +232,8 @@ for (const retention of [
         await world.clock.sleep(5_000);
       }
       const { snapshots } = (await world.timelines())[0]!;
-      assert.deepEqual([snapshots.length, snapshots[0]!.revision], [6, 1]);
+      assert.equal(snapshots.length, 6);
+      assert.equal(snapshots[0]!.revision, 1);
     }));
 }
 
@@ -225,7 +250,9 @@ test("retention works for a member that restarts more often than its period", ()
     await world.clock.sleep(2_000);
     const [oldest, next] = (await world.timelines())[0]!.snapshots;
     const periodStartMs = world.clock.wallMs() - 20_000;
-    assert.ok(oldest!.revision > 1 && oldest!.timeMs <= periodStartMs && next !== undefined);
+    assert.ok(oldest!.revision > 1, "the first snapshot is deleted");
+    assert.ok(oldest!.timeMs <= periodStartMs, "the whole period stays restorable");
+    assert.notEqual(next, undefined);
   }));
 
 test("merges read back only their result, and keep up with a second per request", () =>

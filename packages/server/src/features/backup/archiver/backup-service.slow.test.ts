@@ -41,7 +41,9 @@ test("--force-new-cluster starts a new timeline of the same lineage", () =>
     const [old, rescued] = await world.timelines();
     assert.equal(findSpans(old!).at(-1)!.end.revision, before.progress!.restorableRevision);
     const { id, parent, lineage } = rescued!.manifest!;
-    assert.deepEqual([id, parent, lineage], [cluster.status.timeline, old!.id, before.lineage]);
+    assert.equal(id, cluster.status.timeline);
+    assert.equal(parent, old!.id);
+    assert.equal(lineage, before.lineage);
   }));
 
 test("a member of an older release blocks the archiver until it is upgraded", () =>
@@ -68,7 +70,8 @@ test("the archiver resigns when it restarts without --backup-to, and its spool i
     await world.waitFor("the spool", () => cluster.status.spoolBytes > 0);
     await cluster.restart(0, {});
     await world.waitFor("the resignation", () => !cluster.status.enabled);
-    assert.deepEqual([cluster.status.lagMs, cluster.status.progress!.error], [0, ""]);
+    assert.equal(cluster.status.lagMs, 0);
+    assert.equal(cluster.status.progress!.error, "");
     const names = await cluster.machines[0]!.files.readdir("/data/member");
     assert.ok(!names.includes("backup-spool"));
   }));
@@ -80,12 +83,16 @@ test("another cluster's archive is refused, until a live restore from it adopts 
     const { lineage } = original.status;
     const file = await saveSnapshot(original.api);
     original.machines[0]!.retire();
+
+    // A new cluster writes nothing to the archive.
     const cluster = await world.startCluster(BACKUP);
     const writes = world.archive.written.length;
     assert.match(await waitForError(world, cluster), /holds the backups of another cluster/);
     await put(cluster.api, "a", "1");
     await world.clock.sleep(10_000);
     assert.equal(world.archive.written.length, writes);
+
+    // After a live restore, the archive is its own.
     await cluster.restore(file);
     await cluster.whenArchived();
     assert.equal(cluster.status.lineage, lineage);
@@ -185,6 +192,8 @@ test("tokens and invitations stay out of the archive", () =>
     const cluster = await world.startCluster(BACKUP);
     const { api, machines, record } = cluster;
     await cluster.whenArchived();
+
+    // The log gets a token, an invitation and an ordinary value.
     await addAdmin(api, "root", "the password");
     await api.changeAuth("authEnable", {});
     const { token } = await api.authenticate({ name: "root", password: "the password" });
@@ -195,10 +204,13 @@ test("tokens and invitations stay out of the archive", () =>
     await put(root, "a", "a visible value");
     const { index } = await cluster.api.features.backup.service.requestSnapshot(root.getCaller);
     await world.waitFor("the snapshot", () => cluster.status.progress!.snapshotIndex >= index);
+
+    // Only the value reaches the archive.
     const log = Buffer.concat(record.entries.map(({ entry }) => entry.data));
     const archived = Buffer.concat(world.archive.written.map(([, data]) => data));
     for (const secret of [hashToken(token), secretHash]) {
-      assert.deepEqual([log.includes(secret), archived.includes(secret)], [true, false]);
+      assert.equal(log.includes(secret), true);
+      assert.equal(archived.includes(secret), false);
     }
     assert.ok(archived.includes("a visible value"));
   }));
@@ -239,17 +251,22 @@ test("a member whose spool has overflowed does not take over from one that has t
     const cluster = await world.startCluster({ ...BACKUP, settings }, {}, {});
     await cluster.whenArchived();
     await cluster.restart(1, { backup: { spoolBytesMax: 1 }, settings });
+
+    // An outage overflows the second member's spool.
     world.archive.faults = { ...NO_ARCHIVE_FAULTS, isDownFor: () => true };
     for (let second = 0; second < 15; second++) {
       await put(cluster.api, "a", "x".repeat(1_000));
       await world.clock.sleep(1_000);
     }
+
+    // The archive stays down for the archiver alone, which still keeps its role.
     const { archiver } = cluster.status;
     world.archive.faults = { ...NO_ARCHIVE_FAULTS, isDownFor: (name) => name === archiver };
     await world.clock.sleep(60_000);
     world.archive.faults = NO_ARCHIVE_FAULTS;
     await cluster.whenArchived();
-    assert.deepEqual([cluster.status.archiver, cluster.status.progress!.gapsTotal], [archiver, 0]);
+    assert.equal(cluster.status.archiver, archiver);
+    assert.equal(cluster.status.progress!.gapsTotal, 0);
   }));
 
 test("a timeline that a live restore ends before its first snapshot counts as a gap", () =>
@@ -301,17 +318,24 @@ for (const [obstacle, outageMs] of [
       await cluster.whenArchived();
       await cluster.restart(1, { backup });
       assert.equal(cluster.status.archiver, cluster.machines[0]!.name);
+
+      // Writes overflow the spool of the archiver.
       while (cluster.status.progress!.uploadIntervalMs === backup.uploadIntervalMs) {
         await put(cluster.api, "a", "x".repeat(1_000));
         await world.clock.sleep(1_000);
       }
+
+      // The other members are down for the length of the outage, if any.
       const stopped = outageMs > 0 ? cluster.machines.slice(1) : [];
       for (const machine of stopped) machine.crash();
       await world.clock.sleep(outageMs);
       for (const machine of stopped) machine.start();
+
+      // The member that has the entries takes over.
       await cluster.whenArchived();
       const { archiver, progress } = cluster.status;
-      assert.deepEqual([archiver, progress!.gapsTotal], [cluster.machines[1]!.name, 0]);
+      assert.equal(archiver, cluster.machines[1]!.name);
+      assert.equal(progress!.gapsTotal, 0);
     }));
 }
 
@@ -336,8 +360,12 @@ test("an archiver that applies the log late keeps its role, unless it stops appl
       }
       return leader.member!.features.backup.service.status().archiver;
     };
+
+    // The archiver receives entries later and later, up to six seconds.
     for (; delayMs < 6_000; delayMs += 500) await writeFor(1);
     assert.equal(await writeFor(45), archiver);
+
+    // It receives no more entries.
     delayMs = 600_000;
     assert.notEqual(await writeFor(45), archiver);
   }));

@@ -58,7 +58,8 @@ test("verification compares the replay with later snapshots and the cluster's ha
   const counts = { snapshots: 2, replayedEntries: 7, comparedHashes: 3, revision: 7 };
   assert.deepEqual(results, [{ timeline: FIRST_ID, ...counts, problems: [] }]);
   const [summary] = await test.reader.timelines();
-  assert.deepEqual([summary!.lastReplay?.hasPassed, summary!.lastReplay?.lastIndex], [true, 10]);
+  assert.equal(summary!.lastReplay?.hasPassed, true);
+  assert.equal(summary!.lastReplay?.lastIndex, 10);
 });
 
 test("a hash that differs from the cluster's fails verification, which is recorded", async () => {
@@ -104,6 +105,8 @@ test("verification passes while the archiver merges and prunes", async () => {
   await cluster.writer.verification(index, index);
   const test = new TestReader(cluster.archive);
   const { store } = cluster.archive;
+
+  // A prune and a merge run right after the verification has listed the objects.
   const pruning = await test.reader.planPrune({ policy: { ageMs: 0, count: 1 } });
   const list = store.list.bind(store);
   store.list = async (directory) => {
@@ -148,7 +151,8 @@ test("a deleted part of any snapshot fails verification, and is not listed as re
       const test = new TestReader(cluster.archive);
       assert.match((await test.verify()).join(), /^\S+\/snapshots\/\S+ is missing$/);
       const { spans, isStartLost } = (await test.reader.timelines())[0]!;
-      assert.deepEqual([spans[0]!.start.revision, isStartLost], [start, position === 0]);
+      assert.equal(spans[0]!.start.revision, start);
+      assert.equal(isStartLost, position === 0);
       assert.equal((await test.restore({ revision: start })).revision, start);
     }
   }

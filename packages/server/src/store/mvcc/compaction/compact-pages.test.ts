@@ -28,7 +28,8 @@ async function readEngine({ backend }: TestStore): Promise<EngineContents> {
       meta.open(page);
       while (meta.next()) {
         if (count++ === 0) {
-          assert.deepEqual([revisionMain(key), revisionSub(key)], [meta.main, meta.sub]);
+          assert.equal(revisionMain(key), meta.main);
+          assert.equal(revisionSub(key), meta.sub);
         }
         if (!meta.isTombstone) contents.puts.push(`${meta.main}.${meta.sub}`);
       }
@@ -96,6 +97,8 @@ test("a later compaction looks only at what has changed, and still drops all of 
   // A compaction keeps a tombstone at its own revision, which the next one must find.
   t.delete(name(1000));
   await t.store.compact(t.store.currentRevision);
+
+  // The second compaction has one new version and that tombstone to look at.
   const lookups = context.mock.method(TreeIndex.prototype, "hasRevision");
   const visits = context.mock.method(KeyIndex.prototype, "countCompactable");
   await t.store.compact(t.put(name(1999), "new"));
@@ -105,7 +108,9 @@ test("a later compaction looks only at what has changed, and still drops all of 
   assert.ok(visits.mock.callCount() < 200, `it visited ${visits.mock.callCount()} keys`);
   const { puts, records, pages } = await readEngine(t);
   const entries = pages.reduce((sum, count) => sum + count);
-  assert.deepEqual([puts.length, records.length, entries], [1999, 1999, 1999]);
+  assert.equal(puts.length, 1999);
+  assert.equal(records.length, 1999);
+  assert.equal(entries, 1999);
   await t.close();
 });
 
@@ -212,11 +217,14 @@ test("pages, records and index stay consistent when crashes interrupt compaction
           await t.restart();
         }
       }
+
       // Force one more compaction, which waits for those in progress.
       t.put("last", "v");
       const before = formatKvs(t.range("", "\0").kvs);
       await t.store.compact(t.store.currentRevision);
       await t.checkpoint();
+
+      // The pages and the records agree, and the keys survive a restart.
       const { puts, records } = await readEngine(t);
       assert.deepEqual(puts, records);
       assert.equal(records.length, before.length);
@@ -238,6 +246,7 @@ test("one key's versions are dropped in several steps, and a record between two 
   assert.ok(steps.mock.callCount() > 1);
   const kept = ["5002.0", "10001.0"];
   const { puts, records } = await readEngine(t);
-  assert.deepEqual([puts, records], [kept, kept]);
+  assert.deepEqual(puts, kept);
+  assert.deepEqual(records, kept);
   await t.close();
 });

@@ -49,7 +49,8 @@ async function compactAndCheck(t: TestStore, revision: number): Promise<void> {
     versions -= page.entries;
     records -= page.records;
   }
-  assert.deepEqual([versions, records], [0, 0]);
+  assert.equal(versions, 0, "the summaries count every version in the index");
+  assert.equal(records, 0, "the summaries count every record on disk");
 }
 
 function writeRandomTxn(t: TestStore, prng: Prng, keys: number): void {

@@ -42,23 +42,31 @@ for (const windowBytesMax of [1, 1 << 20]) {
     const { w, write, pass, compact } = await setUp({ responseMs: 50, windowBytesMax });
     const clients = [w.client(), w.client(), w.client(1), w.client(), w.client()] as const;
     const [throttled, queued, full, suspended, suspendedResuming] = clients;
+
+    // Each watcher falls behind for its own reason.
     for (const client of [full, throttled]) client.watch("a", "", { prevKv: true });
     suspend(suspended, "a");
     write();
     queued.watch("a", "", { prevKv: true, startRevision: 3 });
     suspend(suspendedResuming, "a", 3);
+
+    // Two compactions pass their revisions.
     const removals = [compact()];
     w.t.put("b", "1");
     removals.push(compact());
     await pass(1000);
     full.drain();
     await pass(500);
-    assert.deepEqual([suspended.responses, suspendedResuming.responses], [[], []]);
+    assert.deepEqual(suspended.responses, []);
+    assert.deepEqual(suspendedResuming.responses, []);
+
+    // All of them catch up, and then the history is removed.
     for (const { stream } of [suspended, suspendedResuming]) stream.release(0);
     await pass(100);
     await pass(2000);
     for (const client of clients) {
-      assert.deepEqual([client.formatEvents(), compactedAt(client)], [EVENTS, []]);
+      assert.deepEqual(client.formatEvents(), EVENTS);
+      assert.deepEqual(compactedAt(client), []);
     }
     assert.ok(removals.every(({ isDone }) => isDone));
   });
@@ -70,9 +78,14 @@ test("only a watcher that had to wait behind a suspended one may start below the
   write();
   suspend(client, "b", 3);
   compact();
+
+  // A watcher that starts at once is canceled.
   const late = client.watch("a", "", { startRevision: 3 });
   await pass(100);
-  assert.deepEqual([client.events(late), compactedAt(client)], [[], [5]]);
+  assert.deepEqual(client.events(late), []);
+  assert.deepEqual(compactedAt(client), [5]);
+
+  // The one that follows the release gets the compacted events.
   client.stream.release(0);
   await pass(500);
   const next = client.watch("a", "", { startRevision: 3, prevKv: true });
@@ -88,6 +101,8 @@ test("a removal that nothing waits for is delayed by up to a minute", async () =
   const unneeded = compact();
   await w.settle();
   assert.equal(unneeded.isDone, true, "a suspended watcher without events needs no history");
+
+  // Two watchers need the history for longer than a minute.
   stalled.watch("a");
   suspend(suspended, "a");
   write();
@@ -96,10 +111,14 @@ test("a removal that nothing waits for is delayed by up to a minute", async () =
   assert.equal(removal.isDone, false);
   await pass(1000);
   assert.equal(removal.isDone, true);
+
+  // Both are canceled, and the idle one is not.
   stalled.drain();
   for (const { stream } of [suspended, idle]) stream.release(0);
   await pass(100);
-  assert.deepEqual([stalled, suspended, idle].map(compactedAt), [[8], [8], []]);
+  assert.deepEqual(compactedAt(stalled), [8]);
+  assert.deepEqual(compactedAt(suspended), [8]);
+  assert.deepEqual(compactedAt(idle), []);
 });
 
 for (const waiter of ["a caller", "the next compaction"]) {
@@ -116,6 +135,8 @@ for (const waiter of ["a caller", "the next compaction"]) {
         await pass(100);
       }
     };
+
+    // The two seconds start only when something waits for the removal.
     await readSlowly(3000);
     w.t.put("b", "1");
     if (waiter === "a caller") w.t.store.expediteCompactions();
@@ -125,6 +146,8 @@ for (const waiter of ["a caller", "the next compaction"]) {
     w.t.store.expediteCompactions();
     await readSlowly(100);
     assert.equal(removal.isDone, true, "a second waiter must not restart the two seconds");
+
+    // The watchers that are still behind are canceled.
     client.drain();
     await w.settle();
     assert.ok(compactedAt(client).length > 0);
@@ -163,10 +186,14 @@ test("a half-sent large revision is kept like the history of a watcher", async (
   txn.end();
   await w.settle();
   w.t.put("b", "1");
+
+  // One stream can read the revision long after the compaction.
   const removal = compact();
   await pass(10_000);
   assert.ok((await loadAll(sent[0]!)).length > 500_000);
   assert.equal(removal.isDone, false);
+
+  // The other loses it two seconds after something waits for the removal.
   w.t.store.expediteCompactions();
   await pass(2000);
   assert.equal(removal.isDone, true);
@@ -180,5 +207,6 @@ test("an evicted watcher ends as compacted at a revision from which it misses no
   suspend(client, "c");
   write();
   client.stream.evict(Infinity, "too many");
-  assert.deepEqual([compactedAt(client), client.stream.size], [[5, 3, 4], 1]);
+  assert.deepEqual(compactedAt(client), [5, 3, 4]);
+  assert.equal(client.stream.size, 1);
 });

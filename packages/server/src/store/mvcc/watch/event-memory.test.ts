@@ -50,8 +50,12 @@ test("apply reads no value for watchers, and a revision above the budget is deli
   const [reader, stalled] = [watchUnread(w), watchUnread(w)];
   const getLargestRead = trackLargestRead(t, w);
   const { mock } = t.mock.method(w.t.store.state, "readRecord");
+
+  // Applying the deletion reads no record.
   w.t.delete("k", "l");
   assert.equal(mock.callCount(), 0);
+
+  // One client reads the revision within the budget.
   await w.settle();
   const keys: string[] = [];
   for await (const { prevKv } of readEvents(reader.messages[0]!)) {
@@ -61,6 +65,8 @@ test("apply reads no value for watchers, and a revision above the budget is deli
   }
   assert.deepEqual(keys, KEYS);
   assert.ok((await getLargestRead()) + mock.callCount() * VALUE.length <= BUDGET_BYTES);
+
+  // The other leaves, which frees the cache and lets a compaction finish.
   stalled.close();
   assert.equal(w.watchable.cachedBytes, 0);
   await w.t.store.compact(w.t.store.currentRevision);
@@ -128,7 +134,9 @@ test("a revision that exceeds one message cancels only the watchers that need it
   const { canceled, compactRevision, cancelReason } = client.responses.find(
     ({ watchId }) => watchId === whole,
   )!;
-  assert.deepEqual([canceled, compactRevision, w.watchable.oversizedTotal], [true, 103, 1]);
+  assert.equal(canceled, true);
+  assert.equal(compactRevision, 103);
+  assert.equal(w.watchable.oversizedTotal, 1);
   assert.match(cancelReason, /revision 102 .* list the keys again/);
   for (const id of others) assert.equal(client.events(id).length, KEYS.length);
 });

@@ -76,12 +76,10 @@ test("the same changes take the same work among ten times the keys", async () =>
     const restarted = await catchUp(t, "k", 3);
     t.delete(keys[0]!, keys[1000]);
     const large = await catchUp(t, "k", 302, { scanBytes: 50_000 });
-    const reads = [pending, restarted, large];
-    assert.deepEqual(
-      reads.map(({ changes }) => changes.length),
-      [300, 300, 1001],
-    );
-    return reads.map(({ work }) => work);
+    assert.equal(pending.changes.length, 300);
+    assert.equal(restarted.changes.length, 300);
+    assert.equal(large.changes.length, 1001);
+    return [pending, restarted, large].map(({ work }) => work);
   };
   const [few, many] = [await measure(2000), await measure(20_000)];
   assert.ok(
@@ -124,6 +122,8 @@ test("both sources find the same changes during checkpoints and compactions", as
       else if (action === "delete") t.delete("a", "bc");
       else if (action === "checkpoint") running.push(t.checkpoint());
       else if (currentRevision > compactRevision) running.push(t.store.compact(currentRevision));
+
+      // After each action, the key metadata and the index agree.
       const from = Math.max(1, t.store.compactRevision);
       const meta = await catchUp(t, "b", from, { ...limits, source: "keyMeta" });
       assert.deepEqual(meta.changes, (await catchUp(t, "b", from, { source: "index" })).changes);
@@ -236,7 +236,8 @@ test("responses keep their events while later batches reuse the memory of the re
     values.map((value, i) => `PUT k=${value}@${i + 2}${i > 0 ? `<-${values[i - 1]}` : ""}`),
   );
   const slabs = acquire.mock.calls.map(({ result }) => result);
-  assert.ok(slabs.length > 10 && new Set(slabs).size <= 3);
+  assert.ok(slabs.length > 10, "the catch-up takes many batches");
+  assert.ok(new Set(slabs).size <= 3, "the batches reuse their slabs");
 });
 
 test("a slow client does not repeat the search of all its remaining revisions", async (context) => {
@@ -247,7 +248,8 @@ test("a slow client does not repeat the search of all its remaining revisions", 
   client.watch("k", "", { startRevision: 2 });
   await readSlowly(w, client);
   assert.equal(client.events().length, 300);
-  assert.ok(client.responses.length >= 30 && found.mock.callCount() <= 3 * 300);
+  assert.ok(client.responses.length >= 30);
+  assert.ok(found.mock.callCount() <= 3 * 300);
 });
 
 for (const filters of [[], [WatchCreateRequest_FilterType.NODELETE]]) {
@@ -263,7 +265,8 @@ for (const filters of [[], [WatchCreateRequest_FilterType.NODELETE]]) {
       client.watch("a/", "a0", { startRevision: 2, filters });
       client.watch("b/", "b0", { startRevision: 2 });
       await readSlowly(w, client);
-      assert.deepEqual([client.responses[1]!.watchId, client.events().length], [1, 4001]);
+      assert.equal(client.responses[1]!.watchId, 1);
+      assert.equal(client.events().length, 4001);
     });
   }
 }
@@ -280,5 +283,6 @@ test("a watcher does not wait for another stream that has queued the same range"
   for (const prefix of ["a", "b"]) busy.watch(`${prefix}/`, `${prefix}0`, { startRevision: 2 });
   other.watch("b/", "b0", { startRevision: 2 });
   await w.settle();
-  assert.deepEqual([busy.formatEvents(0), other.formatEvents()], [[], ["PUT b/1=v@3"]]);
+  assert.deepEqual(busy.formatEvents(0), []);
+  assert.deepEqual(other.formatEvents(), ["PUT b/1=v@3"]);
 });

@@ -13,6 +13,8 @@ test("a compaction waits for a read in progress", async () => {
   for (let i = 0; i < 1200; i++) {
     t.put(`k${i % 5}`, String(i));
   }
+
+  // A read takes its first batch.
   const batches = readHistory(t.store.state, range, 100, {
     slicer: new TimeSlicer(alwaysYieldClock()),
     ...limits,
@@ -21,12 +23,16 @@ test("a compaction waits for a read in progress", async () => {
   const first = await batches.next();
   assert.ok(first.done !== true);
   mains.push(...first.value.changes.map(({ main }) => main));
+
+  // A compaction of its revisions waits.
   let isCompacted = false;
   const compacted = t.store.compact(1201).then(() => {
     isCompacted = true;
   });
   await runEventLoop(30);
   assert.equal(isCompacted, false);
+
+  // The read misses nothing, and then the compaction finishes.
   for await (const { changes } of batches) {
     mains.push(...changes.map(({ main }) => main));
   }

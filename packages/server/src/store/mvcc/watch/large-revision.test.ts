@@ -28,11 +28,15 @@ test("a large revision is delivered later and whole, without delaying watchers o
   split.watch("k", "l", { prevKv: true, fragment: true });
   filtered.watch("k", "l", { filters: [WatchCreateRequest_FilterType.NODELETE] });
   other.watch("z");
+
+  // A large deletion delays only its own watchers.
   w.t.delete("k", "l");
   w.t.put("z", "1");
   w.t.put("k", "2");
   assert.equal(whole.responses.length, 0);
   assert.deepEqual(other.formatEvents(), ["PUT z=1@4"]);
+
+  // They then get it whole, in fragments or filtered, as each asked.
   await waitUntilSynced(w);
   await Promise.all([whole.loaded, split.loaded]);
   const deletions = Array.from({ length: KEYS }, (_none, i) => `DELETE k${1000 + i}@3<-v`);
@@ -74,8 +78,12 @@ test("large events are not copied for each watcher", async () => {
   for (const key of ["k1", "k2"]) txn.put(Buffer.from(key), value, 0n);
   txn.end();
   await waitUntilSynced(w);
+
+  // The cache has one copy of each value.
   assert.equal(Math.round(w.watchable.cachedBytes / value.length), 2);
   assert.ok(sent.every(({ retainedBytes }) => retainedBytes < 1000));
+
+  // Every watcher gets the events, and then the cache is empty.
   const responses = (await Promise.all(sent.map(loadAll))).map((bytes) =>
     WatchResponse.decode(bytes),
   );
@@ -104,5 +112,6 @@ test("the preview of a fragment has its bytes, and neither consumes nor retains 
     events += WatchResponse.decode(preview).events.length;
   }
   await w.settle();
-  assert.deepEqual([events, w.watchable.cachedBytes], [KEYS, 0]);
+  assert.equal(events, KEYS);
+  assert.equal(w.watchable.cachedBytes, 0);
 });

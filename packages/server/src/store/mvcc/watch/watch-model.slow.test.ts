@@ -190,7 +190,8 @@ class WatchHarness {
       await client.loaded;
       assert.equal(client.resetIndex, undefined);
     }
-    assert.deepEqual([...this.#w.t.errors, ...this.#leader.errors], []);
+    assert.deepEqual(this.#w.t.errors, []);
+    assert.deepEqual(this.#leader.errors, []);
     assert.equal(this.#w.watchable.counts.slowWatchers, 0);
     for (const watcher of this.#watchers) {
       this.#checkWatcher(watcher);

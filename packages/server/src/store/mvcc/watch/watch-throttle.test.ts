@@ -71,7 +71,8 @@ test("an idle stream is not throttled because of other streams", async () => {
   w.t.put("a", "1");
   w.t.put("a", "2");
   w.t.put("b", "3");
-  assert.deepEqual([eventCounts(busy), eventCounts(idle)], [[1], [1]]);
+  assert.deepEqual(eventCounts(busy), [1]);
+  assert.deepEqual(eventCounts(idle), [1]);
 });
 
 test("a progress notification follows the changes delayed by throttling", async () => {
@@ -86,11 +87,11 @@ test("a progress notification follows the changes delayed by throttling", async 
   clock.advance(10);
   await w.settle();
   assert.deepEqual(
-    client.responses.map(({ watchId, header }) => [watchId, header?.revision]),
+    client.responses.map(({ watchId, header }) => ({ watchId, revision: header?.revision })),
     [
-      [0, 2],
-      [0, 3],
-      [-1, 3],
+      { watchId: 0, revision: 2 },
+      { watchId: 0, revision: 3 },
+      { watchId: -1, revision: 3 },
     ],
   );
 });
@@ -111,6 +112,8 @@ test("continuous writes do not starve the progress notification of a stream with
       clock.defer(resolve);
     });
   }
+
+  // The notification arrives, after all events of its revision and before any later one.
   const progressIndex = client.responses.findIndex(({ watchId }) => watchId === -1);
   assert.ok(progressIndex > 0);
   const { revision } = client.responses[progressIndex]!.header!;
@@ -152,9 +155,8 @@ test("throttled watchers share encoded events across streams", async () => {
   clock.advance(3);
   await w.settle();
   assert.equal(encodings.length, 6);
-  assert.ok(
-    encodings[3] !== undefined && encodings.slice(3).every((bytes) => bytes === encodings[3]),
-  );
+  assert.notEqual(encodings[3], undefined);
+  for (const bytes of encodings.slice(4)) assert.equal(bytes, encodings[3]);
 });
 
 const watchA = {
@@ -209,7 +211,8 @@ test("the watchers of a closed stream are removed in slices and receive nothing 
   assert.equal(client.stream.cancel(0), false);
   await w.settle();
   assert.deepEqual(w.watchable.counts, { streams: 1, watchers: 1, slowWatchers: 0 });
-  assert.deepEqual([client.responses.length, other.responses.length], [0, 1]);
+  assert.equal(client.responses.length, 0);
+  assert.equal(other.responses.length, 1);
 });
 
 async function nextIteration(): Promise<void> {

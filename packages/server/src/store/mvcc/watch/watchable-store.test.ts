@@ -181,10 +181,12 @@ test("the changes of one revision are in one response", async () => {
     const late = w.client();
     late.watch("a", "z", { startRevision: 1 });
     await w.settle();
-    assert.deepEqual(
-      [live, late].map(({ responses }) => responses.map(({ events }) => events.length)),
-      [[2000], [2000]],
-    );
+    for (const { responses } of [live, late]) {
+      assert.deepEqual(
+        responses.map(({ events }) => events.length),
+        [2000],
+      );
+    }
   }
 });
 
@@ -200,7 +202,8 @@ test("all fragments but the last are marked, and no event is lost", async () => 
   w.t.put("k", "x".repeat(5000));
   const fragments = client.responses.map(({ fragment }) => fragment);
   assert.deepEqual(fragments.slice(-2), [false, false]);
-  assert.ok(fragments.slice(0, -2).every(Boolean) && fragments.length > 5);
+  assert.ok(fragments.slice(0, -2).every(Boolean));
+  assert.ok(fragments.length > 5);
   assert.equal(client.events().length, 101);
 });
 
@@ -233,25 +236,24 @@ test("a watcher below the compact revision is canceled as soon as its stream has
   w.t.put("a", "1");
   w.t.put("a", "2");
   w.t.put("a", "3");
+
+  // A compaction overtakes the watcher while its stream is full.
   const compacted = w.t.store.compact(4);
   w.t.store.expediteCompactions();
   clock.advance(2000);
   await compacted;
   await w.settle();
   assert.equal(client.responses.length, 1);
+
+  // The client reads, and gets the cancellation.
   client.drain();
   await w.settle();
   const last = client.responses.at(-1);
-  assert.deepEqual(
-    [
-      last?.canceled,
-      last?.compactRevision,
-      last?.watchId,
-      last?.header?.revision,
-      last?.cancelReason,
-    ],
-    [true, 4, 0, 0, ""],
-  );
+  assert.equal(last?.canceled, true);
+  assert.equal(last?.compactRevision, 4);
+  assert.equal(last?.watchId, 0);
+  assert.equal(last?.header?.revision, 0);
+  assert.equal(last?.cancelReason, "");
   assert.equal(client.responses.length, 2);
   assert.equal(w.watchable.counts.watchers, 0);
   assert.equal(client.stream.cancel(0), false);
@@ -297,7 +299,9 @@ test("a requested progress notification is sent once all watchers are synced, af
   assert.equal(client.responses.length, 0);
   await w.settle();
   const last = client.responses.at(-1);
-  assert.deepEqual([last?.watchId, last?.events.length, last?.header?.revision], [-1, 0, 21]);
+  assert.equal(last?.watchId, -1);
+  assert.equal(last?.events.length, 0);
+  assert.equal(last?.header?.revision, 21);
   assert.equal(client.events().length, 20);
   client.stream.requestProgress();
   assert.equal(client.responses.at(-1)?.watchId, -1);
@@ -332,11 +336,11 @@ test("a full stream receives its progress notification after the pending events"
   client.drain();
   await w.settle();
   assert.deepEqual(
-    client.responses.map(({ watchId, header }) => [watchId, header?.revision]),
+    client.responses.map(({ watchId, header }) => ({ watchId, revision: header?.revision })),
     [
-      [0, 2],
-      [0, 3],
-      [-1, 3],
+      { watchId: 0, revision: 2 },
+      { watchId: 0, revision: 3 },
+      { watchId: -1, revision: 3 },
     ],
   );
 });
@@ -353,8 +357,10 @@ test("periodic progress notifications go to idle watchers that requested them", 
   assert.equal(client.responses.length, 1);
   clock.advance(1);
   assert.deepEqual(
-    client.responses.slice(1).map(({ watchId, header }) => [watchId, header?.revision]),
-    [[idle, 2]],
+    client.responses
+      .slice(1)
+      .map(({ watchId, header }) => ({ watchId, revision: header?.revision })),
+    [{ watchId: idle, revision: 2 }],
   );
   clock.advance(1000);
   assert.deepEqual(
@@ -371,7 +377,8 @@ test("a closed stream gets no periodic progress notification", async () => {
   closedClient.watch("a", "", { progressNotify: true });
   closedClient.stream.close();
   clock.advance(1000);
-  assert.deepEqual([closedClient.responses.length, openClient.responses.length], [0, 1]);
+  assert.equal(closedClient.responses.length, 0);
+  assert.equal(openClient.responses.length, 1);
 });
 
 test("a closed stream leaves no timer, even if it closes while a watcher is being created", async (t) => {
@@ -428,6 +435,8 @@ test("a restore never rewinds a synced, future or blocked watcher", async () => 
       item.t.put("a", String(i));
     }
   }
+
+  // Both stores get two more writes, which block the slow watcher.
   const client = w.client();
   const synced = client.watch("a");
   const idle = client.watch("z");
@@ -438,6 +447,8 @@ test("a restore never rewinds a synced, future or blocked watcher", async () => 
     item.t.put("a", "5");
     item.t.put("a", "6");
   }
+
+  // The other store moves ahead, and its snapshot replaces this one's data.
   for (let i = 7; i < 10; i++) {
     other.t.put("a", String(i));
   }
@@ -446,6 +457,8 @@ test("a restore never rewinds a synced, future or blocked watcher", async () => 
   await w.t.store.restore(other.t.backend);
   await w.settle();
   assert.equal(w.t.store.currentRevision, 11);
+
+  // Each watcher gets each of its events once.
   w.t.put("a", "live");
   assert.deepEqual(client.formatEvents(synced), [
     "PUT a=5@7",
@@ -462,6 +475,8 @@ test("a restore never rewinds a synced, future or blocked watcher", async () => 
     "PUT a=live@12",
   ]);
   assert.ok(client.responses.every(({ watchId }) => watchId !== idle));
+
+  // So does the blocked one, once its client reads.
   slow.drain();
   await w.settle();
   assert.deepEqual(slow.formatEvents(), [
@@ -531,7 +546,8 @@ test("watchers with the same ID on different streams share the encoded response"
   }
   w.t.put("a", "1");
   assert.equal(encodings.length, 3);
-  assert.ok(encodings[0] !== undefined && encodings.every((bytes) => bytes === encodings[0]));
+  assert.notEqual(encodings[0], undefined);
+  for (const bytes of encodings.slice(1)) assert.equal(bytes, encodings[0]);
 });
 
 test("a slow client that pauses mid-batch receives the complete history", async () => {

@@ -33,15 +33,20 @@ test("the table has every result after a position that it covers, through evicti
   let table = Object.assign(new ResultTable(0), { bytesMax });
   table.startEpoch(EPOCH, 0);
   for (let index = 1; index <= 12_000; index++) {
+    // A new result is added within the limit.
     const detail = Uint8Array.from(prng.bytes(prng.chance(0.01) ? prng.nextInt(4097) : 0));
     results.push({ userHash: prng.nextUint32() | 0, revision: 2 ** 50 + index, detail });
     assert.equal(table.find(markAt(index - 1)), undefined);
     table.add(markAt(index - 1), index, results.at(-1)!);
     assert.ok(table.bytes <= bytesMax);
+
+    // An earlier result is found if, and only if, the table covers its position.
     const position = Math.max(0, index - 1 - prng.nextInt(5000));
     const isCovered = table.covers(readMarkPosition(markAt(position)));
     assert.ok(isCovered || index - position > 1000);
     assert.deepEqual(table.find(markAt(position)), isCovered ? results[position] : undefined);
+
+    // Now and then the table is saved, and sometimes loaded again.
     if (!prng.chance(0.002)) continue;
     table.save(backend, index);
     if (prng.chance(0.5)) continue;

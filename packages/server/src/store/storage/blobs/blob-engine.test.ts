@@ -134,6 +134,8 @@ test("a power failure at any step of a write or rewrite leaves all or none of th
     await engine.write(append(model, 0, 60));
     let outcomes = [new Map(model), model];
     const rest = remove(model, (number) => number % 3 === 0);
+
+    // The power fails at this step of a write and a rewrite, unless they finish first.
     hasCrashed = await new Promise<boolean>((resolve, reject) => {
       const act = (): void => {
         memory.crash(step % 2 === 0 ? "random" : "lost", prng);
@@ -147,6 +149,8 @@ test("a power failure at any step of a write or rewrite leaves all or none of th
       };
       work().then(() => resolve(false), reject);
     });
+
+    // The reopened engine has one of the outcomes, and accepts writes.
     fs.decide = () => undefined;
     const reopened = await open();
     const found = await scan(reopened);
@@ -216,8 +220,9 @@ test("expunging leaves no deleted block in any blob file", async () => {
   const [name, ...others] = await blobFiles();
   const bytes = Buffer.alloc(1 << 20);
   await (await fs.open(`store/${name}`)).read(bytes, 0);
-  const found = ["block 1233;", "block 1234;"].map((text) => bytes.includes(text));
-  assert.deepEqual([found, others], [[true, false], []]);
+  assert.equal(bytes.includes("block 1233;"), true, "a live block stays");
+  assert.equal(bytes.includes("block 1234;"), false, "the deleted block is gone");
+  assert.deepEqual(others, []);
   await assertHolds(engine, model);
 });
 
@@ -270,6 +275,8 @@ test("reads during a defragmentation do not pin the files that it replaces", asy
   const backend = await openBackend(await open());
   const key = (number: number): Buffer => blockKey(number).subarray(1);
   const checkpoint = () => backend.checkpoint(() => ({ index: 1, term: 1, confState: key(0) }));
+
+  // Each of four blob files gets three blocks, and loses one.
   backend.mayUseBlobFiles = true;
   for (let number = 0; number < 12; number++) {
     backend.append(key(number), Buffer.alloc(5000, number));
@@ -277,6 +284,8 @@ test("reads during a defragmentation do not pin the files that it replaces", asy
   }
   for (const number of [0, 3, 6, 9]) backend.delete(buckets.keyValue, key(number));
   await checkpoint();
+
+  // A read runs beside the defragmentation, which still deletes all four.
   const before = await blobFiles();
   const [, values] = await Promise.all([
     backend.defragment(),
@@ -284,7 +293,8 @@ test("reads during a defragmentation do not pin the files that it replaces", asy
   ]);
   assert.deepEqual(values, [Buffer.alloc(5000, 1), Buffer.alloc(5000, 11)]);
   const remaining = (await blobFiles()).filter((name) => before.includes(name));
-  assert.deepEqual([before.length, remaining], [4, []]);
+  assert.equal(before.length, 4);
+  assert.deepEqual(remaining, []);
 });
 
 test("a failed sync of a blob file fails the write and all later ones", async () => {
@@ -322,7 +332,8 @@ test("small batches, and batches that do not permit blob files, leave the format
   const engine = await open();
   await engine.write(append(model, 0, 1));
   await engine.write(new ConcatBatch([append(model, 1, 50)]));
-  assert.deepEqual([await blobFiles(), engine.get(blobHeaderKey)], [[], undefined]);
+  assert.deepEqual(await blobFiles(), []);
+  assert.equal(engine.get(blobHeaderKey), undefined);
   await engine.write(append(model, 51, 50));
   assert.notEqual(engine.get(blobHeaderKey), undefined);
   const memory = new SlabArena(new SlabPool(8192, 1));
@@ -338,7 +349,8 @@ test("an append does not write to a sector that holds earlier blocks", async () 
   await engine.write(append(model, 4, 3));
   const [name] = await blobFiles();
   const content = Buffer.from(await readFile(memory, `store/${name}`));
-  assert.deepEqual([content.indexOf("block 3;"), content.indexOf("block 4;")], [200, 4096]);
+  assert.equal(content.indexOf("block 3;"), 200);
+  assert.equal(content.indexOf("block 4;"), 4096);
   assert.deepEqual(await scan(engine), model);
   await engine.close();
 });

@@ -30,11 +30,8 @@ class TestClient {
     });
   }
 
-  isRefused(stream: number, isFirst = false): boolean {
-    return getConnectionUsage(this.socket).account!.refusesWatcher(
-      this.streams[stream]!,
-      isFirst ? "first" : "further",
-    );
+  isRefused(stream: number, watcher: "first" | "further" = "further"): boolean {
+    return getConnectionUsage(this.socket).account!.refusesWatcher(this.streams[stream]!, watcher);
   }
 }
 
@@ -59,10 +56,9 @@ test("clients within the budget are left alone, however unequal they are", async
   const { memory, rejections, connect, settle } = createMember();
   const clients = [connect([4000]), ...times(100, () => connect([6]))];
   await settle();
-  assert.deepEqual(
-    [memory.pressure, rejections.size, clients[0]!.isRefused(0)],
-    [undefined, 0, false],
-  );
+  assert.equal(memory.pressure, undefined);
+  assert.equal(rejections.size, 0);
+  assert.equal(clients[0]!.isRefused(0), false);
   for (const { socket } of clients) socket.destroy();
   await settle();
   assert.deepEqual(memory.used, { heap: 0, process: 0 });
@@ -72,20 +68,24 @@ test("only the stream that leaks watchers is refused, and it shrinks with the bu
   const { memory, rejections, connect, settle } = createMember();
   const [other, leaking] = [connect([600]), connect([6, 6900, 6])];
   await settle();
-  assert.deepEqual(
-    [other.isRefused(0), leaking.isRefused(1), leaking.isRefused(2, true), rejections.size],
-    [false, true, false, 0],
-  );
+  assert.equal(other.isRefused(0), false);
+  assert.equal(leaking.isRefused(1), true);
+  assert.equal(leaking.isRefused(2, "first"), false);
+  assert.equal(rejections.size, 0);
+
+  // Half the budget takes memory only from the leaking stream.
   memory.setBudget({ heap: BUDGET / 2, process: BUDGET });
   await settle();
   assert.ok(memory.used.heap <= BUDGET / 2);
-  assert.deepEqual(
-    [other.streams[0], leaking.streams[0], leaking.streams[2]].map((each) => each!.bytes / KIB),
-    [600, 6, 6],
-  );
+  assert.equal(other.streams[0]!.bytes, 600 * KIB);
+  assert.equal(leaking.streams[0]!.bytes, 6 * KIB);
+  assert.equal(leaking.streams[2]!.bytes, 6 * KIB);
+
+  // The whole budget ends the refusals.
   memory.setBudget({ heap: BUDGET, process: BUDGET });
   await settle();
-  assert.deepEqual([memory.pressure, leaking.isRefused(1)], [undefined, false]);
+  assert.equal(memory.pressure, undefined);
+  assert.equal(leaking.isRefused(1), false);
 });
 
 test("a connection that leaks streams loses the newest, but not its keep-alive stream", async () => {
@@ -93,9 +93,11 @@ test("a connection that leaks streams loses the newest, but not its keep-alive s
   const [leaking, other] = [connect([...times(2000, () => 6), 3]), connect([6])];
   await settle();
   assert.ok(memory.used.process <= BUDGET);
-  const sizes = [0, 1999, 2000].map((index) => leaking.streams[index]!.bytes / KIB);
-  assert.deepEqual(sizes, [6, 0, 3]);
-  assert.deepEqual([leaking.isRefused(0, true), other.isRefused(0, true)], [true, false]);
+  assert.equal(leaking.streams[0]!.bytes, 6 * KIB, "the oldest stream stays");
+  assert.equal(leaking.streams[1999]!.bytes, 0, "the newest leaked stream is ended");
+  assert.equal(leaking.streams[2000]!.bytes, 3 * KIB, "the keep-alive stream stays");
+  assert.equal(leaking.isRefused(0, "first"), true);
+  assert.equal(other.isRefused(0, "first"), false);
 });
 
 test("leaked connections are closed, and not those that are older or used differently", async () => {
@@ -106,7 +108,8 @@ test("leaked connections are closed, and not those that are older or used differ
   times(300, () => connect([6]));
   await settle();
   assert.ok(memory.used.process <= BUDGET);
-  assert.deepEqual([memory.pressure?.cause, memory.pressure?.source], ["connections", "shared"]);
+  assert.equal(memory.pressure?.cause, "connections");
+  assert.equal(memory.pressure?.source, "shared");
   assert.ok(others.every(({ socket }) => !socket.destroyed));
   assert.equal(others.at(-1)!.isRefused(0), false);
 });
@@ -119,7 +122,8 @@ test("evicted clients return at a limited rate, and a later client overtakes the
   const operator = connect([]);
   assert.ok(connect([], "other").isServed);
   await settle();
-  assert.ok(operator.isServed && !returning[100]!.isServed);
+  assert.ok(operator.isServed);
+  assert.ok(!returning[100]!.isServed);
   for (const { socket } of leaked) socket.destroy();
   for (let round = 0; round < 5; round++) await settle();
   assert.ok([...returning, connect([])].every(({ isServed }) => isServed));
@@ -129,7 +133,8 @@ test("pacing ends once no connection has had to be closed for a while", async ()
   const { memory, connect, settle } = createMember();
   times(450, () => connect([6]));
   for (let round = 0; round < 50; round++) await settle();
-  assert.ok(memory.pressure !== undefined && connect([]).isServed);
+  assert.ok(memory.pressure !== undefined);
+  assert.ok(connect([]).isServed);
 });
 
 test("leaks of different sizes do not get the small connections closed", async () => {
@@ -144,6 +149,8 @@ test("a leak of watchers is shed before steady connections that take more than i
   const { memory, rejections, connect, settle } = createMember();
   const steady = times(230, () => connect([6]));
   const steadyBytes = memory.used.process;
+
+  // One stream grows, and then the budget shrinks.
   const leaking = connect([700]);
   await settle();
   const { account } = getConnectionUsage(leaking.socket);
@@ -151,11 +158,11 @@ test("a leak of watchers is shed before steady connections that take more than i
   await settle();
   memory.setBudget({ heap: BUDGET, process: 0.92 * BUDGET });
   await settle();
-  assert.deepEqual(
-    [[...rejections], memory.unrestrained?.process],
-    [["stream_memory"], steadyBytes],
-  );
+  assert.deepEqual([...rejections], ["stream_memory"]);
+  assert.equal(memory.unrestrained?.process, steadyBytes);
   assert.ok(steady.every(({ socket }) => !socket.destroyed));
+
+  // The leaking client leaves.
   leaking.socket.destroy();
   await settle();
   await settle();
@@ -166,5 +173,6 @@ test("a connection that is larger than many that leak is not refused", async () 
   const { connect, settle } = createMember();
   const [other, [leaking]] = [connect([1100]), times(20, () => connect([300]))];
   await settle();
-  assert.deepEqual([other.isRefused(0), leaking!.isRefused(0)], [false, true]);
+  assert.equal(other.isRefused(0), false);
+  assert.equal(leaking!.isRefused(0), true);
 });

@@ -125,7 +125,9 @@ test("a call that ends while queued is reported and leaks nothing", async () => 
   second.reservation.callEnded();
   first.reservation.release();
   assert.equal(await getStates(second), "failed");
-  assert.deepEqual([admission.reservedBytes, admission.queued, rejections], [0, 0, ["read_queue"]]);
+  assert.equal(admission.reservedBytes, 0);
+  assert.equal(admission.queued, 0);
+  assert.deepEqual(rejections, ["read_queue"]);
 });
 
 test("a read is rejected based on its measured size, never on an estimate", () => {
@@ -142,12 +144,19 @@ test("a long-running call keeps its reservation across messages, and is canceled
   const running = admission.open(newClient(), delivery);
   running.reserveUntilEnd("snapshot", 40 * MIB);
   running.markSending(1);
+
+  // A second snapshot waits, while smaller reads pass it.
   const next = admission.open(newClient(), idleDelivery());
   const admitted = runWithAdmission(() => next.reserveUntilEnd("snapshot", 40 * MIB));
   admission.open(newClient(), idleDelivery()).reserveUntilEnd("scan", MIB);
   assert.equal(await getStates(await start(100)), "sending");
+
+  // Time alone cancels nothing.
   clock.advance(10 * STALL_MS);
-  assert.deepEqual([admission.queued, delivery.isCanceled], [1, false]);
+  assert.equal(admission.queued, 1);
+  assert.equal(delivery.isCanceled, false);
+
+  // A stalled client loses its reservation to the waiting snapshot.
   delivery.waitsForClient = () => true;
   clock.advance(STALL_MS);
   await admitted;
