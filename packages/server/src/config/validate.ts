@@ -1,13 +1,20 @@
 /** Validates the combination of settings, in etcd's order and with its messages. */
-import { parseDurationMs } from "@kvorum/proto";
+import { areSameUrls, canonicalUrl, parseDurationMs } from "@kvorum/proto";
 import { formatDurationMs, quote } from "@kvorum/proto/go";
 import { parseCompaction } from "../base/lib/auto-compaction.ts";
-import { checkAutoJoin } from "./validate-auto-join.ts";
+import { parseInitialCluster } from "../base/lib/initial-cluster.ts";
+import {
+  addressKey,
+  isSecureUrl,
+  isSocketUrl,
+  joinUrls,
+  type MemberUrl,
+  parseUrl,
+} from "../base/lib/member-url.ts";
+import { quoteInput, ValueError } from "../base/lib/value-error.ts";
 import type { Config } from "./config.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
 import { FLAGS, type FlagValues } from "./flags/flags.ts";
-import { ValueError } from "../base/lib/value-error.ts";
-import { isSocketUrl, joinUrls, type MemberUrl, addressKey } from "../base/lib/member-url.ts";
 import { checkTracing } from "./tracing-settings.ts";
 import { checkTls } from "./validate-tls.ts";
 
@@ -186,6 +193,59 @@ function checkRanges(flags: FlagValues): void {
   for (const name of ["max-learners", "compaction-batch-limit"] as const) {
     if (flags[name] < 0) throw new ValueError(`--${name} must be >=0 (set to ${flags[name]})`);
   }
+}
+
+/** Rejects settings with which `--auto-join` could not work. */
+function checkAutoJoin(config: Config): void {
+  const { flags, clientTls } = config;
+  if (!flags["auto-join"]) {
+    const stray = flags["initial-auth"] ? "auth" : config.initialRestore && "restore-from";
+    if (stray !== undefined) throw new ValueError(`--initial-${stray} needs --auto-join`);
+    return;
+  }
+  if (flags["initial-auth"] && !clientTls.clientCertAuth) {
+    throw new ValueError("--initial-auth needs --client-cert-auth, because root has no password");
+  }
+  if (config.initialRestore !== undefined && flags["initial-cluster-state"] === "existing") {
+    throw new ValueError(
+      "--initial-restore-from and --initial-cluster-state=existing are mutually exclusive",
+    );
+  }
+  checkListed(config);
+  checkCredential(config);
+}
+
+function checkListed({ flags, name }: Config): void {
+  const listed = parseInitialCluster(flags["initial-cluster"]);
+  const urls = listed.flatMap(({ peerURLs }) => peerURLs.map(canonicalUrl));
+  const duplicate = urls.find((url, position) => urls.indexOf(url) !== position);
+  if (duplicate !== undefined) throw new ValueError(`--initial-cluster has ${duplicate} twice`);
+  const local = listed.find((member) => member.name === name);
+  const advertised = flags["initial-advertise-peer-urls"];
+  const isDefault = advertised.every(({ hostname }) => hostname === "localhost");
+  if (local === undefined && (flags["initial-cluster-state"] !== "existing" || isDefault)) {
+    throw new ValueError(
+      `--initial-cluster has no member named ${quoteInput(name)}: add it, or correct --name; to join without ` +
+        "being listed, set --initial-cluster-state=existing and --initial-advertise-peer-urls",
+    );
+  }
+  const texts = advertised.map((url) => url.text);
+  if (local === undefined || areSameUrls(local.peerURLs, texts)) return;
+  throw new ValueError(
+    `--initial-cluster has ${name}=${local.peerURLs.join(",")}, but --initial-advertise-peer-urls is ${texts.join(",")}`,
+  );
+}
+
+/** The leader would refuse every applicant, which only shows once a member is lost. */
+function checkCredential({ flags, clientTls, peerTls }: Config): void {
+  if (clientTls.trustedCaFile === "" && peerTls.trustedCaFile === "") return;
+  const listed = parseInitialCluster(flags["initial-cluster"]).flatMap(({ peerURLs }) => peerURLs);
+  const urls = [...flags["listen-peer-urls"], ...listed.map((url) => parseUrl(url))];
+  if (peerTls.trustedCaFile !== "" && urls.every(isSecureUrl)) return;
+  throw new ValueError(
+    "--auto-join needs peer mTLS in a cluster that uses certificates: set --peer-cert-file, --peer-key-file, " +
+      "--peer-trusted-ca-file and --peer-client-cert-auth, and use https:// in all peer URLs",
+  );
 }
 
 /** Throws `ValueError` for settings that conflict or are not supported. */

@@ -4,13 +4,18 @@
  */
 import { resolve } from "node:path";
 import type { ConnectionOptions } from "node:tls";
+import { DiskSpaceMonitor } from "../base/env/disk-space-monitor.ts";
+import type { Env } from "../base/env/env.ts";
+import { FIRST_VERSION, isReleaseBefore } from "../base/lib/version.ts";
+import type { Config } from "../config/config.ts";
 import type { Audit } from "../features/audit/audit.ts";
 import type { AutoJoin } from "../features/auto-join/auto-join.ts";
-import type { Config } from "../config/config.ts";
-import type { Env } from "../base/env/env.ts";
 import { readEventLoopBusyMs } from "../base/env/event-loop.ts";
 import type { FilePoller } from "../base/env/file-poller.ts";
 import { createMonitoringHttp } from "../api/http/client-http.ts";
+import { type KvorumDeps, type KvorumMember, startMember } from "../features/features.ts";
+import { Mover } from "../features/move/mover.ts";
+import type { TrustStore } from "../features/pki/trust-recorder.ts";
 import {
   electionTimeoutMs,
   type Identity,
@@ -18,12 +23,13 @@ import {
   type MemberSettings,
   requestTimeoutMs,
 } from "../member/member-options.ts";
-import { type KvorumDeps, type KvorumMember, startMember } from "../features/features.ts";
 import { createJoinConfig } from "../features/join/join-config.ts";
 import type { PeerHandler, Transport } from "../member/interfaces.ts";
 import { fitsSecondStore } from "../member/memory/memory-reclaimer.ts";
+import { PeerTransport } from "../member/peer/transport.ts";
+import { MEMBER } from "../store/auth/caller.ts";
 import { formatId } from "../store/membership/member.ts";
-import type { Mover } from "../features/move/mover.ts";
+import { getMemberName } from "../store/state/member-names.ts";
 import { requiresPeerTls, requiresTls } from "../store/state/requires-tls.ts";
 import { TlsRequirement } from "./tls-requirement.ts";
 import { Dialer } from "../member/peer/dialer.ts";
@@ -33,7 +39,6 @@ import { fetchRemoteCluster } from "../member/peer/remote-cluster.ts";
 import { DIAL_TIMEOUT_MS, peerTimeoutMs } from "../member/peer/protocol.ts";
 import { exchangeRescueReports } from "../member/peer/rescue-exchange.ts";
 import { PeerServer } from "../member/peer/server.ts";
-import { PeerTransport } from "../member/peer/transport.ts";
 import type { PkiCluster } from "../features/pki/peer-protocol.ts";
 import { createEngines } from "../store/storage/engines.ts";
 import { openStoreDir } from "../store/storage/store-dir.ts";
@@ -43,19 +48,16 @@ import { SnapshotThreads } from "../store/snapshot-file/snapshot-threads.ts";
 import { Bcrypt } from "./bcrypt.ts";
 import { ClientServers } from "./client-servers.ts";
 import { createClientService } from "./client-service.ts";
-import { createMover } from "./create-mover.ts";
 import { getHealthDetails } from "./diagnosis.ts";
 import { openTokenSigner } from "./jwt.ts";
 import { listenAddresses } from "./listen-addresses.ts";
 import { getLocalAddress } from "./local-address.ts";
 import { bootstrapOptions, getWalDirectory, memberSettings } from "./member-settings.ts";
-import { memberDisks } from "./member-disks.ts";
 import { OldMembers } from "./old-members.ts";
 import { MetricsPorts } from "./client-ports.ts";
 import { pooledConnectionsMax, ResourceLimits } from "./resource-limits.ts";
 import { getSecurityDetails } from "./security-details.ts";
 import { loadTlsConfigs, type TlsConfigs } from "./tls-configs.ts";
-import { createTrustStore } from "./trust-store.ts";
 import { serveRootPasswordResets } from "./root-password-reset.ts";
 import type { Tracing } from "./tracing/tracing.ts";
 import { reportWaiting, type WaitReason } from "./waiting-report.ts";
@@ -91,6 +93,84 @@ export interface DaemonOptions {
 
 /** A client that is silent for this long during a stop is taken for dead. Longer election timeouts raise it. */
 const STOP_IDLE_TIMEOUT_MS = 2_000;
+
+/** Connects a member to the record of its address changes. */
+function createMover(
+  member: KvorumMember,
+  { config, env }: { readonly config: Config; readonly env: Env },
+  onChange: PeerTransport["setMoves"],
+): Mover {
+  const { core } = member;
+  return new Mover({
+    env,
+    dataDir: member.dataDirectory,
+    localId: member.identity.memberId,
+    localUrls: config.flags["initial-advertise-peer-urls"].map(({ text }) => text),
+    members: () =>
+      core.state.cluster
+        .members()
+        .map((item) => ({ ...item, name: getMemberName(core.state.invitations, item) })),
+    ready: member.ready,
+    progress: () => ({
+      appliedIndex: core.state.applied.index,
+      durableIndex: core.checkpointer.durableIndex,
+    }),
+    updateMember: (id, peerURLs) => member.membership.memberUpdate(id, peerURLs),
+    onChange,
+  });
+}
+
+/**
+ * Returns the disks of the data directory and the WAL. Only the data disk keeps a reserve file; the WAL
+ * preallocates its next file.
+ */
+function memberDisks(
+  env: Env,
+  dataDir: string,
+  walDirectory: string,
+  hasReserve: boolean,
+): MemberDisks {
+  const reservePath = `${dataDir}/member/reserve`;
+  const data = new DiskSpaceMonitor({
+    env,
+    directory: dataDir,
+    ...(hasReserve && { reservePath }),
+  });
+  const isWalInDataDir = walDirectory.startsWith(`${dataDir}/`);
+  return {
+    data,
+    log: isWalInDataDir ? data : new DiskSpaceMonitor({ env, directory: walDirectory }),
+  };
+}
+
+/** Older releases would show the records as settings. */
+const HIDDEN_SINCE = "0.5.0";
+
+/** Gives `features/pki/` access to the replicated settings that hold the members' trust records. */
+function createTrustStore(member: KvorumMember): TrustStore {
+  const { core } = member;
+  let isReady = false;
+  member.ready.then(
+    () => (isReady = true),
+    () => undefined,
+  );
+  return {
+    clusterId: formatId(member.identity.clusterId),
+    settings: () => core.state.settings.rawValues,
+    isWritable() {
+      const { cluster } = core.state;
+      const hasOlderMember = cluster
+        .members()
+        .some(
+          ({ name, release = FIRST_VERSION }) =>
+            name !== "" && isReleaseBefore(release, HIDDEN_SINCE),
+        );
+      return isReady && member.leaderId !== 0n && !cluster.isMigrating && !hasOlderMember;
+    },
+    change: async (request) =>
+      void (await core.proposals.submit("settingsChange", request, MEMBER)),
+  };
+}
 
 export class Daemon {
   readonly #options: DaemonOptions;

@@ -1,11 +1,19 @@
 /** `backup restore --data-dir` and `--output`, which need only the archive. */
-import { dirname } from "node:path";
+import { access, constants, readdir } from "node:fs/promises";
+import { dirname, relative, resolve, sep } from "node:path";
+import { chooseRestoreRevision, provisionalRestoreRevision } from "@kvorum/proto";
+import { quote } from "@kvorum/proto/go";
 import { shellQuote } from "@kvorum/proto/text";
 import { offlineResumeLines } from "../../advice/resume-backup.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { CommandContext } from "../../command.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { ExitCode } from "../../exit-codes.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
+import { followLinks, tryStat } from "../../io/file-identity.ts";
 import { deriveIo } from "../../io/io.ts";
+import { logWarning } from "../../io/log.ts";
+import { withOsError } from "../../io/os-error.ts";
 import { type Destination, openOutputStream, type OutputStream } from "../../io/output-stream.ts";
 import { withProgressBar } from "../../io/progress.ts";
 import { withWorkDirectory } from "../../io/work-directory.ts";
@@ -13,14 +21,7 @@ import type { Listing } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { describeInvocation } from "../shared/restore/restore-advice.ts";
 import { type DataDirTarget, memberNames, readBump } from "../shared/restore/restore-options.ts";
-import { resultListing } from "../shared/result-listing.ts";
-import { checkDataDir, checkOutputFile } from "./check-destination.ts";
-import {
-  chooseNewRevision,
-  formatNewRevision,
-  type NewRevision,
-  newRevisionFields,
-} from "./new-revision.ts";
+import { type ResultFields, resultListing } from "../shared/result-listing.ts";
 import {
   formatDownload,
   formatPlanned,
@@ -34,6 +35,42 @@ import { withReplayProgress } from "./with-archive.ts";
 /** A backup from before 0.7.0 does not show who issued the certificates, so its restore cannot warn of their loss. */
 const KEEP_CA_HINT =
   'If the cluster issued its own certificates, use "kvorum init --restore" with --ca-backup instead.';
+
+interface NewRevision {
+  /** 0 keeps the restored revision. */
+  readonly newRevision: number;
+  /** If true, `newRevision` is a lower bound, and the members agree on the revision when they start. */
+  readonly autoBump: boolean;
+}
+
+function chooseNewRevision(
+  { flags, io }: Pick<CommandContext, "flags" | "io">,
+  { revisionMin, highestRevision }: PlannedSource["plan"],
+  target?: DataDirTarget,
+): NewRevision {
+  const bump = readBump(flags);
+  if (bump !== undefined) return { newRevision: bump && highestRevision + bump, autoBump: false };
+  if (target !== undefined && memberNames(target).length > 1) {
+    return {
+      newRevision: provisionalRestoreRevision(revisionMin, highestRevision),
+      autoBump: true,
+    };
+  }
+  const warn = (message: string): void => logWarning(io, message);
+  return { newRevision: chooseRestoreRevision(highestRevision, Date.now(), warn), autoBump: false };
+}
+
+function formatNewRevision({ newRevision, autoBump }: NewRevision): string {
+  if (newRevision === 0) {
+    return "Without a revision bump, clients that saw a later revision must be restarted.";
+  }
+  const text = `New revision: ${newRevision}, marked compacted so that watchers list again.`;
+  return autoBump ? `${text} The members raise it above earlier restores when they start.` : text;
+}
+
+function newRevisionFields({ newRevision, autoBump }: NewRevision): ResultFields {
+  return { newRevision: newRevision || null, ...(autoBump && { autoBump }) };
+}
 
 function dryRunReport(
   source: PlannedSource,
@@ -69,6 +106,49 @@ function nextSteps({ name, dataDir, walDir, initialCluster }: DataDirTarget): st
           `  ${kvorumctl("member invite", [], { name: "NAME", ...restored }).standalone()}`,
         ]),
   ];
+}
+
+/** A new ext4 volume has `lost+found`, and an interrupted restore leaves the others. */
+const IGNORED_ENTRY = /^(?:lost\+found|restore\.tmp|restore\.lock)$/;
+
+function checkWritable(directory: string): Promise<void> {
+  return withOsError("write to", directory, () => access(`${directory}${sep}.`, constants.W_OK));
+}
+
+async function checkOutputFile(path: string): Promise<void> {
+  const stats = await tryStat(path);
+  if (stats?.isDirectory() === true || path.endsWith(sep)) {
+    throw badArguments(`--output: ${path} is a directory; name a file, or use --data-dir`);
+  }
+  if (path === "-" || stats?.isFile() === false) return;
+  await checkWritable(dirname(await withOsError("open", path, () => followLinks(path))));
+}
+
+/** `other`, the restore's other directory, may be nested inside this one. */
+async function checkDirectory(flag: string, directory: string, other: string): Promise<void> {
+  let existing = resolve(directory);
+  while ((await tryStat(existing)) === undefined && dirname(existing) !== existing) {
+    existing = dirname(existing);
+  }
+  await checkWritable(existing);
+  if (existing !== resolve(directory)) return;
+  const [nested] = relative(directory, other).split(sep);
+  const names = await withOsError("read", directory, () => readdir(directory));
+  if (names.every((name) => name === nested || IGNORED_ENTRY.test(name))) return;
+  const text = `${flag} ${quote(directory)} is not empty; move its contents away, or choose another directory`;
+  throw new CtlError(ExitCode.error, text);
+}
+
+/** Modifies nothing, so that it can run in a dry run and before a long download. */
+async function checkDataDir(target: DataDirTarget): Promise<void> {
+  const { name, initialCluster, dataDir, walDir } = target;
+  if (!initialCluster.split(",").some((member) => member.trim().startsWith(`${name}=`))) {
+    throw badArguments(
+      `--initial-cluster has no member named ${quote(name)}; add it, or change --name`,
+    );
+  }
+  await checkDirectory("data-dir", dataDir, walDir || dataDir);
+  if (walDir !== "") await checkDirectory("wal-dir", walDir, dataDir);
 }
 
 export async function restoreToDataDir(

@@ -1,8 +1,6 @@
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
 import { CONSISTENCY_FLAG } from "../shared/flags.ts";
-import { move } from "./move-spec.ts";
 import { invitation, invite } from "./join/specs.ts";
-import { prune } from "./prune-spec.ts";
 import { okToStop } from "./roll/specs.ts";
 
 const DRY_RUN_FLAG: FlagSpec = {
@@ -13,6 +11,44 @@ const DRY_RUN_FLAG: FlagSpec = {
 };
 
 const group = "Cluster maintenance commands";
+
+const overrides = (name: string) =>
+  ({
+    name,
+    kind: "string",
+    usage: "new value of the local member's flag, if it does not follow from the address",
+  }) as const;
+
+const move: CommandSpec = {
+  name: "move",
+  use: "move <member>=<address>... --data-dir <directory>",
+  short: "Change the addresses of members, keeping their data",
+  long: `Change the addresses of one member or all. An address is an IP address, a host name or a peer URL. Run the same
+command on the host of each member that moves and, if the cluster issues its certificates, on a signer's host. Then
+restart each moved member once its host has the new address. It gets its certificate and updates the member list.
+
+The command needs no credentials and no quorum, and works before or after the addresses change, with the member
+running or stopped. It updates the member's saved URLs and the endpoints of the current context. It is safe to rerun;
+to correct or cancel a move, rerun it with the right address.`,
+  example: `  # On the hosts of m2 and of a signer
+  kvorumctl member move m2=10.0.1.2 --data-dir /var/lib/kvorum/data
+
+  # On every host, after the whole network was renumbered
+  kvorumctl member move m1=10.0.1.1 m2=10.0.1.2 m3=10.0.1.3 --data-dir /var/lib/kvorum/data`,
+  extension: true,
+  flags: [
+    { name: "data-dir", kind: "string", usage: "data directory of the member on this host" },
+    { name: "wal-dir", kind: "string", usage: "its write-ahead log, if that is elsewhere" },
+    {
+      name: "allow-plaintext",
+      kind: "bool",
+      usage: "permit a peer URL to change from https to http",
+    },
+    ...["listen-client-urls", "advertise-client-urls", "listen-peer-urls"].map(overrides),
+  ],
+  load: async () => (await import("./member-move.ts")).memberMove,
+};
+
 export const moveLeader: CommandSpec = {
   name: "move-leader",
   use: "move-leader <transferee-member-id>",
@@ -101,6 +137,33 @@ the leader. An explicit --timeout does not.`,
     },
   ],
   load: async () => (await import("./member-wait.ts")).memberWait,
+};
+
+const prune: CommandSpec = {
+  name: "prune",
+  use: "prune --from <members> --to <members> [options]",
+  short: "Remove the members that a new member list no longer has",
+  long: `Scale a cluster down: remove the members that are in --from but not in --to, one at a time and the leader last.
+Run it before stopping them. It waits until the voters that remain have a quorum, and is safe to rerun.
+
+Both lists are comma-separated names, or NAME=PEER_URL as in --initial-cluster. Members in neither list stay.
+If --to has every name in --from, the command succeeds without contacting the cluster.`,
+  example: `  # Go from five members to three
+  kvorumctl member prune --from m1,m2,m3,m4,m5 --to m1,m2,m3`,
+  extension: true,
+  flags: [
+    { name: "from", kind: "string", usage: "the old member list" },
+    { name: "to", kind: "string", usage: "the new member list" },
+    { name: "dry-run", kind: "bool", usage: "show the members without removing them" },
+    {
+      name: "timeout",
+      kind: "duration",
+      unit: "seconds",
+      default: 120e9,
+      usage: "maximum time to wait, or 0 for no limit; a plain number means seconds",
+    },
+  ],
+  load: async () => (await import("./member-prune.ts")).memberPrune,
 };
 
 export const member: CommandSpec = {

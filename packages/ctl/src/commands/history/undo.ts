@@ -1,4 +1,5 @@
 /** `undo`: reverts a key, or all keys under a prefix, to an earlier state. */
+import type { MemberDetails } from "@kvorum/proto";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import { planUndo, type UndoRequest } from "../../bulk/plan-undo.ts";
 import { checkPreviewFlags, runBulkChange } from "../../bulk/run-bulk-change.ts";
@@ -8,17 +9,17 @@ import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { KeyRange } from "../../input/key-range.ts";
-import { getMap, getString } from "../../kubernetes/tree.ts";
 import type { Store } from "../../keyspace/pages.ts";
+import { getMap, getString } from "../../kubernetes/tree.ts";
 import { rejectIfPrefix } from "../../history/reject-if-prefix.ts";
 import { findUndoTarget } from "../../history/undo-target.ts";
 import type { History } from "../../history/history.ts";
 import { openHistory } from "../../history/open-history.ts";
 import type { TimeSpec } from "@kvorum/proto/time";
+import type { Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { keyRangeArgument } from "./key-range-argument.ts";
 import { optionalTimeFlag } from "../shared/time-flag.ts";
-import { redirectFromShadow } from "./shadow-history.ts";
 
 const LEASE_WARNING =
   "Warning: the key has a live lease; if it is a lock, this change bypasses the lease's holder";
@@ -109,6 +110,26 @@ function skipNotes(skipped: SkippedKeys, isOneKey: boolean): string[] {
     notes.push(`${incomplete.warning}, so nothing is restored there`);
   }
   return notes;
+}
+
+/**
+ * Returns the store from which to read the history. A shadow member has it, but accepts no writes. If the session's only
+ * endpoint is one, the session is therefore redirected to the cluster's voters.
+ */
+async function redirectFromShadow(session: Session): Promise<Store> {
+  const { client, call, endpoints } = session;
+  const [endpoint] = endpoints;
+  if (endpoint === undefined || endpoints.length > 1) return session;
+  const found: { about?: MemberDetails } = {};
+  const onAbout = (about: MemberDetails): void => void (found.about = about);
+  // The command reports a failure itself, and a user without the root role may be denied the status.
+  await call((options) => client.maintenance.status(endpoint, { ...options, onAbout })).catch(
+    () => undefined,
+  );
+  if (found.about?.migration?.isShadow !== true) return session;
+  const shadow = { call, client: session.createExtraClient() };
+  await call((options) => client.syncEndpoints(options));
+  return shadow;
 }
 
 export const undo: Command = async (context) => {

@@ -1,8 +1,9 @@
 /** The destinations of `snapshot save`: a file, an S3 object, a directory of either, or a stream. */
 import type { SnapshotProvenance } from "@kvorum/proto";
-import type { FreeSpaceOptions } from "@kvorum/proto/disk";
+import type { FreeSpaceOptions, Shortage } from "@kvorum/proto/disk";
 import type { CommandContext } from "../../command.ts";
 import { formatError } from "../../format-error.ts";
+import { humanizeBytes } from "../../go/humanize.ts";
 import { isObjectUrl, openObjectUrl } from "../../input/object-url.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
 import { tryStat } from "../../io/file-identity.ts";
@@ -14,10 +15,10 @@ import { Retention } from "./retention.ts";
 import {
   openLocalDirectory,
   openObjectPrefix,
+  removeLeftovers,
   type SnapshotDirectory,
   snapshotName,
 } from "./snapshot-directory.ts";
-import { createSpaceOptions } from "./space-options.ts";
 
 export interface SaveTarget {
   readonly stream?: OutputStream;
@@ -59,6 +60,40 @@ async function objectTarget(url: string, env: NodeJS.ProcessEnv): Promise<SaveTa
     pathOf: () => url,
     open: () => Promise.resolve(new ObjectUpload(object)),
     close: () => object.store.close(),
+  };
+}
+
+/** The advice to compress is withheld if the snapshot would have to shrink by more than this. */
+const COMPRESSION_RATIO_MAX = 10;
+
+/** Decides what a save into a directory deletes or advises when the disk is short of space. */
+function createSpaceOptions(
+  directory: SnapshotDirectory,
+  retention: Retention | undefined,
+  saved: SnapshotProvenance,
+  totalBytes: number,
+): FreeSpaceOptions {
+  const estimateMissing = async ({ getMissingBytes, bytesMin }: Shortage): Promise<number> => {
+    const estimate = (await retention?.estimateBytes(saved, totalBytes)) ?? totalBytes;
+    // A file that has outgrown its estimate may not compress at all.
+    return getMissingBytes(bytesMin > estimate ? Math.max(bytesMin, totalBytes) : estimate);
+  };
+  return {
+    reclaim: async (shortage) => {
+      const freedBytes = await removeLeftovers(directory, saved);
+      await retention?.reclaim(saved, (await estimateMissing(shortage)) - freedBytes);
+    },
+    remedy: async (shortage) => {
+      const keep = await retention?.findLowerKeep(saved, await estimateMissing(shortage));
+      const mayFitCompressed = shortage.getMissingBytes(totalBytes / COMPRESSION_RATIO_MAX) <= 0;
+      const options = [
+        ...(keep === undefined ? [] : [`lower --keep to ${keep}`]),
+        ...(saved.isCompressed === true || !mayFitCompressed ? [] : ["add --compress"]),
+        "save to another disk",
+      ];
+      const size = ` (the snapshot has ${humanizeBytes(totalBytes)} before compression)`;
+      return options.join(", or ") + (saved.isCompressed === true ? size : "");
+    },
   };
 }
 

@@ -16,9 +16,13 @@ import type { Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { elapsedSince, printResult } from "../shared/print-result.ts";
 import { reportStoredSnapshot } from "../shared/report-stored-snapshot.ts";
-import type { DownloadedSnapshot } from "../shared/snapshot/download-snapshot.ts";
+import {
+  type DownloadedSnapshot,
+  type DownloadOptions,
+  downloadSnapshot,
+} from "../shared/snapshot/download-snapshot.ts";
+import { isSourceFailure } from "../shared/snapshot/source-error.ts";
 import { openSpool } from "./open-spool.ts";
-import { downloadPreferringOwn } from "./prefer-own.ts";
 import { protectNewer } from "./protect-newer.ts";
 import { openTarget, type SaveTarget } from "./save-target.ts";
 import {
@@ -40,6 +44,35 @@ function mayBeDown(error: unknown): boolean {
   return cause.failures.every(
     ({ reason }) => reason === "connectionRefused" || reason === "noAnswer",
   );
+}
+
+/** Takes a snapshot from a context's own endpoints, and from the members that it has learned only if those fail. */
+async function downloadPreferringOwn(
+  session: Session,
+  options: Omit<DownloadOptions, "signal">,
+): Promise<DownloadedSnapshot> {
+  const { own } = session;
+  if (own === undefined) return downloadSnapshot(session, options);
+  const unreachable = new AbortController();
+  const { signal } = unreachable;
+  // The probe runs beside the download's first requests, which would wait for a stopped member.
+  const probed = own.responds().then((responds) => (responds ? undefined : unreachable.abort()));
+  let canRestart = true;
+  const open: DownloadOptions["open"] = async (...source) => {
+    await probed;
+    signal.throwIfAborted();
+    ({ canRestart } = options);
+    return options.open(...source);
+  };
+  const { endpoints } = own;
+  try {
+    return await downloadSnapshot({ ...session, endpoints }, { ...options, open, signal });
+  } catch (error) {
+    await probed;
+    const acceptsOthers = options.requiresQuorum && canRestart && isSourceFailure(error);
+    if (!signal.aborted && !acceptsOthers) throw error;
+    return downloadSnapshot(session, options);
+  }
 }
 
 /** The log lines are etcdctl's. */

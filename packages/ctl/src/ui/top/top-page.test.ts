@@ -3,8 +3,7 @@ import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { answer, topResponse } from "../../diagnosis/testing/traffic.ts";
 import type { FoundMember } from "../../diagnosis/traffic/member-finder.ts";
-import { sparkline } from "./load-history.ts";
-import { TopPage } from "./top-page.ts";
+import { sparkline, TopPage } from "./top-page.ts";
 
 test("a sparkline scales to its peak, and shows the newest values", () => {
   assert.equal(sparkline([99, 0, 1, 4, 8], 4), " ▁▄█");

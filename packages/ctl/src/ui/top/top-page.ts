@@ -4,6 +4,7 @@ import {
   type Load,
   type Measure,
   MEASURES,
+  NO_LOAD,
   type Order,
   ORDERS,
 } from "../../diagnosis/traffic/load.ts";
@@ -19,7 +20,6 @@ import type { Hint, Page } from "../context.ts";
 import { type Line, type Pane, type Size, textLine } from "../frame.ts";
 import type { Key } from "../terminal/ink-renderer.tsx";
 import { wrapWords } from "../wrap.ts";
-import { LoadHistory, SPARKLINE_WIDTH_MAX, sparkline } from "./load-history.ts";
 import { TopPoller } from "./top-poller.ts";
 
 const NUMBER_WIDTH_MIN = 7;
@@ -54,6 +54,33 @@ function toTables(sample: TopSample): readonly Table[] {
     load,
   }));
   return [...sections, { title: "MEMBER", rows: members }];
+}
+
+const SPARKLINE_WIDTH_MAX = 30;
+const BARS = "▁▂▃▄▅▆▇█";
+
+/** Draws one bar per value, scaled to the largest. The newest value is on the right, and zero is blank. */
+export function sparkline(values: readonly number[], width: number): string {
+  const visible = values.slice(-width);
+  const peak = Math.max(...visible);
+  const bars = visible.map((value) =>
+    value === 0 ? " " : BARS[Math.ceil((value / peak) * BARS.length) - 1],
+  );
+  return bars.join("").padStart(width);
+}
+
+class LoadHistory {
+  /** Oldest first. */
+  readonly #samples: ReadonlyMap<string, Load>[] = [];
+
+  add(loads: ReadonlyMap<string, Load>): void {
+    this.#samples.push(loads);
+    if (this.#samples.length > SPARKLINE_WIDTH_MAX) this.#samples.shift();
+  }
+
+  values(id: string, field: keyof Load): readonly number[] {
+    return this.#samples.map((loads) => (loads.get(id) ?? NO_LOAD)[field]);
+  }
 }
 
 /** Shows the measures that fit: the one that ranks, then those that are not zero, with throttling before its equals. */

@@ -3,27 +3,37 @@
  * (`applicant.ts`). A running member admits others while it leads (`admission.ts`). A voter is removed only at the
  * request of its successor.
  */
-import { EtcdError, GrpcCode } from "@kvorum/proto";
+import { AuthUserAddRequest, EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import type { Env } from "../../base/env/env.ts";
 import { sleep } from "../../base/env/sleep.ts";
 import { toError } from "../../base/lib/error-code.ts";
 import { type BootstrapState, newClusterState } from "../../member/bootstrap/bootstrap.ts";
+import type { Transport } from "../../member/interfaces.ts";
+import { MemberApi } from "../../member/member-api.ts";
 import type { Member } from "../../member/member.ts";
-import { formatId, isPlainLearner } from "../../store/membership/member.ts";
+import { ROOT } from "../../store/auth/auth-store.ts";
+import { type ClusterMember, formatId, isPlainLearner } from "../../store/membership/member.ts";
+import type { WithReachedUrls } from "../../store/membership/reached-urls.ts";
 import { Admission, type JoinableMember } from "./admission.ts";
 import { Applicant } from "./applicant.ts";
-import { listLeaderUrls } from "./leader-urls.ts";
-import type { InitialDataState, JoinStep } from "./choose-step.ts";
 import {
   compareWith,
   createComparisonRequest,
+  describeClusters,
+  describeConflict,
   describeLocalData,
   findReasonToKeep,
   withLeader,
 } from "./compare-data.ts";
-import { explainNoLeader } from "./explain-no-leader.ts";
-import { enableAuth } from "./initial-auth.ts";
+import type { InitialDataState, JoinStep } from "./choose-step.ts";
 import { PendingWork } from "./pending-work.ts";
+import {
+  describeProblems,
+  listNames,
+  type Probed,
+  probeListed,
+  QUORUM_LOSS_HINT,
+} from "./probe-member.ts";
 import type {
   AdmitRequest,
   AdmitResponse,
@@ -35,7 +45,6 @@ import type {
   Sender,
   SettingsResponse,
 } from "./protocol.ts";
-import { type Probed, probeListed } from "./probe-member.ts";
 import { readSettingsRecord, writeSettingsRecord } from "./settings-record.ts";
 
 const RETRY_MS = 500;
@@ -77,6 +86,70 @@ class NoDataError extends Error {
 
 function throwNoData(): never {
   throw new NoDataError("the member has no data");
+}
+
+/**
+ * Tells why a member that has started has no leader. It only advises, because its data may be the last copy. Returns
+ * undefined for an ordinary restart, because a wait reason replaces the metrics and the diagnosis that an operator
+ * needs after a loss of quorum.
+ */
+function explainNoLeader(
+  settings: AutoJoinSettings,
+  member: Member,
+  others: readonly Probed[],
+  isResuming: boolean,
+): string | undefined {
+  const own = formatId(member.identity.clusterId);
+  const led = withLeader(others);
+  // A member without log entries counts as empty at its next start.
+  const hasData = member.lastEntry.index > 0;
+  if (led.length > 0 && led.every(({ clusterId }) => clusterId !== own)) {
+    if (hasData) return describeConflict(settings, describeLocalData(member), others);
+    return `this member belongs to cluster ${own} and has no data, but ${describeClusters(others)}: to join it, restart this member`;
+  }
+  if (isResuming) return undefined;
+  const empty = others.filter(({ response }) => response?.empty !== undefined);
+  return (
+    `waiting for the leader of cluster ${own}, which admitted this member${describeProblems(others)}` +
+    (empty.length === 0 ? "" : `; empty: ${listNames(empty)}`) +
+    `; ${hasData ? QUORUM_LOSS_HINT : "it has received no data, so restart it if that cluster is lost"}`
+  );
+}
+
+/** `--initial-auth`: root has no password. Restored data, or an interrupted attempt, may have the user and the role already. */
+async function enableAuth(member: Member): Promise<void> {
+  const api = MemberApi.internal(member);
+  if (api.isAuthEnabled) return;
+  const ignoreExisting = (error: unknown): void => {
+    const { userAlreadyExists, roleAlreadyExists } = EtcdErrors;
+    const exists =
+      error instanceof EtcdError && (error.is(userAlreadyExists) || error.is(roleAlreadyExists));
+    if (!exists) throw error;
+  };
+  const user = AuthUserAddRequest.create({ name: ROOT, options: { noPassword: true } });
+  await api.changeAuth("authUserAdd", user).catch(ignoreExisting);
+  await api.changeAuth("authRoleAdd", { name: ROOT }).catch(ignoreExisting);
+  await api.changeAuth("authUserGrantRole", { user: ROOT, role: ROOT });
+  await api.changeAuth("authEnable", {});
+}
+
+interface LeaderView {
+  readonly leaderId: bigint;
+  readonly isLeader: boolean;
+  readonly core: {
+    readonly members: readonly ClusterMember[];
+    readonly transport: WithReachedUrls<Transport>;
+  };
+}
+
+/** Returns the leader's listed URLs, and then those at which it still listens between `member update` and its restart. */
+function listLeaderUrls(
+  { leaderId, isLeader, core }: LeaderView,
+  localUrls: readonly string[],
+): string[] {
+  const leader = core.members.find(({ id }) => id === leaderId);
+  const actual = isLeader ? localUrls : core.transport.reachedUrl?.(leaderId);
+  return [...new Set(leader?.peerURLs.concat(actual ?? []))];
 }
 
 export class AutoJoin {

@@ -10,6 +10,7 @@ import {
   TrustResponse,
 } from "@kvorum/proto";
 import { isAgeFile } from "../../base/age/age-armor.ts";
+import { isSocketUrl, parseUrlList } from "../../base/lib/member-url.ts";
 import type { Config } from "../../config/config.ts";
 import type { Env, Timer } from "../../base/env/env.ts";
 import { readFile } from "../../base/env/file-io.ts";
@@ -22,18 +23,19 @@ import {
   RESTORE_TIME_SINCE,
 } from "../../base/lib/certificate-purpose.ts";
 import { toError } from "../../base/lib/error-code.ts";
-import { isSocketUrl } from "../../base/lib/member-url.ts";
 import type { MetricFamily } from "../../base/metrics/metric-family.ts";
+import { INIT_INVITATION, JOINED_FILE, type JoinedSettings } from "../../config/joined-settings.ts";
 import { CertificateError } from "../../transport/tls/certificate-error.ts";
+import { toCertificateHost } from "../../transport/tls/certificate-names.ts";
 import type { CertificatePolicy, TlsConfig } from "../../transport/tls/tls-config.ts";
 import { CertificateService, checkInterval } from "./certificate-service.ts";
 import { formatCertificates, parseCertificates, uniqueCertificates } from "./certificates.ts";
 import { ClientTracker } from "./client-tracker.ts";
 import { describePki, isRenewedOnSchedule, pkiMetrics } from "./details.ts";
-import { findInitNames } from "./init-names.ts";
 import { type Keystore, readableKeyMessage, readKeystore } from "./keystore.ts";
 import { LocalMember } from "./local-member.ts";
 import { CA_KEY_FILE, ManagedFiles, type Side } from "./managed-files.ts";
+import { listHosts, LOCAL_HOSTS } from "./member-hosts.ts";
 import { OPERATIONS, type PkiCluster } from "./peer-protocol.ts";
 import { hasDirectoryName } from "./purpose-form.ts";
 import { SharedNames } from "./shared-names.ts";
@@ -42,6 +44,42 @@ import { TrustRecorder, type TrustStore } from "./trust-recorder.ts";
 
 /** Bounds how long a member with an expired certificate waits for a running signer. */
 const CHECK_INTERVAL_MS_MAX = 5_000;
+
+const URL_FLAGS = [
+  "listen-client-urls",
+  "advertise-client-urls",
+  "listen-peer-urls",
+  "initial-advertise-peer-urls",
+] as const;
+
+interface InitMember {
+  readonly flags: Pick<Config["flags"], (typeof URL_FLAGS)[number]>;
+  readonly files: ManagedFiles;
+  readonly keystore: Keystore;
+  readonly formerHosts: readonly string[];
+}
+
+/**
+ * Recovers the `--san` values of a `kvorum init` before 0.7.0, which saved them only in the first member's certificate:
+ * the hosts that none of the member's URLs explains. Returns undefined unless `init` created this member.
+ */
+async function findInitNames({
+  flags,
+  files,
+  keystore,
+  formerHosts,
+}: InitMember): Promise<string[] | undefined> {
+  const [leaf] = keystore.sides.client.chain;
+  if (leaf === undefined || !keystore.renews("client")) return undefined;
+  const saved = JSON.parse((await files.read(JOINED_FILE)) || "{}") as Partial<JoinedSettings>;
+  if (saved.invitation !== INIT_INVITATION) return undefined;
+  const urls = URL_FLAGS.flatMap((flag) => {
+    const text = saved.flags?.[flag];
+    return [...flags[flag], ...(text ? parseUrlList(text) : [])];
+  });
+  const own = [...urls.map(({ hostname }) => toCertificateHost(hostname)), ...formerHosts];
+  return listHosts(leaf).filter((host) => !own.includes(host) && !LOCAL_HOSTS.includes(host));
+}
 
 export class Pki {
   readonly #config: Config;

@@ -3,6 +3,8 @@
  * a plaintext port authenticates nobody. No request or result contains a private key.
  */
 import { isUnspecifiedHost, type TlsMode } from "@kvorum/proto";
+import type { Env } from "../../base/env/env.ts";
+import { ValueError } from "../../base/lib/value-error.ts";
 import { FlagSet } from "../../config/flags/flag-set.ts";
 import { FLAGS } from "../../config/flags/flags.ts";
 import { JOINED_DIR } from "../../config/joined-settings.ts";
@@ -12,13 +14,15 @@ import {
   TLS_MODE_FILE,
   type TlsModeRecord,
 } from "../../config/tls-mode.ts";
-import type { Env } from "../../base/env/env.ts";
 import { replaceFile, tryStat } from "../../base/env/file-io.ts";
 import { findLoopbackAddress } from "../../base/env/free-ports.ts";
 import { createPrivateDirectory } from "../../base/env/private-directory.ts";
-import { ValueError } from "../../base/lib/value-error.ts";
+import { getCertificateDates, getValidityError } from "../../transport/tls/certificate-dates.ts";
+import { readChain, readContents, toCertificates } from "../../transport/tls/certificate-files.ts";
+import { isValidFor } from "../../transport/tls/certificate-names.ts";
 import { generateCa } from "../pki/bootstrap.ts";
 import {
+  findIssuer,
   formatCertificates,
   formatKeys,
   parseCertificates,
@@ -32,7 +36,6 @@ import { createCertificateRequest } from "../../transport/tls/certificate-reques
 import { urlHosts } from "../move/moved-urls.ts";
 import { readMemberList } from "../move/read-member-list.ts";
 import type { RescueDeps } from "../../store/state/opened-directory.ts";
-import { checkOwnCertificates } from "./own-certificates.ts";
 
 /** Holds the key between `request` and `install`. */
 const PENDING_KEY_FILE = "pending-key.pem";
@@ -65,6 +68,43 @@ export interface SignedCertificates {
 
 const dialableHosts = (urls: readonly string[]): string[] =>
   urlHosts(urls).filter((host) => host !== "" && !isUnspecifiedHost(host));
+
+const SERVER_AND_CLIENT_AUTH = ["1.3.6.1.5.5.7.3.1", "1.3.6.1.5.5.7.3.2"];
+
+/** Verifies the operator's files before a member is told to start with them. The error's message is for the operator. */
+async function checkOwnCertificates(
+  {
+    "cert-file": certFile,
+    "key-file": keyFile,
+    "trusted-ca-file": trustedCaFile,
+  }: OwnCertificateFiles,
+  hosts: readonly string[],
+  { fs, clock }: Pick<Env, "fs" | "clock">,
+): Promise<void> {
+  const files = {
+    certFile,
+    keyFile,
+    trustedCaFile,
+    dialCertFile: "",
+    dialKeyFile: "",
+    crlFile: "",
+  };
+  const contents = await readContents(fs, files);
+  const { serverPair, ca } = toCertificates(contents, files);
+  const chain = readChain(serverPair?.cert);
+  const leaf = chain[0]!;
+  const missing = hosts.filter((host) => !isValidFor(leaf, host));
+  const usages = (leaf.keyUsage as string[] | undefined) ?? SERVER_AND_CLIENT_AUTH;
+  const problem = [
+    getValidityError(getCertificateDates("server", certFile, chain), clock.wallMs()),
+    findIssuer(chain, readChain(ca)) === undefined &&
+      `no CA in ${trustedCaFile} has issued ${certFile}`,
+    missing.length > 0 && `${certFile} is not valid for ${missing.join(", ")}`,
+    !SERVER_AND_CLIENT_AUTH.every((usage) => usages.includes(usage)) &&
+      `${certFile} does not allow both server and client authentication`,
+  ].find((text) => typeof text === "string");
+  if (problem !== undefined) throw new ValueError(`${problem}: reissue the certificate`);
+}
 
 /** Every step can be repeated, and rejects with an error whose message is for the operator. */
 export class TlsHost {

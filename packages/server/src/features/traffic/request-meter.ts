@@ -1,15 +1,15 @@
 /** Counts one call, and decides whether each of its requests may proceed. */
-import type { MethodOptions } from "@kvorum/proto";
+import { getExact, type MethodOptions, type WatchResponse } from "@kvorum/proto";
 import type { Clock } from "../../base/env/env.ts";
 import type { Reply } from "../../base/lib/reply.ts";
+import type { CallMeter, Credentials, WatcherMeter, WatchId } from "../../member/interfaces.ts";
+import { EventsResponse } from "../../store/mvcc/watch/watch-response.ts";
 import type { Blocks } from "./blocks.ts";
 import { type ActiveLimit, NO_LIMITS, type RateLimiter } from "./rate-limiter.ts";
-import { isSingleKey, NO_RANGES, type RequestRange } from "./request-ranges.ts";
+import { detachRange, isSingleKey, NO_RANGES, type RequestRange } from "./request-ranges.ts";
 import type { Throttle } from "./throttle.ts";
-import type { TrackedConnection } from "./tracked-connection.ts";
+import type { TrackedConnection, WatcherSet } from "./tracked-connection.ts";
 import type { UsageWindow } from "./usage-window.ts";
-import type { CallMeter, Credentials } from "../../member/interfaces.ts";
-import { MeteredWatchers } from "./metered-watchers.ts";
 
 /**
  * - `health` is never restrained, and neither is `admin` for the root role.
@@ -45,6 +45,46 @@ export interface MeterContext {
   /** The time of the latest tick, which saves reading the clock for each request. */
   readonly tickMs: number;
   takePasswordMs(): number;
+}
+
+interface StreamMeter {
+  readonly connection: TrackedConnection;
+  readonly user: string;
+  ranges: readonly RequestRange[];
+}
+
+/** Tracks the watchers of one stream, so that they can be listed and their events count toward their keys. */
+class MeteredWatchers implements WatcherSet, WatcherMeter {
+  readonly watchers: Map<WatchId, { readonly ranges: readonly RequestRange[] }> = new Map();
+  readonly #meter: StreamMeter;
+
+  constructor(meter: StreamMeter) {
+    this.#meter = meter;
+    meter.connection.watchStreams.add(this);
+  }
+
+  get user(): string {
+    return this.#meter.user;
+  }
+
+  add(watchId: WatchId, range: RequestRange): void {
+    this.watchers.set(watchId, { ranges: [detachRange(range)] });
+  }
+
+  remove(watchId: WatchId): void {
+    this.watchers.delete(watchId);
+  }
+
+  sending(response: WatchResponse): void {
+    const watchId =
+      response instanceof EventsResponse ? response.id : getExact(response, "watchId");
+    this.#meter.ranges = this.watchers.get(watchId)?.ranges ?? NO_RANGES;
+    if (response.canceled) this.watchers.delete(watchId);
+  }
+
+  close(): void {
+    this.#meter.connection.watchStreams.delete(this);
+  }
 }
 
 export class RequestMeter implements CallMeter {

@@ -1,21 +1,62 @@
 /** The `kvorumpb.SpaceUsage` service, which `kvorumctl du`, `status` and `doctor` use. */
-import { EtcdError, GrpcCode, SpaceUsage } from "@kvorum/proto";
+import {
+  EtcdError,
+  EtcdErrors,
+  GrpcCode,
+  prefixRange,
+  SpaceUsage,
+  type UsageScanRequest,
+  type UsageScanResponse,
+} from "@kvorum/proto";
 import { admitScan } from "../../api/admission.ts";
 import { scopedServerStream } from "../../api/caller-scope.ts";
 import { ResponseHeaders } from "../../api/response-headers.ts";
 import { waitForWritable } from "../../api/wait-for-writable.ts";
 import type { Clock } from "../../base/env/env.ts";
+import { bytesToKey } from "../../base/lib/bytes.ts";
 import { CorruptionError } from "../../base/lib/corruption-error.ts";
 import type { Feature, FeatureHost } from "../../member/feature.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
+import type { GetCaller } from "../../store/auth/caller.ts";
+import { scanVersions } from "../../store/mvcc/records/scan-versions.ts";
+import type { StateMachine } from "../../store/state/state-machine.ts";
 import type { MethodRegistration } from "../../transport/rpc/service.ts";
-import { scanUsage } from "./scan-usage.ts";
+import { UsageSums } from "./usage-sums.ts";
 
 /** A scan's view keeps compacted data on disk, so a client that stops reading must not hold it forever. */
 const STALL_MS = 60_000;
 
 export function usageFeature(): Feature {
   return { attach: (host) => ({ api: (member) => ({ methods: [scanMethod(member, host)] }) }) };
+}
+
+const PROGRESS_MS = 200;
+
+/** The scan pins no revision, because it must not delay the compaction of a store that is nearly full. */
+async function* scanUsage(
+  state: StateMachine,
+  request: UsageScanRequest,
+  getCaller: GetCaller,
+): AsyncGenerator<UsageScanResponse> {
+  const { store, clock, scheduler } = state;
+  const caller = getCaller();
+  if (state.auth.isEnabled) state.permissions.range(caller, prefixRange(request.prefix));
+  const { index, currentRevision: revision } = store.state;
+  const sums = new UsageSums(request, revision);
+  const scan = {
+    index,
+    revision,
+    prefix: bytesToKey(request.prefix),
+    slicer: scheduler.slicerFor(caller),
+  };
+  let sentMs = clock.monotonicMs();
+  for await (const _ of scanVersions({ ...scan, freeze: () => state.freeze() }, sums.add)) {
+    if (store.compactRevision > revision) throw EtcdError.from(EtcdErrors.compacted);
+    if (!sums.isFull && clock.monotonicMs() - sentMs < PROGRESS_MS) continue;
+    yield sums.take();
+    sentMs = clock.monotonicMs();
+  }
+  yield sums.take();
 }
 
 function scanMethod(member: MemberInterface, { state, reads }: FeatureHost): MethodRegistration {

@@ -16,11 +16,12 @@ import type { KeyGlob } from "../../../input/key-glob.ts";
 import { withBackoff } from "../../../keyspace/back-off.ts";
 import {
   CompactedDuringReadError,
+  nextKey,
+  readPages,
   retryOnCompaction,
   type Store,
 } from "../../../keyspace/pages.ts";
 import { createComparator, matchesRevisions, type Select } from "../select-keys.ts";
-import { scanRange } from "./scan-range.ts";
 import { memorySize, SortedSpool, type SortOptions } from "./sorted-spool.ts";
 
 const BATCH_BYTES = 2 * 1024 * 1024;
@@ -33,6 +34,40 @@ function sortOptions(request: RangeRequest): SortOptions {
     compare: isKeyOrder ? undefined : createComparator(request),
     limit: limit > 0 ? limit : Infinity,
   };
+}
+
+type ScanRequest = Pick<
+  RangeRequest,
+  "key" | "rangeEnd" | "revision" | "serializable" | "keysOnly"
+>;
+
+/**
+ * Reads a range of any size at one revision. Prefers RangeStream, whose chunks are limited in bytes, whereas a page is
+ * limited only in keys. A stream that times out or breaks resumes after its last key. If one delivers nothing, as
+ * before etcd 3.7, pages take over.
+ */
+async function* scanRange(
+  store: Store,
+  request: ScanRequest,
+): AsyncGenerator<readonly KeyValue[], void, void> {
+  const options = await store.call((given) => Promise.resolve(given));
+  let remaining = request;
+  for (let hasProgress = request.rangeEnd.length > 0; hasProgress; ) {
+    hasProgress = false;
+    try {
+      for await (const { kvs } of store.client.kv.rangeStream(remaining, options)) {
+        const last = kvs.at(-1);
+        if (last === undefined) continue;
+        remaining = { ...request, key: nextKey(last.key) };
+        hasProgress = true;
+        yield kvs;
+      }
+      return;
+    } catch (error) {
+      if (!(error instanceof EtcdError) || error.is(EtcdErrors.compacted)) throw error;
+    }
+  }
+  for await (const { kvs } of readPages(store, remaining, request)) yield kvs;
 }
 
 export class GlobSelection {

@@ -2,15 +2,18 @@
  * The second phase of `migrate switch` and `migrate revert`, which runs in a unit of its own. It can be repeated from the
  * beginning after a crash at any point.
  */
+import { once } from "node:events";
 import { existsSync } from "node:fs";
+import { connect } from "node:net";
+import { canonicalHost } from "@kvorum/proto";
+import { TCP_OPTIONS } from "@kvorum/proto/net";
+import { FAST_POLL_MS, FASTEST_POLL_MS, pause } from "../../../io/pause.ts";
 import { filterByAccess } from "./anonymous-access.ts";
 import type { CommitFiles, CommitRecord } from "./commit-files.ts";
 import { tryLock, type Unlock } from "./host-lock.ts";
 import { fail, type Host, inspect, logOf, openHost, REVERT_TOGETHER, StepError } from "./host.ts";
 import { type Service, systemctl } from "./service.ts";
-import { waitForStoppedPeers } from "./stopped-peers.ts";
 import { formatDropIn, isNotifyService, withKvorumFlags } from "./unit-file.ts";
-import { FAST_POLL_MS, pause } from "../../../io/pause.ts";
 
 /** Without `Type=notify`, a service counts as running at once, so it must keep running for this many polls. */
 const STABLE_POLLS = 8;
@@ -103,6 +106,36 @@ async function switchToKvorum(commit: Commit, command: string): Promise<void> {
   throw fail(
     `Kvorum served ${exposed} without the certificate that etcd required, so etcd runs again: check the service's TLS settings`,
   );
+}
+
+/** An unreachable peer may still be running, so only a refused connection counts. */
+async function isRefused(url: string, signal: AbortSignal): Promise<boolean> {
+  const { hostname, port, protocol } = new URL(url);
+  const defaultPort = protocol === "https:" ? 443 : 80;
+  const host = canonicalHost(hostname);
+  const socket = connect({ host, port: Number(port || defaultPort), ...TCP_OPTIONS });
+  try {
+    await once(socket, "connect", { signal });
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === "ECONNREFUSED";
+  } finally {
+    socket.destroy();
+  }
+}
+
+/**
+ * Lets hosts that no roll coordinates find out that all of them have stopped their members. Resolves to true once each
+ * of the peer URLs has refused a connection, or to false when `signal` aborts.
+ */
+async function waitForStoppedPeers(urls: readonly string[], signal: AbortSignal): Promise<boolean> {
+  const waitFor = async (url: string): Promise<boolean> => {
+    // A peer stays down at least while a new process converts its data, which takes far longer than this interval.
+    for (; !signal.aborted; await pause(FASTEST_POLL_MS))
+      if (await isRefused(url, signal)) return true;
+    return false;
+  };
+  return (await Promise.all(urls.map(waitFor))).every(Boolean);
 }
 
 /** Stops the member, and starts it again unless all of its peers stop too. */

@@ -1,10 +1,11 @@
 /** Copies a snapshot to its destination, verifies its digest, and makes sure that it records its provenance. */
 import { createHash, type Hash } from "node:crypto";
+import { finished } from "node:stream/promises";
 import { isDeepStrictEqual } from "node:util";
+import { createGzip } from "node:zlib";
 import { readProvenance, type SnapshotProvenance, toBuffer, writeProvenance } from "@kvorum/proto";
 import type { Destination } from "../../../io/output-stream.ts";
 import { DigestVerifier } from "../snapshot-digest.ts";
-import { GzipEncoder } from "./gzip-encoder.ts";
 
 export interface SnapshotDestination extends Destination {
   append(data: Uint8Array, totalBytes?: number): Promise<void>;
@@ -13,6 +14,30 @@ export interface SnapshotDestination extends Destination {
 
 /** Each write costs a round trip to the thread pool. */
 const BATCH_BYTES = 1024 * 1024;
+
+/** See the measurements in docs/internals/snapshot-file.md. */
+const LEVEL = 3;
+const CHUNK_BYTES = 1024 * 1024;
+
+/** Compresses a snapshot into a single gzip member, whose trailer therefore holds the snapshot's size. */
+class GzipEncoder {
+  readonly #gzip = createGzip({ level: LEVEL, chunkSize: CHUNK_BYTES });
+  readonly #output: Buffer[] = [];
+
+  constructor() {
+    // `encode` reports the errors.
+    this.#gzip.on("data", (chunk: Buffer) => this.#output.push(chunk)).on("error", () => undefined);
+  }
+
+  /** Resolves to the output so far, which may be empty. */
+  async encode(data: Uint8Array, isLast: boolean): Promise<Buffer[]> {
+    await new Promise<void>((resolve, reject) => {
+      this.#gzip.write(data, (error) => (error ? reject(error) : resolve()));
+    });
+    if (isLast) await finished(this.#gzip.end());
+    return this.#output.splice(0);
+  }
+}
 
 export class SnapshotWriter {
   readonly #destination: SnapshotDestination;

@@ -1,19 +1,23 @@
 /** Validates the steps of a live restore and proposes them. */
 import {
-  RESTORE_BUMP_MIN,
   EtcdError,
   GrpcCode,
+  RESTORE_BUMP_MIN,
+  type RestoreContents,
   RestoreRequest,
   RestoreResponse,
   RestoreResponse_Phase,
 } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
+import { describeAccounts } from "../../../store/auth/account-digests.ts";
+import { ROOT } from "../../../store/auth/auth-store.ts";
+import { keyToBytes } from "../../../base/lib/bytes.ts";
 import type { GetCaller } from "../../../store/auth/caller.ts";
 import { invalidArgument } from "../../../base/lib/status-errors.ts";
 import { hasDigest } from "../../../store/snapshot-file/digest.ts";
 import type { MemberRelease, Transport } from "../../../member/interfaces.ts";
+import type { StateMachine } from "../../../store/state/state-machine.ts";
 import type { LiveRestorer } from "./live-restorer.ts";
-import { describeContents } from "./restore-contents.ts";
 import type { RestoreSpace } from "./restore-space.ts";
 import type { ServiceOptions } from "../../../member/services/service-options.ts";
 
@@ -32,6 +36,23 @@ const CHUNK_BYTES_MAX = 256 * 1024;
 const CHUNKS_MAX = 2 ** 22;
 /** Leaves room for the cluster's own revision and later restores within the safe integers. */
 const REVISION_MAX = 2 ** 50;
+
+/** Describes what a restore by `caller` could revert. `adoptCluster` decides which users and roles are kept. */
+function describeContents(
+  { auth, purges, store }: Pick<StateMachine, "auth" | "purges" | "store">,
+  caller: string,
+): RestoreContents {
+  return {
+    ...describeAccounts(auth),
+    keptUsers: auth.userNames.filter((name) => name === ROOT || name === caller),
+    keptRoles: auth.roleNames.filter((name) => name === ROOT),
+    purges: purges.known(store.currentRevision).map(({ start, end = "\0", revision }) => ({
+      key: keyToBytes(start),
+      rangeEnd: keyToBytes(end),
+      revision,
+    })),
+  };
+}
 
 export class RestoreService {
   readonly #options: RestoreServiceOptions;

@@ -1,8 +1,10 @@
 /** Implements the CLI's operations on an archive. */
 import { createHash } from "node:crypto";
+import type { RecordedBackupSettings } from "@kvorum/proto";
 import { formatDurationMs } from "@kvorum/proto/go";
+import { NONE_VALUE } from "../../../config/backup-values.ts";
 import { ArchiveError, BadObjectError } from "../../../store/archive/archive-error.ts";
-import { Branches } from "../../../store/archive/branches.ts";
+import { Branches, findBranch } from "../../../store/archive/branches.ts";
 import {
   Catalog,
   findTimeline,
@@ -42,12 +44,39 @@ import type {
   VerifyOptions,
 } from "./api.ts";
 import { ClockCheck } from "./clock-check.ts";
-import { findLatestSettings, type LatestSettings } from "./latest-settings.ts";
 import { planPrune } from "./plan-prune.ts";
 import { type ArchiveSource, openArchivedSnapshot, replayLog } from "./replay.ts";
 import type { ReplayedStore } from "./replayed-store.ts";
 import { createStoreDirectory, toRestoredState } from "./restored-state.ts";
 import { type Chain, findChains, verifyTimeline } from "./verify-timeline.ts";
+
+interface LatestSettings {
+  readonly settings: RecordedBackupSettings;
+  /** True if they come from the plan's own snapshot, so that a change in the replayed log is newer. */
+  readonly precedesReplay: boolean;
+}
+
+/**
+ * Returns the backup settings of the newest snapshot that the restored timeline's cluster wrote. Those of the restored
+ * point could predate the encryption, or name a key that has been replaced.
+ */
+function findLatestSettings(
+  all: readonly Timeline[],
+  { timeline, snapshot }: RestorePlan,
+  url: string,
+): LatestSettings {
+  const branch = all
+    .map((head) => findBranch(head, all).timelines)
+    .filter((timelines) => timelines.some(({ id }) => id === timeline.id))
+    .toSorted((a, b) => a.length - b.length)
+    .at(-1);
+  const newest = branch?.flatMap(({ snapshots }) => snapshots).at(-1) ?? snapshot;
+  const recipients = newest.recipients.join() || NONE_VALUE;
+  return {
+    settings: { "backup-to": url, ...newest.settings, "backup-recipients": recipients },
+    precedesReplay: newest.name === snapshot.name,
+  };
+}
 
 type ReplayPlan = RestorePlan & LatestSettings;
 

@@ -19,7 +19,14 @@ import {
 } from "../../../base/env/file-io.ts";
 import type { FileSystem } from "../../../base/env/file-system.ts";
 import { createPrivateDirectory } from "../../../base/env/private-directory.ts";
+import { FileSource } from "../../../base/env/random-access-source.ts";
 import { assert } from "../../../base/lib/assert.ts";
+import { crc32c } from "../../../base/lib/crc32c.ts";
+import { StartError } from "../../../member/bootstrap/bootstrap.ts";
+import type { BucketEntry } from "../../../store/snapshot-file/bolt/bucket-source.ts";
+import { readImage } from "../../../store/snapshot-file/bolt/image-reader.ts";
+import { BUCKET_NAME } from "../../../store/snapshot-file/buckets/names.ts";
+import { etcdBuckets } from "../../../store/snapshot-file/etcd-buckets.ts";
 import type { FrozenView } from "../../../store/storage/backend.ts";
 import {
   parseStoreName,
@@ -36,7 +43,6 @@ import { GUARD, KEPT } from "../adopt/layout.ts";
 import { exportDatabase } from "../database.ts";
 import { KeptFiles } from "../kept-files.ts";
 import { encodeFrames, encodeSnapFile, type RaftState, toWalRecords } from "./etcd-files.ts";
-import { verifyDatabase } from "./verify-database.ts";
 
 export interface ReversionTarget extends DataLocation {
   readonly fs: FileSystem;
@@ -48,6 +54,44 @@ const SEGMENT = segmentName(0, 0);
 /** Matches Kvorum's files in `member` besides the stores, so that an operator's own files stay. */
 const OWN_FILES =
   /^(history|history-ages|compaction-ages|backup-spool|last-backup|client-memory|adopting|reserve|retained-log|etcd-snapshot|moves(-finished)?\.json|PROBE|AUTO-JOIN|REMOVED|BACKUP-TO|FORCED|RESCUES|(RESET-ROOT|LIST-MEMBERS)(-RESULT)?)(\.tmp)?$/;
+
+interface Digest {
+  readonly count: number;
+  readonly crc: number;
+}
+
+const EMPTY: Digest = { count: 0, crc: 0 };
+
+function extend({ count, crc }: Digest, entries: readonly BucketEntry[]): Digest {
+  return {
+    count: count + entries.length,
+    crc: entries.reduce((sum, { key, value }) => crc32c(value, crc32c(key, sum)), crc),
+  };
+}
+
+/** Compares all of etcd's new database with the store that it replaces. Rejects with `StartError` or `CorruptionError`. */
+async function verifyDatabase(fs: FileSystem, path: string, view: FrozenView): Promise<void> {
+  const written = new Map<string, Digest>();
+  const source = await FileSource.open(fs, path);
+  try {
+    for await (const [name, entries] of readImage(source)) {
+      written.set(name, extend(written.get(name) ?? EMPTY, entries));
+    }
+  } finally {
+    await source.close();
+  }
+  for (const bucket of await etcdBuckets(view)) {
+    // The export omits Kvorum's records of this bucket.
+    if (bucket.name === BUCKET_NAME.cluster) continue;
+    let expected = EMPTY;
+    for await (const entries of bucket.entries()) expected = extend(expected, entries);
+    const { count, crc } = written.get(bucket.name) ?? EMPTY;
+    if (count === expected.count && crc === expected.crc) continue;
+    throw new StartError(
+      `bucket ${bucket.name} of ${path} differs from the store, which is unchanged: check the disk, and try again`,
+    );
+  }
+}
 
 /** Steps 1 and 2. The caller holds the store's lock, and has removed the files of an earlier attempt. */
 export async function beginReversion(

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readInput } from "../../keyspace/files/testing/read-input.ts";
-import { resolvePrunePrefix } from "./prune-scope.ts";
+import { resolvePrunePrefix } from "./import.ts";
 
 const entry = (key: string): string => `{"key":"${key}","value":""}\n`;
 

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClusterState } from "../../../diagnosis/observations.ts";
-import { recognizeMigration, withFlags } from "./migration-command.ts";
-import { MigrationSteps } from "./migration-steps.ts";
+import { MigrationSteps, recognizeMigration, withFlags } from "./migration-steps.ts";
 
 const add = (...argv: string[]) =>
   withFlags({ id: 1n, name: "m1", argv, env: {} }, ["--a", "--b"]).argv;
