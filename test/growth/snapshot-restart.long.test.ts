@@ -23,7 +23,8 @@ test("a member with mTLS and auth restarts within its process to load a snapshot
   const hashes = (JSON.parse(report) as { HashKV: { hash: number } }[]).map(
     ({ HashKV }) => HashKV.hash,
   );
-  assert.deepEqual([hashes.length, new Set(hashes).size], [3, 1]);
+  assert.equal(hashes.length, 3, "every member reports a hash");
+  assert.equal(new Set(hashes).size, 1, "the members agree");
   // The write now needs the restarted member for its quorum.
   await cluster.member(1).stop();
   await ctl.out("put", "key", "last");
