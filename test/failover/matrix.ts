@@ -211,7 +211,8 @@ export function testFailover(
       t.diagnostic(`one command has timed out: ${String(error)}`);
     };
     const onWriteError = tolerate(keepsLosingCalls && !hasWriteIds);
-    const onChangeError = tolerate(keepsLosingCalls);
+    // A change of the members has no write ID, and HAProxy may refuse a stream that it has given to a stopped member.
+    const onChangeError = tolerate(keepsLosingCalls || topology === "one HAProxy");
     const onPutError =
       (...values: string[]) =>
       (error: unknown) => {
