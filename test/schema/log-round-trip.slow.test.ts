@@ -26,7 +26,12 @@ const TYPES = {
   deleteRange: KV.deleteRange.requestType,
   txn: KV.txn.requestType,
 } as Readonly<Record<string, MessageType<unknown>>>;
-const caller = { user: "ann", authRevision: 7, client: { address: "127.0.0.1", name: "app" } };
+const caller = {
+  kind: "client",
+  user: "ann",
+  authRevision: 7,
+  client: { address: "127.0.0.1", name: "app" },
+};
 
 for (const [kind, type] of Object.entries(TYPES)) {
   for (const [protocol, decode] of Object.entries(DECODERS)) {

@@ -17,7 +17,7 @@ test("a token that another system has signed needs only etcd's claims", async ()
     return signer.verify(await token.sign(readFileSync(privateKeyFile)));
   };
   assert.deepEqual(await verify({ username: "ann", revision: 2 ** 63 }), {
-    caller: { user: "ann", authRevision: Number.MAX_SAFE_INTEGER },
+    caller: { kind: "client", user: "ann", authRevision: Number.MAX_SAFE_INTEGER },
     expiryMs: Infinity,
   });
   for (const claims of [

@@ -91,7 +91,7 @@ class JwtSigner implements TokenSigner {
         });
       return;
     }
-    const sample = { user: "x", authRevision: 1 };
+    const sample: Caller = { kind: "client", user: "x", authRevision: 1 };
     const token = await this.sign(sample).catch((error: unknown) => {
       throw new ValueError(`--auth-token: cannot sign with ${signMethod}: ${String(error)}`);
     });
@@ -137,5 +137,5 @@ function readClaims({
   const isRevision = Number.isInteger(revision) && (revision as number) > 0;
   if (!isUser || !isRevision) return undefined;
   const authRevision = Math.min(revision as number, Number.MAX_SAFE_INTEGER);
-  return { caller: { user: username, authRevision }, expiryMs: exp * 1000 };
+  return { caller: { kind: "client", user: username, authRevision }, expiryMs: exp * 1000 };
 }

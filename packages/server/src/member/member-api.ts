@@ -64,6 +64,7 @@ import type { AuthChangeKind, AuthChanges, RaftRequest } from "../store/state/ra
 import { encodeMarkedRequest } from "../store/state/write-results/marked-request.ts";
 import type { EmptyResponse } from "../store/state/apply.ts";
 
+const FIRST_AUTH_REVISION = 1;
 const NO_CREDENTIALS: Credentials = { token: undefined, certificateName: undefined };
 
 export class MemberApi implements MemberInterface {
@@ -104,7 +105,8 @@ export class MemberApi implements MemberInterface {
       // A token can expire at any time, whereas a certificate's caller changes only with the auth revision.
       if (credentials.token === undefined && caller?.authRevision === auth.revision) return caller;
       const { user, authRevision } = auth.resolveForAuthorization(credentials);
-      return (caller = { user, authRevision, client });
+      caller = { kind: "client", user, authRevision, client };
+      return caller;
     };
     return new MemberApi(this.#member, credentials, getCaller);
   }
@@ -149,8 +151,8 @@ export class MemberApi implements MemberInterface {
 
   withCall(call: CallState | undefined): MemberInterface {
     const scoped = new MemberApi(this.#member, this.#credentials, () => {
-      const { user, authRevision, client } = this.getCaller();
-      return { user, authRevision, client, call };
+      const { kind, user, authRevision, client } = this.getCaller();
+      return { kind, user, authRevision, client, call };
     });
     scoped.#call = call;
     return scoped;
@@ -161,7 +163,7 @@ export class MemberApi implements MemberInterface {
     const { user, client } = this.getCaller();
     return new MemberApi(this.#member, this.#credentials, () => {
       const authRevision = user === "" ? 0 : this.#member.auth.revision;
-      return { user: authRevision === 0 ? "" : user, authRevision, client };
+      return { kind: "client", user: authRevision === 0 ? "" : user, authRevision, client };
     });
   }
 
@@ -333,10 +335,9 @@ export class MemberApi implements MemberInterface {
   ): Promise<EmptyResponse> {
     return this.#member.auth.change(kind, request, () => {
       const caller = this.getCaller();
-      // Revision 0 would make root the member's own identity, which skips every check.
-      return caller.authRevision > authRevision
-        ? { ...caller, authRevision: authRevision || 1 }
-        : caller;
+      if (caller.authRevision <= authRevision) return caller;
+      // A change that was planned while auth was disabled must fail as outdated, not as unauthenticated.
+      return { ...caller, authRevision: Math.max(authRevision, FIRST_AUTH_REVISION) };
     });
   }
 

@@ -100,7 +100,12 @@ class Trace {
     // Simulate clock skew between members.
     const timeMs = this.nowMs - this.#random.nextInt(3000);
     const user = `user-${this.#random.nextInt(3)}`;
-    const caller = { user, authRevision: 1, client: { address: "10.0.0.7", name: "" } };
+    const caller = {
+      kind: "client",
+      user,
+      authRevision: 1,
+      client: { address: "10.0.0.7", name: "" },
+    };
     this.log.push({ ...request, caller, timeMs } as RaftRequest);
     return user;
   }

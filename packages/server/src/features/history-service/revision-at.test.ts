@@ -17,7 +17,12 @@ async function openMember() {
   closeAfterTest(() => replica.close());
   const log: RaftRequest[] = [];
   const apply = async (kind: string, message: object, timeMs: number): Promise<number> => {
-    log.push({ kind, message, caller: { user: "", authRevision: 0 }, timeMs } as RaftRequest);
+    log.push({
+      kind,
+      message,
+      caller: { kind: "client", user: "", authRevision: 0 },
+      timeMs,
+    } as RaftRequest);
     await replica.catchUp(log);
     return replica.state.store.currentRevision;
   };

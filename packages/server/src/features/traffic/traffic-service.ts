@@ -165,7 +165,7 @@ function getPermissions(auth: AuthStore, user: string): Permission[] {
 
 function createAccounts({ state, resolveCaller }: TrafficServiceOptions): Accounts {
   const isRoot = (user: string): boolean =>
-    !state.auth.isEnabled || state.auth.hasRole({ user, authRevision: 0 }, ROOT);
+    !state.auth.isEnabled || state.auth.hasRole({ user }, ROOT);
   return {
     get isEnabled() {
       return state.auth.isEnabled;

@@ -30,7 +30,9 @@ function propose({ core }: KvorumMember, data: Uint8Array): void {
 function failAddRole({ core }: KvorumMember, fail: () => never): void {
   core.state.auth.addRole = fail;
   const message = AuthRoleAddRequest.create({ name: "role" });
-  core.proposals.submit("authRoleAdd", message, { user: "", authRevision: 0 }).then(String, String);
+  core.proposals
+    .submit("authRoleAdd", message, { kind: "client", user: "", authRevision: 0 })
+    .then(String, String);
 }
 
 const ADVICE = /kvorumctl cluster rescue --drop-from N DATA_DIR/;

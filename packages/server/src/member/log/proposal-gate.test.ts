@@ -13,7 +13,12 @@ import { NATIVE_RULES } from "../cluster-rules.ts";
 const TIMEOUT_MS = 7_000;
 
 function client(user: string, connection = 1): Caller {
-  return { user, authRevision: 1, client: { address: "10.0.0.1", name: "", connection } };
+  return {
+    kind: "client",
+    user,
+    authRevision: 1,
+    client: { address: "10.0.0.1", name: "", connection },
+  };
 }
 
 function setUp() {

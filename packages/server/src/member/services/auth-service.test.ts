@@ -121,7 +121,11 @@ test("a change that races with another member's change is retried with the lates
 test("the hash that is proposed for each combination of password fields is etcd's", async () => {
   const { state, auth, messages } = await setUp();
   state.auth.addUser("certified", new Uint8Array(0), true);
-  const getCaller = () => ({ user: ROOT, authRevision: state.auth.revision });
+  const getCaller = () => ({
+    kind: "client" as const,
+    user: ROOT,
+    authRevision: state.auth.revision,
+  });
   const lastHash = (): string => {
     const { password, hashedPassword } = messages.at(-1) as AuthUserAddRequest;
     assert.equal(password, "");

@@ -133,7 +133,11 @@ export class AuthService {
         continue;
       }
       try {
-        const token = await tokens.issue({ user: name, authRevision: auth.revision });
+        const token = await tokens.issue({
+          kind: "client",
+          user: name,
+          authRevision: auth.revision,
+        });
         return AuthenticateResponse.create({ header: this.#header(), token });
       } catch (error) {
         if (!isOldAuthRevision(error)) throw error;
@@ -223,7 +227,7 @@ export class AuthService {
     const { state, tokens, usesCertificates } = this.#options;
     if (token !== undefined) return tokens.getCaller(token);
     if (certificateName === undefined || !usesCertificates) return undefined;
-    return { user: certificateName, authRevision: state.auth.revision };
+    return { kind: "client", user: certificateName, authRevision: state.auth.revision };
   }
 
   async #linearizableAuthStore(): Promise<AuthStore> {

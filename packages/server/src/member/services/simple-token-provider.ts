@@ -38,7 +38,7 @@ export class SimpleTokenProvider implements TokenProvider {
   getCaller(token: string): Caller | undefined {
     const { auth, tokens } = this.#options.state;
     const user = tokens.getUser(token);
-    return user === undefined ? undefined : { user, authRevision: auth.revision };
+    return user === undefined ? undefined : { kind: "client", user, authRevision: auth.revision };
   }
 
   /** Waits if the token is unknown, because another member may have just issued it. */

@@ -152,7 +152,7 @@ export class AuthStore {
   }
 
   /** True if the user has the role; false for an unknown user. */
-  hasRole({ user }: Caller, role: string): boolean {
+  hasRole({ user }: Pick<Caller, "user">, role: string): boolean {
     return this.#users.get(user)?.roles.includes(role) === true;
   }
 

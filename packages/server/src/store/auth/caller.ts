@@ -3,6 +3,8 @@ import type { ClientIdentity } from "../../base/lib/client-share.ts";
 
 /** The identity behind a request, as known to the member that received it. */
 export interface Caller {
+  /** A member's own requests skip every permission check. No name or revision gives a client that privilege. */
+  readonly kind: "client" | "member";
   /** Empty for a client that has not authenticated, or whose certificate names no user. */
   readonly user: string;
   /** The auth revision at which the user was authenticated, or 0 for an unauthenticated client. */
@@ -13,10 +15,10 @@ export interface Caller {
   readonly call?: CallState | undefined;
 }
 
-export const ANONYMOUS: Caller = { user: "", authRevision: 0 };
+export const ANONYMOUS: Caller = { kind: "client", user: "", authRevision: 0 };
 
-/** The identity for requests that members issue internally. No client can authenticate as this caller. */
-export const MEMBER: Caller = { user: "root", authRevision: 0 };
+/** The caller of the requests that members issue themselves. The log identifies it by this name and revision. */
+export const MEMBER: Caller = { kind: "member", user: "root", authRevision: 0 };
 
 /**
  * Returns the current caller. Call it for every check, because permissions can change while a request waits.
@@ -29,6 +31,6 @@ export function isNonUser({ user, authRevision }: Caller): boolean {
   return user === "" && authRevision > 0;
 }
 
-export function isMember({ user, authRevision }: Caller): boolean {
-  return authRevision === 0 && user === MEMBER.user;
+export function isMember({ kind }: Caller): boolean {
+  return kind === "member";
 }

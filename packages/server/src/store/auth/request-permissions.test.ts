@@ -6,7 +6,7 @@ import { MemoryFileSystem } from "../../base/env/testing/memory-file-system.ts";
 import { MemoryEngines } from "../storage/testing/memory-engine.ts";
 import { openBackend } from "../storage/open-backend.ts";
 import { AuthStore, ROOT } from "./auth-store.ts";
-import type { Caller } from "./caller.ts";
+import { type Caller, MEMBER } from "./caller.ts";
 import { RequestPermissions } from "./request-permissions.ts";
 
 /** A store in which Ann can write keys with the prefix "a". */
@@ -21,8 +21,14 @@ async function setUp(): Promise<{ auth: AuthStore; ann: Caller }> {
   auth.grantRole("ann", "some");
   auth.grantRole(ROOT, ROOT);
   auth.enable();
-  return { auth, ann: { user: "ann", authRevision: auth.revision } };
+  return { auth, ann: { kind: "client", user: "ann", authRevision: auth.revision } };
 }
+
+test("only the kind of a caller lets it skip the permission checks", async () => {
+  const { auth } = await setUp();
+  assert.equal(auth.isRoot(MEMBER), true);
+  assert.throws(() => auth.isRoot({ ...MEMBER, kind: "client" }), /user name is empty/);
+});
 
 /** Nested transactions, each with a put using the lease in both branches. */
 function nestedTxn(depth: number, lease: bigint): TxnRequest {

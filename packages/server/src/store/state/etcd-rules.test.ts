@@ -35,7 +35,7 @@ async function open(t: TestContext, ...ranges: string[]) {
     });
   }
   auth.enable();
-  const ann = { user: "ann", authRevision: auth.revision } as Caller;
+  const ann = { kind: "client", user: "ann", authRevision: auth.revision } as Caller;
   const apply = (kind: string, message: object, caller: Caller, etcdMinor?: number): void =>
     void replica.apply(encodeRaftRequest(1n, { kind, message, caller, etcdMinor } as RaftRequest));
   return { state: replica.state, ann, apply };

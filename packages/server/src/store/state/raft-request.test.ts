@@ -15,7 +15,7 @@ import { decodeRaftRequest, encodeRaftRequest, type RaftRequest } from "./raft-r
 const ID = 0x1234_5678_9abc_def0n;
 const bytes = (text: string): Buffer => Buffer.from(text);
 
-const caller = { user: "ann", authRevision: 7 };
+const caller = { kind: "client" as const, user: "ann", authRevision: 7 };
 const requests: RaftRequest[] = [
   {
     kind: "put",
@@ -97,4 +97,14 @@ test("raft request: validation accepts exactly the nesting that release 0.7.0 ca
   const deeper = nestedPut(TXN_NESTING_MAX + 1);
   assert.throws(() => checkTxnRequest(deeper.message, 128), /nested more than 48 deep/);
   assert.throws(() => decodeAsReleased(deeper), /nested more than 100 deep/);
+});
+
+test("a client with the name and revision of a member is logged as anonymous", () => {
+  const impostor = { ...MEMBER, kind: "client" as const };
+  const data = encodeRaftRequest(ID, {
+    kind: "leaseRevoke",
+    message: { ID: 9n },
+    caller: impostor,
+  });
+  assert.equal(decodeRaftRequest(data).request?.caller, ANONYMOUS);
 });

@@ -9,7 +9,7 @@ import {
   type MessageType,
   RequestHeader,
 } from "@kvorum/proto";
-import { ANONYMOUS, type Caller } from "../auth/caller.ts";
+import { ANONYMOUS, type Caller, isMember, MEMBER } from "../auth/caller.ts";
 import { fail } from "../../base/lib/assert.ts";
 import { ENTRY_KINDS, type RaftRequestKind, type RaftRequestKinds } from "./entry-kinds.ts";
 import { readEtcdMark, withEtcdMark } from "./etcd-mark.ts";
@@ -98,12 +98,19 @@ export function encodeRaftRequest(id: bigint, request: RaftRequest, prefix?: Uin
 
 /** Returns the size of the entry without the marks, the timestamp and the client's identity, which etcd does not log. */
 export function sizeInEtcd(id: bigint, { kind, message, caller }: RaftRequest): number {
-  const plain = { kind, message, caller: { user: caller.user, authRevision: caller.authRevision } };
+  const plain = { kind, message, caller: { ...caller, client: undefined } };
   return encodeRaftRequest(id, plain as RaftRequest).length;
 }
 
+/** etcd's header has no field for the kind of caller. */
+function denotesMember(user: string, authRevision: number): boolean {
+  return authRevision === MEMBER.authRevision && user === MEMBER.user;
+}
+
 function writeHeader(id: bigint, { caller, timeMs: time = 0 }: RaftRequest): void {
-  const { user: username, authRevision, client } = caller;
+  const { user, authRevision, client } = caller;
+  // A client without an auth revision has not authenticated, and must not come out of the log as a member.
+  const username = denotesMember(user, authRevision) && !isMember(caller) ? "" : user;
   const clientAddress = client?.address ?? "";
   const clientName = client?.name ?? "";
   writer.uint32(HEADER_TAG);
@@ -172,8 +179,9 @@ export function peekRequestKind(data: Uint8Array): RaftRequestKind | undefined {
 function toCaller(header: RequestHeader | undefined): Caller {
   if (header === undefined) return ANONYMOUS;
   const { username: user, authRevision, clientAddress: address, clientName: name } = header;
-  if (address !== "" || name !== "") return { user, authRevision, client: { address, name } };
-  return user === "" && authRevision === 0 ? ANONYMOUS : { user, authRevision };
+  const kind = denotesMember(user, authRevision) ? "member" : "client";
+  if (address !== "" || name !== "") return { kind, user, authRevision, client: { address, name } };
+  return user === "" && authRevision === 0 ? ANONYMOUS : { kind, user, authRevision };
 }
 
 function readNested<T>(reader: BinaryReader, type: MessageType<T>): T {

@@ -73,7 +73,7 @@ export class Fixture {
   }
 
   async #apply(request: Pick<RaftRequest, "kind" | "message">): Promise<number> {
-    const caller = { user: "ann", authRevision: 1 };
+    const caller = { kind: "client", user: "ann", authRevision: 1 };
     this.#log.push({ ...request, caller, timeMs: this.nowMs + this.peerSkewMs } as RaftRequest);
     await this.replica.catchUp(this.#log);
     return this.revision;

@@ -49,7 +49,7 @@ export class HistoryLog {
   }
 
   async #add(request: Pick<RaftRequest, "kind" | "message">): Promise<number> {
-    const caller = { user: "ann", authRevision: 1 };
+    const caller = { kind: "client", user: "ann", authRevision: 1 };
     this.entries.push({ ...request, caller, timeMs: ++this.nowMs } as RaftRequest);
     for (const replica of this.followers) {
       await replica.catchUp(this.entries);

@@ -34,7 +34,7 @@ export type TokenKind = "simple" | "jwt";
 
 /** Like a JWT, the token carries the user and the auth revision. It has no signature. */
 const SIGNER: TokenSigner = {
-  sign: async ({ user, authRevision }) => JSON.stringify({ user, authRevision }),
+  sign: async ({ kind, user, authRevision }) => JSON.stringify({ kind, user, authRevision }),
   verify: async (token) => ({ caller: JSON.parse(token) as Caller, expiryMs: Infinity }),
 };
 
