@@ -14,7 +14,6 @@ import { guardFreeSpace } from "../offline/guard-free-space.ts";
 import { type ClusterPkiOptions, restoreClusterPki } from "../../features/pki/bootstrap.ts";
 import type { CaBackup } from "../../features/pki/ca-backup.ts";
 import { restoreCa } from "../../features/pki/restored-ca.ts";
-import { createEngines, tryLock } from "../../store/storage/engines.ts";
 import {
   type Contents,
   findDifference,
@@ -48,7 +47,7 @@ export async function restoreCopy(
   const { request, verifies } = options;
   const env = createNodeEnv({ logLevel: "error", writeLog: () => undefined });
   const beganMs = env.clock.monotonicMs();
-  const deps = guardFreeSpace({ env, engines: createEngines(env, options.engine), tryLock });
+  const deps = guardFreeSpace(env, options.engine);
   const decryptor = await readIdentity(request);
   const saved = await readCaBackup({ ca: undefined, restore: request }, decryptor, env);
   const source: { contents?: Contents; readMs: number } = { readMs: 0 };

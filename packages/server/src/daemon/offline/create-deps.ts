@@ -2,7 +2,7 @@
 import type { StorageEngine } from "@kvorum/proto";
 import type { ArchiveOptions } from "../../features/backup/restore/api.ts";
 import type { ArchiveReader } from "../../features/backup/restore/archive-reader.ts";
-import type { LogLevel } from "../../base/env/env.ts";
+import type { Env, LogLevel } from "../../base/env/env.ts";
 import { createNodeEnv } from "../../base/env/node-env.ts";
 import { RootFileSystem } from "../../base/env/root-file-system.ts";
 import type { RestoreDeps } from "../../member/snapshot-restore/restore.ts";
@@ -10,11 +10,15 @@ import type { RestoreDeps } from "../../member/snapshot-restore/restore.ts";
 const ROOT = 0;
 
 /** Files written as root get the owner of their directory, so that the member can still use them. */
-export async function createDeps(logLevel: LogLevel, engine?: StorageEngine): Promise<RestoreDeps> {
+function createEnv(logLevel: LogLevel): Env {
+  const env = createNodeEnv({ logLevel });
+  return env.fs.uid === ROOT ? { ...env, fs: new RootFileSystem() } : env;
+}
+
+export async function createDeps(logLevel: LogLevel): Promise<RestoreDeps> {
   const { createEngines, tryLock } = await import("../../store/storage/engines.ts");
-  const nodeEnv = createNodeEnv({ logLevel });
-  const env = nodeEnv.fs.uid === ROOT ? { ...nodeEnv, fs: new RootFileSystem() } : nodeEnv;
-  return { env, engines: createEngines(env, engine), tryLock };
+  const env = createEnv(logLevel);
+  return { env, engines: createEngines(env), tryLock };
 }
 
 /** For operations that write a copy of the data. */
@@ -23,7 +27,7 @@ export async function createGuardedDeps(
   engine?: StorageEngine,
 ): Promise<RestoreDeps> {
   const { guardFreeSpace } = await import("./guard-free-space.ts");
-  return guardFreeSpace(await createDeps(logLevel, engine));
+  return guardFreeSpace(createEnv(logLevel), engine);
 }
 
 export async function openArchiveReader(

@@ -1,9 +1,12 @@
 /** Keeps the stores and downloads of offline operations out of the disk space that a running member needs. */
 import { tmpdir } from "node:os";
 import { dirname } from "node:path";
+import type { StorageEngine } from "@kvorum/proto";
 import { FreeSpaceGuard } from "@kvorum/proto/disk";
+import type { Env } from "../../base/env/env.ts";
 import type { File } from "../../base/env/file-system.ts";
 import type { RestoreDeps } from "../../member/snapshot-restore/restore.ts";
+import { createEngines, tryLock } from "../../store/storage/engines.ts";
 
 /** Matches a store under construction up to the data directory that it belongs to. */
 const DATA_DIRECTORY = /^(.*?)[/\\](?:restore|init)\.tmp(?:[/\\]|$)/;
@@ -18,40 +21,53 @@ function createGuard(directory: string): FreeSpaceGuard {
   });
 }
 
-function guardFile(file: File, guard: FreeSpaceGuard): File {
-  const [write, writev] = [file.write.bind(file), file.writev.bind(file)];
-  file.write = (data, position) => guard.add(data.length).then(() => write(data, position));
-  file.writev = async (parts, position) => {
-    await guard.add(parts.reduce((sum, part) => sum + part.length, 0));
-    return writev(parts, position);
-  };
-  return file;
+/** Returns a view of `target` with other methods. The rest still run on `target`, which may have private fields. */
+function wrap<T extends object>(target: T, methods: Partial<T>): T {
+  return new Proxy(target, {
+    get(_, name) {
+      if (Object.hasOwn(methods, name)) return methods[name as keyof T];
+      const value: unknown = Reflect.get(target, name);
+      return typeof value === "function" && name !== "constructor" ? value.bind(target) : value;
+    },
+  });
 }
 
-/** Modifies `deps.env.fs`, which the engines already hold. A member must not use that file system afterward. */
-export function guardFreeSpace(deps: RestoreDeps): RestoreDeps {
-  const { env, engines } = deps;
+function guardFile(file: File, guard: FreeSpaceGuard): File {
+  return wrap(file, {
+    write: (data, position) => guard.add(data.length).then(() => file.write(data, position)),
+    async writev(parts, position) {
+      await guard.add(parts.reduce((sum, part) => sum + part.length, 0));
+      return file.writev(parts, position);
+    },
+  });
+}
+
+/** Creates an environment and engines whose writes are guarded. A member must not use them. */
+export function guardFreeSpace(unguarded: Env, engineName?: StorageEngine): RestoreDeps {
   const guards = new Map<string, FreeSpaceGuard>();
   const guardOf = (directory: string): FreeSpaceGuard => {
     if (!guards.has(directory)) guards.set(directory, createGuard(directory));
     return guards.get(directory)!;
   };
-  const openFile = env.fs.open.bind(env.fs);
-  env.fs.open = async (path, options) => {
-    const file = await openFile(path, options);
-    return options?.access === "read-write" ? guardFile(file, guardOf(dirname(path))) : file;
-  };
+  const fs = wrap(unguarded.fs, {
+    async open(path, options) {
+      const file = await unguarded.fs.open(path, options);
+      return options?.access === "read-write" ? guardFile(file, guardOf(dirname(path))) : file;
+    },
+  });
+  const env = { ...unguarded, fs };
+  const engines = createEngines(env, engineName);
   // An engine's native code bypasses the file system.
   const open: typeof engines.open = async (directory) => {
     const engine = await engines.open(directory);
-    const write = engine.write.bind(engine);
-    engine.write = async (batch) => {
-      let bytes = 0;
-      for (let pos = 0; pos < batch.size; pos++) bytes += batch.valueAt(pos)?.length ?? 0;
-      await guardOf(directory).add(bytes);
-      return write(batch);
-    };
-    return engine;
+    return wrap(engine, {
+      async write(batch) {
+        let bytes = 0;
+        for (let pos = 0; pos < batch.size; pos++) bytes += batch.valueAt(pos)?.length ?? 0;
+        await guardOf(directory).add(bytes);
+        return engine.write(batch);
+      },
+    });
   };
-  return { ...deps, engines: { ...engines, open } };
+  return { env, engines: { ...engines, open }, tryLock };
 }
