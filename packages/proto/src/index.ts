@@ -38,6 +38,7 @@ export * from "./storage-engines.ts";
 export * from "./units.ts";
 export * from "./with-scheme.ts";
 export { type ExactInt64, getExact, setExact } from "./wire/exact-int64.ts";
+export { readFields, type WireFields, type WireValue } from "./wire/fields.ts";
 export type {
   ApiMethod,
   FieldInfo,

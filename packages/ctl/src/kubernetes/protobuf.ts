@@ -1,19 +1,17 @@
 /** Decodes Kubernetes' protobuf messages into the JSON form that Go gives them. */
-import { BinaryReader, DecodeError } from "@kvorum/proto";
+import {
+  BinaryReader,
+  DecodeError,
+  readFields,
+  type WireFields,
+  type WireValue,
+} from "@kvorum/proto";
 import { formatDuration } from "@kvorum/proto/go";
 import { CBOR_PREFIX, decodeCbor } from "./cbor.ts";
 import { decodeJson } from "./json.ts";
 import type { MessageSchema, Schema } from "./schema.ts";
 import { descend, finiteNumber, sortedMap, type Tree, type TreeMap } from "./tree.ts";
-import {
-  bytesField,
-  integerField,
-  isBytes,
-  readFields,
-  unknownField,
-  type WireFields,
-  type WireValue,
-} from "./wire-fields.ts";
+import { bytesField, integerField, isBytes, unknownField } from "./wire-fields.ts";
 
 /** The metadata is the first field of every kind, so even an unknown kind has a readable name. */
 const UNKNOWN_KIND: MessageSchema = new Map([

@@ -1,10 +1,10 @@
 /** Recognizes the values that kube-apiserver stores, and leaves all others alone. */
-import { BinaryReader, DecodeError, toBuffer } from "@kvorum/proto";
+import { BinaryReader, DecodeError, readFields, toBuffer } from "@kvorum/proto";
 import { CBOR_PREFIX, decodeCbor } from "./cbor.ts";
 import { decodeJson } from "./json.ts";
 import type { ProtobufDecoder } from "./protobuf.ts";
 import { getMap, getString, sortedMap, type Tree, type TreeMap } from "./tree.ts";
-import { bytesField, readFields } from "./wire-fields.ts";
+import { bytesField } from "./wire-fields.ts";
 
 export type StoredObject =
   | { readonly form: "object"; readonly object: TreeMap }
@@ -57,7 +57,7 @@ function readTypeMeta(envelope: Buffer): TypeMeta | undefined {
   try {
     const reader = new BinaryReader(envelope);
     if (reader.tag() !== TYPE_META_TAG) return undefined;
-    const fields = readFields(toBuffer(reader.bytes()));
+    const fields = readFields(reader.bytes());
     const [apiVersion = "", kind = ""] = [1, 2].map((n) => bytesField(fields, n).toString());
     return isValidType({ apiVersion, kind }) ? { apiVersion, kind } : undefined;
   } catch {

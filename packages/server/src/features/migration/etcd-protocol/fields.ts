@@ -1,5 +1,5 @@
 /** Reads and writes protobuf without a schema, for envelopes and for entries whose type is not yet known. */
-import { BinaryReader, BinaryWriter, DecodeError, isBytes } from "@kvorum/proto";
+import { BinaryWriter, DecodeError, isBytes, readFields, type WireFields } from "@kvorum/proto";
 import { EMPTY_BYTES } from "../../../consensus/raft/messages.ts";
 
 const VARINT = 0;
@@ -7,33 +7,27 @@ const LENGTH_DELIMITED = 2;
 
 /** A message's varint and length-delimited fields by number, each with all of its occurrences. */
 export class Fields {
-  readonly #values: (bigint | Uint8Array)[][] = [];
+  readonly #values: WireFields;
 
   /** Throws `DecodeError`. Byte fields alias `bytes`. */
   constructor(bytes: Uint8Array) {
-    const reader = new BinaryReader(bytes);
-    while (reader.pos < reader.end) {
-      const tag = reader.tag();
-      const wireType = tag & 7;
-      if (wireType !== VARINT && wireType !== LENGTH_DELIMITED) reader.skip(tag);
-      else
-        (this.#values[tag >>> 3] ??= []).push(
-          wireType === VARINT ? reader.uint64() : reader.bytes(),
-        );
-    }
-    reader.expectEnd(reader.end);
+    this.#values = readFields(bytes, "skip");
   }
 
   has(field: number): boolean {
-    return this.#values[field] !== undefined;
+    return (
+      this.#values.get(field)?.some((value) => typeof value === "bigint" || isBytes(value)) === true
+    );
   }
 
   ids(field: number): bigint[] {
-    return (this.#values[field] ?? []).filter((value) => typeof value === "bigint");
+    const varints = this.#values.get(field)?.filter((value) => typeof value === "bigint") ?? [];
+    return varints.map((value) => BigInt.asUintN(64, value));
   }
 
   id(field: number): bigint {
-    return this.ids(field).at(-1) ?? 0n;
+    const value = this.#values.get(field)?.findLast((each) => typeof each === "bigint");
+    return BigInt.asUintN(64, value ?? 0n);
   }
 
   number(field: number): number {
@@ -49,7 +43,7 @@ export class Fields {
   }
 
   list(field: number): Uint8Array[] {
-    return (this.#values[field] ?? []).filter((value) => typeof value !== "bigint");
+    return this.#values.get(field)?.filter((value) => Buffer.isBuffer(value)) ?? [];
   }
 
   bytes(field: number): Uint8Array {
