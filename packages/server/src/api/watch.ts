@@ -23,6 +23,7 @@ import {
 import type { Clock, Timer } from "../base/env/env.ts";
 import { sleep } from "../base/env/sleep.ts";
 import { createDeferred, type Deferred } from "../base/lib/deferred.ts";
+import { TurnBudget } from "../base/lib/turn-budget.ts";
 import { WATCH_STREAM_BYTES } from "../base/memory/memory-sizes.ts";
 import type { MemberInterface, WatchId, WatchStreamInterface } from "../member/interfaces.ts";
 import type { Charge } from "../transport/rpc/memory/client-account.ts";
@@ -51,6 +52,8 @@ const DELAYED_REQUEST_BYTES = 1024;
 /** Some clients never cancel a watcher that has ended, so a stream remembers only the latest ones. */
 const ENDED_IDS_MAX = 1024;
 const ENDED_ID_BYTES = 64;
+/** The time per event-loop iteration for the requests of all streams. Each is cheap, but a client may send 100,000 at once. */
+const TURN_MS = 1;
 
 /** Clients match the responses to their create requests by order, so none may overtake a delayed one. */
 interface DelayedResponse {
@@ -68,7 +71,7 @@ export function watchMethods(member: MemberInterface, clock: Clock): MethodRegis
     member,
     clock,
     headers: new ResponseHeaders(member),
-    budget: new TimeBudget(clock),
+    budget: new TurnBudget({ clock }),
   };
   return [bidi(Watch.watch, (call, sink) => new WatchSession(shared, { call, sink }))];
 }
@@ -77,7 +80,7 @@ interface SharedState {
   readonly member: MemberInterface;
   readonly clock: Clock;
   readonly headers: ResponseHeaders;
-  readonly budget: TimeBudget;
+  readonly budget: TurnBudget;
 }
 
 interface Stream {
@@ -95,7 +98,7 @@ function toCancelReason(error: unknown): string {
 class WatchSession implements RequestReceiver<WatchRequest> {
   readonly #member: MemberInterface;
   readonly #headers: ResponseHeaders;
-  readonly #budget: TimeBudget;
+  readonly #budget: TurnBudget;
   readonly #call: Call;
   readonly #sink: ResponseSink<WatchResponse>;
   readonly #watchers: WatchStreamInterface;
@@ -173,7 +176,8 @@ class WatchSession implements RequestReceiver<WatchRequest> {
     } else if (request.cancelRequest !== undefined) this.#cancel(request.cancelRequest);
     else if (request.progressRequest !== undefined) this.#watchers.requestProgress();
     this.#updateCharge();
-    if (this.#hasRoom || this.#call.isCanceled) return this.#budget.spend();
+    if (this.#hasRoom || this.#call.isCanceled)
+      return this.#budget.pace(this.#clock.monotonicMs(), TURN_MS);
     this.#drained ??= createDeferred<void>();
     return this.#drained.promise;
   }
@@ -313,41 +317,5 @@ class WatchSession implements RequestReceiver<WatchRequest> {
     this.#watchers.close();
     if (this.#charge !== undefined) this.#call.client.account!.release(this.#charge);
     this.#drained?.resolve();
-  }
-}
-
-const BUDGET_MS = 1;
-
-/**
- * Limits how long one kind of request may run per event-loop iteration, across all streams. Each request is
- * cheap, but a client may send a hundred thousand at once.
- */
-export class TimeBudget {
-  readonly #clock: Clock;
-  #isOpen = false;
-  #endMs = 0;
-  #nextIteration: Deferred<void> | undefined;
-
-  constructor(clock: Clock) {
-    this.#clock = clock;
-  }
-
-  /** Call after each request. If it returns a promise, await it before handling the next request. */
-  spend(): Promise<void> | undefined {
-    const nowMs = this.#clock.monotonicMs();
-    if (!this.#isOpen) {
-      this.#isOpen = true;
-      this.#endMs = nowMs + BUDGET_MS;
-      this.#clock.defer(() => this.#close());
-    }
-    if (nowMs < this.#endMs) return undefined;
-    this.#nextIteration ??= createDeferred<void>();
-    return this.#nextIteration.promise;
-  }
-
-  #close(): void {
-    this.#isOpen = false;
-    this.#nextIteration?.resolve();
-    this.#nextIteration = undefined;
   }
 }

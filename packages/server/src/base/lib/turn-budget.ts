@@ -1,3 +1,5 @@
+import { createDeferred, type Deferred } from "./deferred.ts";
+
 /** A turn is one iteration of the event loop. */
 export interface TurnBudgetOptions {
   readonly clock: { defer(callback: () => void): void };
@@ -10,9 +12,13 @@ export class TurnBudget {
   readonly #options: TurnBudgetOptions;
   #spent = 0;
   #isRefillScheduled = false;
+  #firstPacedMs = 0;
+  #refilled: Deferred<void> | undefined;
   readonly #refill = (): void => {
     this.#isRefillScheduled = false;
     this.#spent = 0;
+    this.#refilled?.resolve();
+    this.#refilled = undefined;
     this.#options.onRefill?.();
   };
 
@@ -31,5 +37,17 @@ export class TurnBudget {
     if (this.#isRefillScheduled) return;
     this.#isRefillScheduled = true;
     this.#options.clock.defer(this.#refill);
+  }
+
+  /**
+   * Use instead of `spend` for work that is spread over callbacks, and call it after each. Once `turnMs` have passed since
+   * the turn's first call, it returns a promise of the next turn.
+   */
+  pace(nowMs: number, turnMs: number): Promise<void> | undefined {
+    if (!this.#isRefillScheduled) this.#firstPacedMs = nowMs;
+    this.spend(0);
+    if (nowMs < this.#firstPacedMs + turnMs) return undefined;
+    this.#refilled ??= createDeferred<void>();
+    return this.#refilled.promise;
   }
 }
