@@ -1,4 +1,5 @@
 import { hideUrlPasswords } from "@kvorum/proto";
+import { ExitCode } from "./exit-codes.ts";
 
 interface CtlErrorOptions extends ErrorOptions {
   /** Gives the remedy on a line of its own, for a message that must match etcdctl's. */
@@ -16,6 +17,23 @@ export class CtlError extends Error {
     this.hint = options?.hint;
     this.exitCode = exitCode;
   }
+}
+
+/** A general failure, with exit status 1. */
+export function commandError(message: string, options?: CtlErrorOptions): CtlError {
+  return new CtlError(ExitCode.error, message, options);
+}
+
+export function badArguments(message: string, hint?: string): CtlError {
+  return new CtlError(ExitCode.badArgs, message, { hint });
+}
+
+export function badFeature(message: string, options?: CtlErrorOptions): CtlError {
+  return new CtlError(ExitCode.badFeature, message, options);
+}
+
+export function exitCodeOf(error: unknown): number {
+  return error instanceof CtlError ? error.exitCode : ExitCode.error;
 }
 
 /** Terminates the command with an exit status and no message, because all output has already been printed. */

@@ -1,7 +1,6 @@
 /** Lazily loads the server code for commands that operate on files without a running server. */
 import type * as offlineModule from "@kvorum/server/offline";
-import { CtlError } from "./ctl-error.ts";
-import { ExitCode } from "./exit-codes.ts";
+import { commandError } from "./ctl-error.ts";
 
 export type Offline = typeof offlineModule;
 
@@ -11,6 +10,6 @@ export async function withOffline<T>(work: (offline: Offline) => Promise<T>): Pr
   try {
     return await work(offline);
   } catch (error) {
-    throw new CtlError(ExitCode.error, (error as Error).message, { cause: error });
+    throw commandError((error as Error).message, { cause: error });
   }
 }

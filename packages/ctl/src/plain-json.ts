@@ -14,11 +14,13 @@ export function toSafeJson(value: unknown): string {
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-export function isJson(text: string): boolean {
+export const isJson = (text: string): boolean => parseJson(text) !== undefined;
+
+/** Returns undefined for invalid JSON. */
+export function parseJson(text: string): unknown {
   try {
-    JSON.parse(text);
-    return true;
+    return JSON.parse(text);
   } catch {
-    return false;
+    return undefined;
   }
 }

@@ -190,19 +190,23 @@ class Invocation {
 
   async #print(report: Report): Promise<void> {
     const printer = await ((await this.#needsHeader(report))
-      ? loadPrinter("table", false)
+      ? loadPrinter("table")
       : this.#openPrinter());
     // Listings are always Kvorum's own output, even when an etcdctl command prints one for a Kvorum flag.
     const isExtension = this.#run.policy.escapesInPipes || report.kind === "listing";
-    await this.#write((output) => printer.print(report, output), isExtension);
+    await this.#write((output) => printer.print(report, output), { isExtension });
   }
 
   async #endOutput(): Promise<void> {
     const printer = await this.#printer;
-    if (printer?.end !== undefined) await this.#write((output) => printer.end?.(output), true);
+    if (printer?.end !== undefined)
+      await this.#write((output) => printer.end?.(output), { isExtension: true });
   }
 
-  async #write(print: (output: Output) => void, isExtension: boolean): Promise<void> {
+  async #write(
+    print: (output: Output) => void,
+    { isExtension }: { isExtension: boolean },
+  ): Promise<void> {
     const { columns } = this.#io;
     const style = await this.#io.loadStyle("stdout");
     const { hidesPasswords } = this.#run.policy;

@@ -37,7 +37,7 @@ function chooseContext(hasOwnEndpoints: boolean): string | undefined {
 }
 
 /** A command that addresses particular members has its own endpoints, and needs only the other settings. */
-export function getConnectionFlags(hasOwnEndpoints: boolean): ConnectionFlags {
+export function getConnectionFlags(hasOwnEndpoints = false): ConnectionFlags {
   const { flags: given, env = {} } = getScope();
   const context = chooseContext(hasOwnEndpoints);
   const contextsFile = env["KVORUMCTL_CONTEXTS"];

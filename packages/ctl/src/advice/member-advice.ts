@@ -7,7 +7,7 @@ import { formatFlags, formatVariables } from "./suggested-command.ts";
 const PROGRAM = /(?<=^|[\s"`(])kvorumctl(?= (?!of |release)[a-z])/g;
 
 export function addConnectionFlags(message: string): string {
-  const connection = getConnectionFlags(false);
+  const connection = getConnectionFlags();
   const [variables, flags] = [formatVariables(connection), formatFlags(connection.flags)];
   // The text may quote a suggested command, which has them already.
   if ([...variables, ...flags].every((word) => message.includes(word))) return message;

@@ -1,8 +1,7 @@
 /** The complete set of changes that a command will make, built before the first write. Large plans spill to disk. */
 import { deleteOp, putOp } from "@kvorum/client";
 import { EMPTY_BYTES, type KeyValue, type RequestOp } from "@kvorum/proto";
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { commandError, CtlError } from "../ctl-error.ts";
 import { Spool } from "../input/spool.ts";
 import { formatKey } from "../printers/format-key.ts";
 import type { Step } from "./guarded-writer.ts";
@@ -44,7 +43,7 @@ export function putEdit(
 
 export function overwriteError(key: Uint8Array): CtlError {
   const text = `${formatKey(key)} exists with a different value; use --force to overwrite it`;
-  return new CtlError(ExitCode.error, text);
+  return commandError(text);
 }
 
 /** Header field offsets. A spooled edit consists of the header, the key, the value and the previous value. */

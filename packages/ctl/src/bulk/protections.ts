@@ -5,8 +5,7 @@
 import { EtcdError, GrpcCode, type Protection } from "@kvorum/proto";
 import { fromBytes } from "@kvorum/proto/go";
 import { kvorumctl } from "../advice/suggested-command.ts";
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { commandError } from "../ctl-error.ts";
 import { startsWith } from "../input/key-range.ts";
 import type { Store } from "../keyspace/pages.ts";
 import { formatPrefix } from "../printers/format-key.ts";
@@ -44,7 +43,7 @@ export async function checkDeletions(
   const text =
     `this deletes ${count} keys under the protected prefix ${formatPrefix(prefix)}, which allows ${keysMax}; ` +
     `${outcome}; if it is intended, first run as root: ${remedy}`;
-  throw new CtlError(ExitCode.error, text);
+  throw commandError(text);
 }
 
 async function* deletedKeys(plan: Plan): AsyncGenerator<readonly Uint8Array[], void, void> {

@@ -4,8 +4,7 @@ import type { KeyRange } from "../input/key-range.ts";
 import { PinnedReader, type Store } from "../keyspace/pages.ts";
 import { RequestWindow } from "./request-window.ts";
 import { sendWithSplitting, OPERATIONS_MAX } from "./txn-size.ts";
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { commandError, CtlError } from "../ctl-error.ts";
 import { formatKey } from "../printers/format-key.ts";
 
 /** Returns the latest version of each key, in the order of `keys`, or undefined for a key that does not exist. */
@@ -67,5 +66,5 @@ export const isPermissionDenied = (error: unknown): boolean =>
 /** Adds the key, which the server's error omits. The message starts with etcd's text, which scripts match. */
 export function permissionDeniedError(verb: "read" | "write", key: Uint8Array): CtlError {
   const reason = `${EtcdErrors.permissionDenied.message}: no ${verb} permission for ${formatKey(key)}`;
-  return new CtlError(ExitCode.error, `${reason}; nothing was changed`);
+  return commandError(`${reason}; nothing was changed`);
 }

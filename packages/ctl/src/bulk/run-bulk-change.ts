@@ -3,9 +3,9 @@
  * report. A dry run follows the same flow up to the first write. Nothing is printed while keys are written,
  * so that a slow or closed stdout cannot stop a change halfway.
  */
-import { isTransient } from "@kvorum/proto";
+import { Backoff, isTransient } from "@kvorum/proto";
 import type { CommandContext } from "../command.ts";
-import { CtlError, SilentExit } from "../ctl-error.ts";
+import { badArguments, CtlError, SilentExit } from "../ctl-error.ts";
 import { formatError } from "../format-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { type ProgressBar, withProgressBar } from "../io/progress.ts";
@@ -59,11 +59,11 @@ export interface Totals {
 /** Rejects `--diff` without `--dry-run`, because a user could mistake the real run for a preview. */
 export function checkPreviewFlags({ flags }: CommandContext): void {
   if (flags.bool("diff") && !flags.bool("dry-run")) {
-    throw new CtlError(ExitCode.badArgs, "--diff requires --dry-run");
+    throw badArguments("--diff requires --dry-run");
   }
   const decodeFlag = DECODE_FLAG_NAMES.find((name) => flags.bool(name));
   if (decodeFlag !== undefined && !flags.bool("diff")) {
-    throw new CtlError(ExitCode.badArgs, `--${decodeFlag} requires --dry-run --diff`);
+    throw badArguments(`--${decodeFlag} requires --dry-run --diff`);
   }
 }
 
@@ -202,7 +202,8 @@ export function partialWriteError(
   return new CtlError(code, `${reason}; ${state}; ${resumeHint()}`, { cause: error });
 }
 
-const BACKOFF_MS = [250, 1000, 2000];
+const RETRY_BACKOFF = new Backoff(250, 2000);
+const RETRIES_MAX = 3;
 
 /**
  * Returns a store that retries RPCs after a leader election or a single member failure. Use
@@ -219,9 +220,9 @@ function withRetries({ client, call }: Store): Store {
           hasResponded = true;
           return response;
         } catch (error) {
-          const backoffMs = BACKOFF_MS[attempt];
-          if (!hasResponded || backoffMs === undefined || !isTransient(error)) throw error;
-          await pause(backoffMs);
+          if (!hasResponded || attempt === RETRIES_MAX || !isTransient(error)) throw error;
+          // Each delay is doubled twice, so that the few retries outlast an election.
+          await pause(RETRY_BACKOFF.delayMs(2 * attempt));
         }
       }
     },

@@ -1,7 +1,5 @@
 import type { ClientOptions, TlsOptions, NoLeaderError, UnreachableError } from "@kvorum/client";
-import { MILLISECOND } from "@kvorum/proto/go";
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { badArguments } from "../ctl-error.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
 import type { LoadedTls } from "./read-tls-options.ts";
@@ -11,7 +9,7 @@ import type { Login } from "./token-source.ts";
 export function checkConnectionFlags(flags: FlagValues): void {
   for (const name of ["cert", "key", "cacert"]) {
     if (flags.string(name) === "" && flags.changed(name)) {
-      throw new CtlError(ExitCode.badArgs, `empty string is passed to --${name} option`);
+      throw badArguments(`empty string is passed to --${name} option`);
     }
   }
 }
@@ -98,15 +96,15 @@ export async function clientOptions(
     // With a random start, successive commands could write to different clusters.
     balancing: "ordered",
     tls: await renewableTlsOptions(flags),
-    keepaliveTimeMs: flags.number("keepalive-time") / MILLISECOND,
-    keepaliveTimeoutMs: flags.number("keepalive-timeout") / MILLISECOND,
+    keepaliveTimeMs: flags.milliseconds("keepalive-time"),
+    keepaliveTimeoutMs: flags.milliseconds("keepalive-timeout"),
     maxSendBytes: flags.number("max-request-bytes") || undefined,
     // Node.js renews the window when half of it is used, so this matches the 16 MiB of Go's client.
     receiveWindowBytes: 32 * 1024 * 1024,
     maxRecvBytes: flags.number("max-recv-bytes") || undefined,
     authToken,
     failFast: true,
-    onWait: new WaitNotice(io, flags.number("command-timeout") / MILLISECOND).update,
+    onWait: new WaitNotice(io, flags.milliseconds("command-timeout")).update,
     log: await createDebugLog(flags, io),
   };
 }

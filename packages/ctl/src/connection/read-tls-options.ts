@@ -7,7 +7,7 @@ import type { TlsCertificates, TlsOptions } from "@kvorum/client";
 import { CtlError, Explanation } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
-import { formatOpenError } from "../io/os-error.ts";
+import { formatOsError } from "../io/os-error.ts";
 
 export type LoadedTls = TlsOptions & Readonly<Record<keyof TlsCertificates, Buffer | undefined>>;
 
@@ -29,7 +29,7 @@ async function read(path: string): Promise<TlsFile | undefined> {
     const content = statSync(path).isFile() ? readFileSync(path) : await readFile(path);
     return { path, content: pemToUtf8(content) };
   } catch (error) {
-    throw badFile(formatOpenError(error, path));
+    throw badFile(formatOsError("open", error, path));
   }
 }
 

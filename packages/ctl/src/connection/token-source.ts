@@ -1,8 +1,6 @@
 /** The source of auth tokens: a flag, or a user name and password that the server exchanges for a token. */
 import { type ClientOptions, type Credentials, passwordToken } from "@kvorum/client";
-import { MILLISECOND } from "@kvorum/proto/go";
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { badArguments } from "../ctl-error.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
 import { promptPasswords } from "./password.ts";
@@ -23,7 +21,7 @@ async function readCredentials(
     if (io.stdin.readableEnded) {
       const text =
         "cannot read the password from stdin, which was used for the input file; use --password or ETCDCTL_PASSWORD";
-      throw new CtlError(ExitCode.badArgs, text);
+      throw badArguments(text);
     }
     const [typed = ""] = await promptPasswords(io, [prompt]);
     return { name: user, password: typed };
@@ -54,9 +52,9 @@ export async function readLogin(
 
 export function createTokenSource(login: Login, flags: FlagValues): ClientOptions["authToken"] {
   if ("token" in login) return () => Promise.resolve(login.token);
-  const dialMs = flags.number("dial-timeout") / MILLISECOND;
+  const dialMs = flags.milliseconds("dial-timeout");
   // A login on a new connection takes up to eight round trips, which the default dial timeout allows only within a region.
-  const commandMs = flags.number("command-timeout") / MILLISECOND;
+  const commandMs = flags.milliseconds("command-timeout");
   const timeoutMs = flags.changed("dial-timeout") ? dialMs : Math.max(dialMs, commandMs);
   return (client, endpoint) => passwordToken(client, login, timeoutMs, endpoint);
 }

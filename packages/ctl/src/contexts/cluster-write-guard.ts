@@ -4,9 +4,7 @@
  */
 import type { Client, ClientOptions, Identity } from "@kvorum/client";
 import { isMutation } from "@kvorum/proto";
-import { MILLISECOND } from "@kvorum/proto/go";
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { commandError, CtlError } from "../ctl-error.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
 import { type ClusterMatch, ContextCluster, type Target } from "./context-cluster.ts";
@@ -22,8 +20,7 @@ export interface ProtectedContexts {
 
 function sameClusterError({ name }: Context, endpoint: string): CtlError {
   const reason = `context ${name} is read-only, and ${endpoint} has the same cluster ID`;
-  const text = `${reason}, so nothing was changed; use --allow-changes to override`;
-  return new CtlError(ExitCode.error, text);
+  return commandError(`${reason}, so nothing was changed; use --allow-changes to override`);
 }
 
 export class ClusterWriteGuard implements WriteGuard {
@@ -42,7 +39,7 @@ export class ClusterWriteGuard implements WriteGuard {
     this.#permitted = contexts.permitted && toCluster(contexts.permitted);
     this.#options = options;
     this.#io = io;
-    this.#timeoutMs = flags.number("command-timeout") / MILLISECOND;
+    this.#timeoutMs = flags.milliseconds("command-timeout");
   }
 
   readonly guard: ClientOptions["guard"] = (method, request) =>
@@ -105,7 +102,7 @@ export class ClusterWriteGuard implements WriteGuard {
     const fromStatus = await probe.identifyByStatus(this.#timeoutMs);
     if (fromStatus !== undefined) return fromStatus;
     const reason = `${probe.endpoint} reports no cluster ID, so it may belong to a read-only context`;
-    throw new CtlError(ExitCode.error, `${reason}; use --allow-changes to override`);
+    throw commandError(`${reason}; use --allow-changes to override`);
   }
 
   #warn({ name }: Context, endpoint: string): void {

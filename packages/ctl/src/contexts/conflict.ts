@@ -8,10 +8,8 @@
  */
 import type { ClientOptions } from "@kvorum/client";
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import { MILLISECOND } from "@kvorum/proto/go";
-import { CtlError } from "../ctl-error.ts";
+import { badArguments, CtlError } from "../ctl-error.ts";
 import { formatError } from "../format-error.ts";
-import { ExitCode } from "../exit-codes.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
 import { clientOptions } from "../connection/client-options.ts";
@@ -42,7 +40,7 @@ async function fetchClusterAddresses(conflict: Conflict, io: Io): Promise<readon
     io,
     options.authToken,
   );
-  const timeoutMs = flags.number("command-timeout") / MILLISECOND;
+  const timeoutMs = flags.milliseconds("command-timeout");
   const probes = contextOptions.endpoints.map((endpoint) => new Probe(contextOptions, endpoint));
   try {
     const members = await Promise.any(probes.map((probe) => probe.members(timeoutMs)));
@@ -65,7 +63,7 @@ function conflictError({ context, cliFlags }: Conflict, reason: string): CtlErro
   const text = cliFlags.changed("context")
     ? `${sources} and ${contextSource}=${context.name} conflict: ${reason}; remove one of them`
     : `${sources} and the current context ${context.name} conflict: ${reason}; use --context='' to ignore the context`;
-  return new CtlError(ExitCode.badArgs, text);
+  return badArguments(text);
 }
 
 const noMemberMessage = (endpoint: string): string =>
@@ -101,7 +99,7 @@ async function checkClusterId(conflict: Conflict, io: Io): Promise<void> {
     io,
     undefined,
   );
-  const timeoutMs = flags.number("dial-timeout") / MILLISECOND;
+  const timeoutMs = flags.milliseconds("dial-timeout");
   const expected =
     (await fetchClusterId(contextOptions, timeoutMs)) ?? readCachedId(io.env, context);
   if (expected === undefined) return;

@@ -3,7 +3,6 @@
  * Probes send its certificate only to the endpoints it lists, and never send its password.
  */
 import type { Identity } from "@kvorum/client";
-import { MILLISECOND } from "@kvorum/proto/go";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
 import { clientOptions } from "../connection/client-options.ts";
@@ -118,9 +117,7 @@ export class ContextCluster {
     if (this.hasEndpoint(target.probe.endpoint)) return "yes";
     const cachedId = readCachedId(this.#io.env, this.context);
     const timeoutMs = cachedId === undefined ? PROBE_TIMEOUT_MS : CACHED_ID_PROBE_TIMEOUT_MS;
-    const liveId = this.fetchLiveId(
-      this.#flags.number("command-timeout") / MILLISECOND + timeoutMs,
-    );
+    const liveId = this.fetchLiveId(this.#flags.milliseconds("command-timeout") + timeoutMs);
     const identity = await target.identity();
     const live = await withTimeout(timeoutMs, liveId);
     if (live === identity.clusterId) return this.#compare(target.probe, identity);

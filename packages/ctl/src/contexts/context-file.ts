@@ -12,11 +12,11 @@ import {
   parseContextsFile,
 } from "@kvorum/proto";
 import { decodeTextFile, InputError } from "@kvorum/proto/text";
-import { CtlError } from "../ctl-error.ts";
+import { badArguments, CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { FlagKind, FlagValue } from "../grammar/command-spec.ts";
 import { CONTEXT_FLAGS } from "../grammar/global-flags.ts";
-import { formatOpenError, formatOsError } from "../io/os-error.ts";
+import { formatOsError } from "../io/os-error.ts";
 
 export { CONTEXT_NAME, contextsPath } from "@kvorum/proto";
 
@@ -94,7 +94,7 @@ function parseContexts(path: string, bytes: Uint8Array): Contexts {
       warnings: warnings.map((warning) => `Warning: ${warning.format(path)}\n`),
     };
   } catch (error) {
-    throw error instanceof InputError ? new CtlError(ExitCode.badArgs, error.format(path)) : error;
+    throw error instanceof InputError ? badArguments(error.format(path)) : error;
   }
 }
 
@@ -111,7 +111,7 @@ export function readContexts(path: string): Contexts | undefined {
     bytes = readFileSync(path);
   } catch (error) {
     if (NO_FILE_ERRORS.has((error as NodeJS.ErrnoException).code)) return undefined;
-    throw new CtlError(ExitCode.badArgs, formatOpenError(error, path), { cause: error });
+    throw new CtlError(ExitCode.badArgs, formatOsError("open", error, path), { cause: error });
   }
   const contexts = parseContexts(path, bytes);
   // Windows controls access with ACLs, and reports every file as readable by all.
@@ -120,7 +120,7 @@ export function readContexts(path: string): Contexts | undefined {
   if (isAccessibleToOthers && [...contexts.all.values()].some(hasSecret)) {
     const reason =
       "the file contains a password and is accessible to other users; restrict its permissions";
-    throw new CtlError(ExitCode.badArgs, `${path}: ${reason}: chmod 600 ${path}`);
+    throw badArguments(`${path}: ${reason}: chmod 600 ${path}`);
   }
   return contexts;
 }
@@ -129,7 +129,7 @@ export function readContexts(path: string): Contexts | undefined {
 export function getContext(contexts: Contexts | undefined, name: string): Context {
   const context = contexts?.all.get(name);
   if (context !== undefined) return context;
-  throw new CtlError(ExitCode.badArgs, `context ${name} does not exist; see "context list"`);
+  throw badArguments(`context ${name} does not exist; see "context list"`);
 }
 
 /** Replaces the file atomically, readable only by its owner. */

@@ -1,6 +1,7 @@
 /** Keeps the commands of a context on one cluster, even if one of its endpoints leads to another. */
 import type { ClientOptions } from "@kvorum/client";
 import type { Io } from "../io/io.ts";
+import { warnOnce } from "../io/log.ts";
 import {
   cacheClusterId,
   readCachedId,
@@ -34,11 +35,8 @@ export function expectedCluster(
   const { endpoints } = options;
   const cachedId = context && readCachedId(io.env, context, "all");
   const source = context === undefined ? "--endpoints" : `context ${context.name}`;
-  const warned = new Set<string>();
-  const warn = (text: string): void => {
-    if (!warned.has(text)) io.err(`Warning: ${text}\n`);
-    warned.add(text);
-  };
+
+  const warn = warnOnce(io);
   const warnings = new ForeignWarnings({ options, timeoutMs, warn });
   const others = context && foreignClusters(context, io.env);
   let previousId = cachedId;

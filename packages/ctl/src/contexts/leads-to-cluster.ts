@@ -1,5 +1,4 @@
 /** Decides whether credentials for a context's cluster may go to other endpoints. It sends no password or token. */
-import { MILLISECOND } from "@kvorum/proto/go";
 import { clientOptions } from "../connection/client-options.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
@@ -21,7 +20,7 @@ export async function leadsToCluster(
   const options = await clientOptions(withContextConnectionFlags(flags, context), io, undefined);
   const learned = contextEndpoints(withLearnedEndpoints(io.env, context));
   const cluster = new ContextCluster(context, flags, io);
-  const timeoutMs = flags.number("command-timeout") / MILLISECOND;
+  const timeoutMs = flags.milliseconds("command-timeout");
   const matches = endpoints.map(async (endpoint) => {
     const probe = new Probe(options, endpoint.trim());
     try {

@@ -5,8 +5,7 @@
 import type { ClientOptions } from "@kvorum/client";
 import { isLaterRestore } from "@kvorum/proto";
 import { kvorumctl } from "../advice/suggested-command.ts";
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { commandError } from "../ctl-error.ts";
 import { hasAddress } from "./address.ts";
 import { Probe } from "./probe.ts";
 
@@ -57,8 +56,7 @@ export async function checkNoLaterRestore(
       `${rival} serves a restored cluster, but context ${settings.name} uses an older one; ${details}`,
     );
   }
-  throw new CtlError(
-    ExitCode.error,
+  throw commandError(
     `${rival} serves a restored cluster, and ${endpoint} an older one: stop one of them, or add context ` +
       `${settings.name} again with only the right endpoints; ${details}`,
   );
@@ -71,8 +69,7 @@ export async function checkNotReplaced(
   restoredTerm: number,
 ): Promise<void> {
   if (!isLaterRestore(restoredTerm, (await readTerm(settings, endpoint)) ?? 0)) return;
-  throw new CtlError(
-    ExitCode.error,
+  throw commandError(
     `${endpoint} serves the cluster that context ${settings.name} used before a restore: ` +
       "stop that old member, or add the context again to go back to its cluster",
   );

@@ -1,6 +1,5 @@
 /** Each global flag has a KVORUMCTL_* and an ETCDCTL_* variable. The flag comes first, then the variables in that order. */
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { badArguments } from "../ctl-error.ts";
 import { type CommandPath, type FlagSpec, inheritedFlags, leafCommand } from "./command-spec.ts";
 import { type FlagValues, formatFlagValue, parseFlagValue, unitHint } from "./flag-values.ts";
 import { CONTEXT_FLAGS } from "./global-flags.ts";
@@ -52,8 +51,7 @@ export function applyVariables(
     const parsed = parseFlagValue(flag, env[variable]!);
     if (parsed.error === undefined) flags = flags.withVariable(flag.name, parsed.value, variable);
     else if (variable.startsWith(OWN_PREFIX) || flag.extension === true) {
-      throw new CtlError(
-        ExitCode.badArgs,
+      throw badArguments(
         `invalid ${variable}: ${flag.kind === "bool" ? "give true or false" : (unitHint(flag) ?? parsed.error)}`,
       );
     }

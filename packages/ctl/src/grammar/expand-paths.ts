@@ -1,8 +1,7 @@
 /** Expands `~` in the flags and arguments that name local files. Keys, values and names stay as they were typed. */
 import { existsSync } from "node:fs";
 import { expandHome } from "@kvorum/proto/text";
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { badArguments } from "../ctl-error.ts";
 import { allFlags, type CommandPath, leafCommand } from "./command-spec.ts";
 import type { FlagValues } from "./flag-values.ts";
 
@@ -29,7 +28,7 @@ export function expandPaths(
 ): typeof given {
   const expand = (name: string, path: string): string => {
     const result = expandHome(path, env, existsSync);
-    if ("error" in result) throw new CtlError(ExitCode.badArgs, `${name} ${result.error}`);
+    if ("error" in result) throw badArguments(`${name} ${result.error}`);
     return result.path;
   };
   let { args, flags } = given;

@@ -1,6 +1,7 @@
 /** Parses flag values and provides typed access to them by flag name. */
 import {
   hideEndpointPasswords,
+  MILLISECOND,
   parseDuration,
   parseDurationMs,
   parseSizeWithUnit,
@@ -141,6 +142,11 @@ export class FlagValues {
 
   number(name: string): number {
     return Number(this.#get(name));
+  }
+
+  /** Converts a duration, whose value is in nanoseconds. */
+  milliseconds(name: string): number {
+    return this.number(name) / MILLISECOND;
   }
 
   bigint(name: string): bigint {

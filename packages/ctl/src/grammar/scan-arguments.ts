@@ -8,6 +8,7 @@
  */
 import { looksLikeFlag } from "@kvorum/proto";
 import { quote, quoteRune } from "@kvorum/proto/go";
+import { badArguments } from "../ctl-error.ts";
 import {
   type FlagSpec,
   type FlagValue,
@@ -17,8 +18,6 @@ import {
 } from "./command-spec.ts";
 import { unitHint, defaultValue, FlagValues, parseFlagValue } from "./flag-values.ts";
 import { END, type Grammar, inlineValue, tokenize } from "./tokenize.ts";
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
 
 import yargsParser from "yargs-parser";
 
@@ -186,6 +185,6 @@ export function scanCommand(path: CommandPath, args: readonly string[]): Scanned
   const hasExitCode =
     flags.some(({ name }) => name === "exit-code") &&
     args.some((argument) => /^--exit-code(?:=|$)/.test(argument));
-  if (hasExitCode) throw new CtlError(ExitCode.badArgs, scanned.error);
+  if (hasExitCode) throw badArguments(scanned.error);
   return scanned;
 }

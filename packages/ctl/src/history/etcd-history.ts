@@ -1,8 +1,7 @@
 /** History that is available through the etcd API: all changes since the last compaction, by revision only. */
 import { EtcdError, EtcdErrors, Event } from "@kvorum/proto";
 import { WatchCompactedError } from "@kvorum/client";
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { badFeature } from "../ctl-error.ts";
 import type { KeyRange } from "../input/key-range.ts";
 import { Spool } from "../input/spool.ts";
 import { type Page, type PageOptions, readPages, type Store } from "../keyspace/pages.ts";
@@ -34,7 +33,7 @@ export class EtcdHistory implements History {
 
   resolve({ revision }: TimeSpec): Promise<HistoryPoint> {
     if (revision !== undefined) return Promise.resolve({ revision });
-    return Promise.reject(new CtlError(ExitCode.badFeature, NO_TIMESTAMPS_MESSAGE));
+    return Promise.reject(badFeature(NO_TIMESTAMPS_MESSAGE));
   }
 
   async oldest(range: KeyRange): Promise<HistoryPoint> {

@@ -1,7 +1,6 @@
 /** History that Kvorum members retain across compactions, with timestamps and authors. */
 import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { commandError, CtlError } from "../ctl-error.ts";
 import type { KeyRange } from "../input/key-range.ts";
 import type { PageOptions, Store } from "../keyspace/pages.ts";
 import {
@@ -46,7 +45,7 @@ export class KvorumHistory implements History {
       if (!(error instanceof EtcdError)) throw error;
       if (error.is(EtcdErrors.compacted)) throw this.#unavailableError(when);
       const isAmbiguous = error.code === GrpcCode.FailedPrecondition && error.status === undefined;
-      throw isAmbiguous ? new CtlError(ExitCode.error, error.message) : error;
+      throw isAmbiguous ? commandError(error.message) : error;
     }
   }
 

@@ -1,8 +1,7 @@
 /** Distinguishes a prefix that was given without `--prefix` from a key that has no history. */
 import { toBytes } from "@kvorum/proto/go";
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
 import { EtcdError } from "@kvorum/proto";
+import { commandError } from "../ctl-error.ts";
 import { singleKeyRange, prefixRange } from "../input/key-range.ts";
 import { formatKey } from "../printers/format-key.ts";
 import { PinnedReader, type Store } from "../keyspace/pages.ts";
@@ -32,5 +31,5 @@ export async function rejectIfPrefix(store: Store, name: string, history?: Histo
     }));
   if (!isDirectory) return;
   const message = `key ${formatKey(toBytes(name))} not found; to match keys with this prefix, add --prefix`;
-  throw new CtlError(ExitCode.error, message);
+  throw commandError(message);
 }

@@ -1,6 +1,5 @@
 import { fromBytes } from "@kvorum/proto/go";
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { commandError } from "../ctl-error.ts";
 import type { KeyRange } from "../input/key-range.ts";
 import { formatKey } from "../printers/format-key.ts";
 import type { Store } from "../keyspace/pages.ts";
@@ -32,8 +31,5 @@ export async function findUndoTarget(
     return { revision: deletion.revision - 1, modRevision: 0 };
   }
   await rejectIfPrefix(store, fromBytes(key), history);
-  throw new CtlError(
-    ExitCode.error,
-    `key ${formatKey(key)} not found, and no deletion of it is recorded`,
-  );
+  throw commandError(`key ${formatKey(key)} not found, and no deletion of it is recorded`);
 }

@@ -1,6 +1,6 @@
 /** Reads the age keys that `--identity` or its variable names. */
 import { hasPrivateKey } from "@kvorum/proto/text";
-import { CtlError } from "../ctl-error.ts";
+import { badArguments, commandError, CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
@@ -27,7 +27,7 @@ export function listIdentityPaths({ flags, io }: IdentitySource): readonly strin
 export function checkIdentityFlag(source: IdentitySource, input = ""): void {
   const paths = listIdentityPaths(source);
   const refuse = (problem: string): never => {
-    throw new CtlError(ExitCode.badArgs, `--identity ${problem}`);
+    throw badArguments(`--identity ${problem}`);
   };
   if (paths.includes("")) refuse("is empty; give it a value or omit it");
   if (paths.some(hasPrivateKey)) refuse("takes a file name, not a key; to pipe the key in, pass -");
@@ -41,7 +41,7 @@ async function readFiles(paths: readonly string[], io: Io): Promise<string | und
   return readIdentityFiles(paths, () => io.stdin).catch((error: unknown) => {
     const { message, cause } = error as Error;
     // Only the failure to read a file has a cause.
-    if (cause === undefined) throw new CtlError(ExitCode.error, message);
+    if (cause === undefined) throw commandError(message);
     const { path } = cause as NodeJS.ErrnoException;
     throw new CtlError(
       ExitCode.io,

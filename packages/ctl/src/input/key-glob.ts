@@ -4,8 +4,7 @@
  */
 import { isUtf8 } from "node:buffer";
 import { toBytes } from "@kvorum/proto/go";
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { badArguments, CtlError } from "../ctl-error.ts";
 import { isOpenEnded, type KeyRange, prefixEnd, prefixRange } from "./key-range.ts";
 
 type Token =
@@ -24,7 +23,7 @@ const PIECE = new RegExp(
 const CLASS_ITEM = new RegExp(`(${CHARACTER})(?:-(${CHARACTER}))?`, "gsu");
 
 function invalidGlob(problem: string): CtlError {
-  return new CtlError(ExitCode.badArgs, `--glob ${problem}`);
+  return badArguments(`--glob ${problem}`);
 }
 
 function parseCharacter(text: string): number {

@@ -4,8 +4,7 @@
  */
 import { quote, toBytes } from "@kvorum/proto/go";
 import { distance } from "fastest-levenshtein";
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { badArguments, CtlError } from "../ctl-error.ts";
 import { prefixEnd } from "./key-range.ts";
 
 const FLAG = "looks like a mistyped flag";
@@ -86,8 +85,7 @@ function describeWord(word: string, other: string): string | undefined {
 function rangeError(word: string, problem: string): CtlError {
   // A mistyped flag may carry a password.
   const shown = quote(word.replace(/(?<=\w=|(?:password|user|token)\s).+/s, "..."));
-  return new CtlError(
-    ExitCode.badArgs,
+  return badArguments(
     `${shown} ${problem}, but would be one end of a range of keys, so nothing was changed; retype it, or add --range if you mean that range`,
   );
 }

@@ -1,4 +1,4 @@
-import { CtlError } from "../ctl-error.ts";
+import { commandError, CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { Io } from "../io/io.ts";
 
@@ -25,8 +25,7 @@ const OLD_REJECTION = /recipient is not an age public key|has an unsupported key
 
 export function explainRejectedRecipient(error: unknown): never {
   if (!(error instanceof Error) || !OLD_REJECTION.test(error.message)) throw error;
-  throw new CtlError(
-    ExitCode.error,
+  throw commandError(
     "SSH and hardware keys need Kvorum 0.7.0 or later: upgrade the members, or use a key from age-keygen",
   );
 }

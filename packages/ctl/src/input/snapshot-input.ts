@@ -7,8 +7,7 @@ import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { pipeline, Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { badArguments, commandError, CtlError } from "../ctl-error.ts";
 import { isSameFile } from "../io/file-identity.ts";
 import type { Io } from "../io/io.ts";
 import { formatOsError } from "../io/os-error.ts";
@@ -93,7 +92,7 @@ function toReadable(chunks: AsyncIterable<Uint8Array>): Readable {
       yield* chunks;
     } catch (error) {
       if (error instanceof CtlError) throw error;
-      throw new CtlError(ExitCode.error, (error as Error).message, { cause: error });
+      throw commandError((error as Error).message, { cause: error });
     }
   }
   return Readable.from(read(), { objectMode: false, highWaterMark: CHUNK_BYTES });
@@ -109,13 +108,13 @@ async function openSource({ io, path, operation }: SnapshotArgument): Promise<So
   if (isObjectUrl(path)) return openObjectSource(io, path);
   if (path !== "-") {
     const stats = await stat(path, { bigint: true }).catch((error: unknown) => {
-      throw new CtlError(ExitCode.error, formatOsError(operation, error, path), { cause: error });
+      throw commandError(formatOsError(operation, error, path), { cause: error });
     });
     if (stats.isDirectory()) {
       const description = existsSync(join(path, "member"))
         ? "the data directory of a member"
         : "a directory";
-      throw new CtlError(ExitCode.error, `${path} is ${description}; ${REMEDY}`);
+      throw commandError(`${path} is ${description}; ${REMEDY}`);
     }
     // /dev/stdin cannot be reopened when it is a socket, or another user's pipe.
     if (stats.isFile() || !isSameFile(STDIN, stats)) {
@@ -124,7 +123,7 @@ async function openSource({ io, path, operation }: SnapshotArgument): Promise<So
     }
   }
   if (io.stdinIsTerminal) {
-    throw new CtlError(ExitCode.badArgs, "stdin is a terminal; pipe a snapshot in or name a file");
+    throw badArguments("stdin is a terminal; pipe a snapshot in or name a file");
   }
   return { name: path === "-" ? "stdin" : path, stream: io.stdin, file: undefined };
 }
@@ -138,7 +137,7 @@ async function* readChunks(stream: Readable, name: string): AsyncGenerator<Buffe
     const text = code.startsWith("Z_")
       ? `${name} is truncated or corrupt (gzip: ${message}); use another backup`
       : formatOsError(syscall, error, name);
-    throw new CtlError(ExitCode.error, text, { cause: error });
+    throw commandError(text, { cause: error });
   }
 }
 
@@ -174,10 +173,7 @@ async function decrypt(input: Peeked, name: string, argument: SnapshotArgument):
   const { decryptFile, isAgeFile } = await import("@kvorum/server/offline");
   if (!isAgeFile(input.head)) return input;
   if (argument.flags?.has("identity") !== true) {
-    throw new CtlError(
-      ExitCode.error,
-      `${name} is encrypted with age; decrypt it first: age -d -i KEYFILE`,
-    );
+    throw commandError(`${name} is encrypted with age; decrypt it first: age -d -i KEYFILE`);
   }
   const getIdentities = () => readIdentities(argument);
   return peek(toReadable(decryptFile(input.chunks, { name, getIdentities })), name);
@@ -207,7 +203,7 @@ export async function withSnapshotFile<T>(
       head,
       decrypted === raw ? source : { ...source, file: undefined },
     );
-    if (problem !== undefined) throw new CtlError(ExitCode.error, `${name} ${problem}`);
+    if (problem !== undefined) throw commandError(`${name} ${problem}`);
     if (file !== undefined && plain === raw) return await work(file);
     const spool = await createSpoolFile(argument.spoolFallbacks ?? []);
     try {

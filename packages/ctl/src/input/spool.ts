@@ -9,12 +9,15 @@ const BLOCK_BYTES = MIB / 4;
 /** Input of typical size stays in memory and needs no writable temporary directory. */
 const MEMORY_BYTES_MAX = 16 * MIB;
 
+/** The place of a block in the temporary file. */
+type Extent = readonly [start: number, end: number];
+
 export class Spool {
   readonly #maxMemoryBytes: number;
   /** The blocks that fit within the memory limit. Later blocks are spilled to the file. */
   readonly #blocks: Buffer[] = [];
   #memoryBytes = 0;
-  readonly #spilledLengths: number[] = [];
+  readonly #spilled: Extent[] = [];
   #file: SpoolFile | undefined;
   #block: Buffer = Buffer.alloc(0);
   #used = 0;
@@ -43,35 +46,14 @@ export class Spool {
    */
   async *read(): AsyncGenerator<Buffer[], void, void> {
     for (const block of this.#blocks) yield splitRecords(block);
-    if (this.#file !== undefined) {
-      const file = await open(this.#file.path);
-      try {
-        let position = 0;
-        for (const length of this.#spilledLengths) {
-          yield splitRecords(await readBlock(file, position, length));
-          position += length;
-        }
-      } finally {
-        await file.close();
-      }
-    }
+    yield* this.#readSpilled(this.#spilled);
     if (this.#used > 0) yield splitRecords(this.#block.subarray(0, this.#used));
   }
 
   async *readBackward(): AsyncGenerator<Buffer[], void, void> {
     yield splitRecords(this.#block.subarray(0, this.#used)).reverse();
-    if (this.#file !== undefined) {
-      const file = await open(this.#file.path);
-      try {
-        let position = this.#spilledLengths.reduce((sum, length) => sum + length, 0);
-        for (const length of this.#spilledLengths.toReversed()) {
-          position -= length;
-          yield splitRecords(await readBlock(file, position, length)).reverse();
-        }
-      } finally {
-        await file.close();
-      }
-    }
+    for await (const records of this.#readSpilled(this.#spilled.toReversed()))
+      yield records.reverse();
     for (const block of this.#blocks.toReversed()) yield splitRecords(block).reverse();
   }
 
@@ -86,6 +68,17 @@ export class Spool {
     this.#file = undefined;
   }
 
+  async *#readSpilled(extents: readonly Extent[]): AsyncGenerator<Buffer[], void, void> {
+    if (this.#file === undefined) return;
+    const file = await open(this.#file.path);
+    try {
+      for (const [start, end] of extents)
+        yield splitRecords(await readBlock(file, start, end - start));
+    } finally {
+      await file.close();
+    }
+  }
+
   async #sealBlock(): Promise<void> {
     if (this.#used === 0) return;
     const block = this.#block.subarray(0, this.#used);
@@ -97,7 +90,8 @@ export class Spool {
     }
     this.#file ??= await createSpoolFile(["."]);
     await this.#file.append(block);
-    this.#spilledLengths.push(block.length);
+    const start = this.#spilled.at(-1)?.[1] ?? 0;
+    this.#spilled.push([start, start + block.length]);
   }
 }
 

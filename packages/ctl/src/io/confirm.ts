@@ -1,5 +1,5 @@
 /** Prompts for confirmation before destructive changes. Non-interactive runs are never prompted. */
-import { CtlError } from "../ctl-error.ts";
+import { badArguments, CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { Io } from "./io.ts";
 import { StdinLines } from "./stdin-lines.ts";
@@ -14,31 +14,30 @@ export function isInteractive(io: Io): boolean {
 /** Throws unless the user can be prompted, for changes that a script must confirm with `--yes`. */
 export function requireInteractive(io: Io): void {
   if (isInteractive(io) || io.assumesYes === true) return;
-  const text = "nothing was changed: pass --yes to continue without a prompt";
-  throw new CtlError(ExitCode.badArgs, text);
+  throw badArguments("nothing was changed: pass --yes to continue without a prompt");
 }
 
 /**
- * Prompts the user and returns true on confirmation. Always true in a non-interactive run. `unseen` is the plan to
- * confirm, if the output format does not show it as text.
+ * Prompts the user, and ends the command with the message `outcome` unless they confirm. A non-interactive run continues.
+ * `unseen` is the plan to confirm, if the output format does not show it as text.
  */
-export async function promptYesNo(
+export async function confirmOrAbort(
   io: Io,
   prompt: string,
+  outcome = "nothing was changed",
   unseen?: { lines(style: Style): Iterable<string> },
-): Promise<boolean> {
-  if (!isInteractive(io) || io.assumesYes === true) return true;
+): Promise<void> {
+  if (!isInteractive(io) || io.assumesYes === true) return;
   for (const line of unseen?.lines(await io.loadStyle("stderr")) ?? []) io.err(`${line}\n`);
   io.err(`${prompt} [y/N] `);
   const lines = new StdinLines(io.stdin);
   const response = await lines.readLineOrRemainder();
   await lines.close();
-  return /^\s*y(?:es)?\s*$/i.test(response);
+  if (!/^\s*y(?:es)?\s*$/i.test(response)) throw new CtlError(ExitCode.interrupted, outcome);
 }
 
 /** Prompts if more than `CONFIRM_THRESHOLD` keys would be deleted, and throws if the user declines. */
 export async function confirmDeletion(io: Io, keyCount: number): Promise<void> {
   if (keyCount <= CONFIRM_THRESHOLD) return;
-  if (await promptYesNo(io, `This deletes ${keyCount} keys. Continue?`)) return;
-  throw new CtlError(ExitCode.interrupted, "nothing was deleted");
+  await confirmOrAbort(io, `This deletes ${keyCount} keys. Continue?`, "nothing was deleted");
 }

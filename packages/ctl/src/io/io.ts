@@ -40,52 +40,34 @@ export interface Io {
 }
 
 /** Forwards each member, because a spread would invoke the `stdin` getter and open the stream. */
-class DerivedIo implements Io {
-  readonly #io: Io;
-  readonly #getStdin: () => Readable;
-  readonly args: Io["args"];
-  readonly env: Io["env"];
-  readonly stdoutIsTerminal: boolean;
-  readonly stderrIsTTY: boolean;
-  readonly isQuiet: boolean;
-  readonly assumesYes: boolean;
-
-  constructor(io: Io, getStdin: () => Readable) {
-    this.#io = io;
-    this.#getStdin = getStdin;
-    this.args = io.args;
-    this.env = io.env;
-    this.stdoutIsTerminal = io.stdoutIsTerminal;
-    this.stderrIsTTY = io.stderrIsTTY;
-    this.isQuiet = io.isQuiet === true;
-    this.assumesYes = io.assumesYes === true;
-  }
-
-  get stdin(): Readable {
-    return this.#getStdin();
-  }
-
-  get stdinIsTerminal(): boolean {
-    return this.#io.stdinIsTerminal;
-  }
-
-  get columns(): number | undefined {
-    return this.#io.columns;
-  }
-
-  readonly out: Io["out"] = (data) => this.#io.out(data);
-  readonly err: Io["err"] = (text) => this.#io.err(text);
-  readonly flush: Io["flush"] = () => this.#io.flush();
-  readonly ignoreClosedPipes = (): void => this.#io.ignoreClosedPipes?.();
-  readonly loadStyle: Io["loadStyle"] = (output) => this.#io.loadStyle(output);
-}
-
 export function deriveIo(
   io: Io,
   overrides: Partial<Omit<Io, "stdin" | "stdinIsTerminal" | "columns">>,
   getStdin: () => Readable = () => io.stdin,
 ): Io {
-  return Object.assign(new DerivedIo(io, getStdin), overrides);
+  return {
+    args: io.args,
+    env: io.env,
+    stdoutIsTerminal: io.stdoutIsTerminal,
+    stderrIsTTY: io.stderrIsTTY,
+    isQuiet: io.isQuiet === true,
+    assumesYes: io.assumesYes === true,
+    get stdin() {
+      return getStdin();
+    },
+    get stdinIsTerminal() {
+      return io.stdinIsTerminal;
+    },
+    get columns() {
+      return io.columns;
+    },
+    out: (data) => io.out(data),
+    err: (text) => io.err(text),
+    flush: () => io.flush(),
+    ignoreClosedPipes: () => io.ignoreClosedPipes?.(),
+    loadStyle: (output) => io.loadStyle(output),
+    ...overrides,
+  };
 }
 
 /** The exit status that shells report for a process killed by SIGPIPE. */

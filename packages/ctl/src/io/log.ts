@@ -31,3 +31,12 @@ export function logWarning(
   const details = Object.values(fields).join(", ");
   io.err(`Warning: ${message}${details && ` (${details})`}\n`);
 }
+
+/** Returns a function that prints each distinct warning once. */
+export function warnOnce(io: Io): (text: string) => void {
+  const warned = new Set<string>();
+  return (text) => {
+    if (!warned.has(text)) io.err(`Warning: ${text}\n`);
+    warned.add(text);
+  };
+}

@@ -24,10 +24,6 @@ export function formatOsError(operation: string, error: unknown, path: string): 
   return `${operation} ${path}: ${ERRNO_MESSAGES[code ?? ""] ?? message}`;
 }
 
-export function formatOpenError(error: unknown, path: string): string {
-  return formatOsError("open", error, path);
-}
-
 /** Runs a file operation and converts its failure to a CtlError. */
 export async function withOsError<T>(
   operation: string,

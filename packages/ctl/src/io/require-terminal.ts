@@ -1,5 +1,4 @@
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { badFeature } from "../ctl-error.ts";
 import type { Io } from "./io.ts";
 
 /** Throws CtlError unless stdin and stdout are terminals. `alternative` is the advice for non-interactive use. */
@@ -10,6 +9,5 @@ export function requireTerminal(
 ): void {
   if (stdinIsTerminal && stdoutIsTerminal) return;
   const missing = stdinIsTerminal ? "stdout" : "stdin";
-  const text = `${feature} requires a terminal, but ${missing} is not one; ${alternative}`;
-  throw new CtlError(ExitCode.badFeature, text);
+  throw badFeature(`${feature} requires a terminal, but ${missing} is not one; ${alternative}`);
 }

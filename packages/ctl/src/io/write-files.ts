@@ -1,5 +1,5 @@
 /** Writes files that belong together, such as a certificate and its key. */
-import { chmod, chown, mkdir, stat } from "node:fs/promises";
+import { chmod, chown, mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { AtomicFile } from "./atomic-file.ts";
 import { tryStat } from "./file-identity.ts";
@@ -16,6 +16,8 @@ export interface FileToWrite {
 const DIRECTORY_MODE = 0o700;
 const PERMISSION_BITS = 0o777;
 
+const isDirectory = async (path: string) => (await tryStat(path))?.isDirectory() === true;
+
 async function setAccess(path: string, { mode, inheritFrom }: FileToWrite): Promise<void> {
   const model = inheritFrom === undefined ? undefined : await tryStat(inheritFrom);
   if (model === undefined) return chmod(path, mode);
@@ -28,11 +30,11 @@ async function setAccess(path: string, { mode, inheritFrom }: FileToWrite): Prom
 
 /** Node's recursive `mkdir` never returns if a file system rejects new entries with ENOENT, as /proc does. */
 async function createDirectory(path: string): Promise<void> {
-  if ((await stat(path).catch(() => undefined))?.isDirectory() === true) return;
+  if (await isDirectory(path)) return;
   if (dirname(path) !== path) await createDirectory(dirname(path));
   await mkdir(path, { mode: DIRECTORY_MODE }).catch(async (error: unknown) => {
     // Another process may have created it in the meantime.
-    if ((await stat(path).catch(() => undefined))?.isDirectory() !== true) throw error;
+    if (!(await isDirectory(path))) throw error;
   });
 }
 

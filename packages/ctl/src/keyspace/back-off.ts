@@ -6,8 +6,7 @@
 import { isOutcomeUnknown } from "@kvorum/client";
 import { Backoff, EtcdError, EtcdErrors } from "@kvorum/proto";
 import { kvorumctl } from "../advice/suggested-command.ts";
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { commandError } from "../ctl-error.ts";
 import type { Session } from "../session/session.ts";
 import { pause } from "../io/pause.ts";
 
@@ -43,7 +42,7 @@ export async function backOff<T>(send: () => Promise<T>, options: BackoffOptions
       if (isOutcomeUnknown(error)) throw error;
       if (waitedMs >= patienceMs) {
         const text = `${error.message}, still after ${patienceMs / 1000} s (for the cause, see ${kvorumctl("limit list")} and ${kvorumctl("top")})`;
-        throw new CtlError(ExitCode.error, text);
+        throw commandError(text);
       }
     }
     onWait?.();

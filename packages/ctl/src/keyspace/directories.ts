@@ -1,8 +1,7 @@
 /** Presents keys as a tree. A directory is a key prefix that ends with the separator, like "/" in a path. */
 import { type KeyValue, toBuffer } from "@kvorum/proto";
 import { toBytes } from "@kvorum/proto/go";
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { badArguments } from "../ctl-error.ts";
 import { type KeyRange, prefixEnd, startsWith, prefixRange } from "../input/key-range.ts";
 import { nextKey, PinnedReader, type Store } from "./pages.ts";
 
@@ -25,7 +24,7 @@ export interface Entries {
 }
 
 export function checkSeparator(separator: string): void {
-  if (separator === "") throw new CtlError(ExitCode.badArgs, "--separator must not be empty");
+  if (separator === "") throw badArguments("--separator must not be empty");
 }
 
 /** Finds the directory boundaries in keys that start with `prefix`. */

@@ -1,6 +1,8 @@
 /** Borderless tables: aligned columns separated by two spaces. */
 import { escapeCell } from "../io/escape.ts";
+import type { Style } from "../io/style.ts";
 import { alignLeft, alignRight, displayWidth } from "./display-width.ts";
+import type { TableData } from "./table-data.ts";
 
 export const COLUMN_GAP = "  ";
 
@@ -34,7 +36,18 @@ export function alignCells(
 
 export function alignLines(
   rows: readonly Row[],
-  isNumeric: (column: number) => boolean,
+  isNumeric: (column: number) => boolean = () => false,
 ): readonly string[] {
   return alignCells(rows, isNumeric).map((row) => row.join(COLUMN_GAP));
+}
+
+/** Aligns rows under a heading. The columns from `firstNumber` on are numbers. */
+export function tableLines(
+  table: TableData,
+  firstNumber: number,
+  { strong }: Style,
+): readonly string[] {
+  const titles = table.header.map((title) => title.toUpperCase());
+  const [heading = "", ...lines] = alignLines([titles, ...table.rows], (i) => i >= firstNumber);
+  return [strong(heading), ...lines];
 }

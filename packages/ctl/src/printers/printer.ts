@@ -1,8 +1,7 @@
 /**
  * The common interface of all output formats. A report is the result of a command, and a printer converts it to text.
  */
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { badFeature, CtlError } from "../ctl-error.ts";
 import type { Report, ReportKind, ReportOf } from "../report.ts";
 import type { Output } from "./output.ts";
 
@@ -28,7 +27,7 @@ export type Formatters = {
 export const SIMPLE_ONLY: ReadonlySet<ReportKind> = new Set(["leaseLost"]);
 
 export function unsupportedFormatError(format: Format): CtlError {
-  return new CtlError(ExitCode.badFeature, `${format} not supported as output format`);
+  return badFeature(`${format} not supported as output format`);
 }
 
 export function createPrinter(format: Format, formatters: Formatters): Printer {

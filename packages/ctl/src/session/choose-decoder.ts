@@ -1,6 +1,5 @@
 /** Decides whether a command decodes the objects of Kubernetes, from `--decode` and the output format. */
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { badArguments, badFeature } from "../ctl-error.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Decoder } from "../kubernetes/decoder.ts";
 import type { Format } from "../printers/printer.ts";
@@ -26,7 +25,7 @@ function checkFormat(flags: FlagValues, { format, hasEtcdctlJson }: DecoderChoic
   if (isSupported) return;
   const given = output === "" ? `-w ${format}` : `-o ${output}`;
   const text = `--decode does not support ${given}; use -o yaml, -o json or the default format`;
-  throw new CtlError(ExitCode.badFeature, text);
+  throw badFeature(text);
 }
 
 /** Resolves to undefined if values are printed as they are stored. */
@@ -39,7 +38,7 @@ export async function chooseDecoder(
     : choice.isDefault && choice.format === "simple";
   if (!isEnabled) {
     const detail = DETAIL_FLAGS.find((name) => flags.bool(name));
-    if (detail !== undefined) throw new CtlError(ExitCode.badArgs, `--${detail} requires --decode`);
+    if (detail !== undefined) throw badArguments(`--${detail} requires --decode`);
     return undefined;
   }
   checkFormat(flags, choice);

@@ -1,6 +1,5 @@
 /** Selects the printer for `--write-out` or `--output`. */
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { badArguments, badFeature } from "../ctl-error.ts";
 import { leafCommand, type CommandPath } from "../grammar/command-spec.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Printer } from "../printers/printer.ts";
@@ -15,14 +14,13 @@ export async function choosePrinter(
   flags: FlagValues = cliFlags,
 ): Promise<Printer> {
   // etcdutl has neither --output nor --hex.
-  if (!cliFlags.has("output")) return loadPrinter(flags.string("write-out"), false);
+  if (!cliFlags.has("output")) return loadPrinter(flags.string("write-out"));
   // `export` has its own --output flag, which names a file.
   const hasOwnOutputFlag = leafCommand(path).flags?.some(({ name }) => name === "output") === true;
   const output = hasOwnOutputFlag ? "" : cliFlags.string("output");
   if (output === "") return loadPrinter(flags.string("write-out"), flags.bool("hex"));
   if (cliFlags.isGiven("write-out")) {
-    throw new CtlError(
-      ExitCode.badArgs,
+    throw badArguments(
       "-w and -o are mutually exclusive: -w selects an etcdctl format, -o a kvorumctl format",
     );
   }
@@ -30,7 +28,7 @@ export async function choosePrinter(
 }
 
 /** Loads only the requested format's printer. Throws CtlError for an unknown format. */
-export async function loadPrinter(format: string, hex: boolean): Promise<Printer> {
+export async function loadPrinter(format: string, hex = false): Promise<Printer> {
   switch (format) {
     case "simple":
       return (await import("../printers/simple.ts")).createSimplePrinter(hex);
@@ -43,6 +41,6 @@ export async function loadPrinter(format: string, hex: boolean): Promise<Printer
     case "table":
       return (await import("../printers/table.ts")).createTablePrinter();
     default:
-      throw new CtlError(ExitCode.badFeature, "unsupported output format");
+      throw badFeature("unsupported output format");
   }
 }

@@ -30,7 +30,8 @@ export const CACHE_ENTRIES_MAX = 8;
 
 /** Adds an entry. Removes and returns the oldest one if the map is then too large. */
 function addBounded<T>(map: Map<string, T>, key: string, value: T): T | undefined {
-  if (map.set(key, value).size <= CACHE_ENTRIES_MAX) return undefined;
+  map.set(key, value);
+  if (map.size <= CACHE_ENTRIES_MAX) return undefined;
   const [oldestKey, oldest] = map.entries().next().value!;
   map.delete(oldestKey);
   return oldest;

@@ -1,12 +1,12 @@
 /** Connects a command's clients to the members that its context has learned. */
 import type { Client, ClientOptions } from "@kvorum/client";
-import { MILLISECOND } from "@kvorum/proto/go";
 import type { Context } from "../contexts/context-file.ts";
 import { foreignClusters } from "../contexts/expected-cluster.ts";
 import type { MemberChoice } from "../contexts/member-choice.ts";
 import { MemberFollower } from "../contexts/member-follower.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
+import { warnOnce } from "../io/log.ts";
 import type { Verify } from "./authenticated-client.ts";
 
 /** A context's own endpoints. A command that surveys its endpoints starts with these, so that learned ones cannot delay it. */
@@ -47,7 +47,7 @@ export interface RouteRequest {
 async function responds({ options, flags }: RouteRequest, clusterId: bigint): Promise<boolean> {
   const { Probe } = await import("../contexts/probe.ts");
   const probes = options.endpoints.map((endpoint) => new Probe(options, endpoint));
-  const timeoutMs = flags.number("command-timeout") / MILLISECOND;
+  const timeoutMs = flags.milliseconds("command-timeout");
   const matches = probes.map(async (probe) => {
     if ((await probe.readClusterId(timeoutMs)) === clusterId) return true;
     throw new Error(`${probe.endpoint} belongs to another cluster`);
@@ -69,12 +69,8 @@ function findOwn(
 
 export function routeContext(request: RouteRequest, io: Io): ContextRoute {
   const { context, choice, options, flags, isDiagnostic } = request;
-  const warned = new Set<string>();
-  const warn = (text: string): void => {
-    if (!warned.has(text)) io.err(`Warning: ${text}\n`);
-    warned.add(text);
-  };
-  const timeoutMs = flags.number("command-timeout") / MILLISECOND;
+  const warn = warnOnce(io);
+  const timeoutMs = flags.milliseconds("command-timeout");
   const foreign = foreignClusters(context, io.env);
   const follower = new MemberFollower(context, io.env, {
     foreignIds: foreign.foreignClusterIds,

@@ -4,7 +4,6 @@
  */
 import type { CallOptions, Client, ClientOptions } from "@kvorum/client";
 import { hideEndpointPasswords, hideUrlPasswords, isTransient } from "@kvorum/proto";
-import { MILLISECOND } from "@kvorum/proto/go";
 import { getScope } from "../advice/invocation-scope.ts";
 import {
   chooseContexts,
@@ -16,7 +15,7 @@ import type { Context } from "../contexts/context-file.ts";
 import { chooseMembers } from "../contexts/member-choice.ts";
 import type { RemovalNotice } from "../contexts/removal-notice.ts";
 import { expectedCluster } from "../contexts/expected-cluster.ts";
-import { CtlError, SilentExit } from "../ctl-error.ts";
+import { commandError, CtlError, SilentExit } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import {
   type CommandPath,
@@ -144,10 +143,7 @@ export function withEnvironment(path: CommandPath, flags: FlagValues, io: Io): F
   if (conflict === undefined) warnAboutVariables(path, io);
   else if (!isExtensionCommand(path)) {
     if (io.stderrIsTTY) {
-      throw new CtlError(
-        ExitCode.error,
-        `both ${conflict} and its flag are set; remove one of them`,
-      );
+      throw commandError(`both ${conflict} and its flag are set; remove one of them`);
     }
     logLine(io, "fatal", ENV_CONFLICT_MESSAGE, { "environment-variable": conflict });
     throw new SilentExit(ExitCode.error);
@@ -170,9 +166,6 @@ function printFlags(path: CommandPath, flags: FlagValues, io: Io): void {
   });
   for (const line of lines.toSorted()) io.err(line);
 }
-
-const commandTimeoutMs = (flags: FlagValues): number =>
-  flags.number("command-timeout") / MILLISECOND;
 
 function explainLoginFailure(error: unknown, commandName: string, io: Io): never {
   const cause = error instanceof CtlError ? error.cause : undefined;
@@ -202,7 +195,7 @@ export async function openClient(
   return (
     await createAuthenticatedClient(
       { ...options, ...route?.options },
-      { ...route, timeoutMs: commandTimeoutMs(flags) },
+      { ...route, timeoutMs: flags.milliseconds("command-timeout") },
     )
   ).client;
 }
@@ -228,7 +221,7 @@ export async function withDestination<T>(
   );
   const { client } = await createAuthenticatedClient(
     { ...options, guard: writeGuard.guard },
-    { timeoutMs: commandTimeoutMs(flags) },
+    { timeoutMs: flags.milliseconds("command-timeout") },
   );
   try {
     await writeGuard.checkWritable(client).catch((error: unknown) => {
@@ -327,7 +320,7 @@ async function connect(
     hasEndpointOverride && !context.isReadOnly ? guardExplicitEndpoints : guardSession;
   const writeGuard = await createGuard(contexts, baseOptions, flags, io);
   const isDiagnostic = DIAGNOSTIC_COMMANDS.includes(commandName);
-  const timeoutMs = commandTimeoutMs(flags);
+  const timeoutMs = flags.milliseconds("command-timeout");
   // A diagnosis reports endpoints of other clusters by itself.
   const cluster =
     isDiagnostic || baseOptions.endpoints.length === 1
@@ -344,7 +337,7 @@ async function connect(
   const { client, createExtra } = await chooseFactory(target, baseOptions)(
     { ...baseOptions, ...cluster, ...route?.options, onMembers, guard: writeGuard.guard },
     {
-      patienceMs: isPatient ? flags.number("dial-timeout") / MILLISECOND : undefined,
+      patienceMs: isPatient ? flags.milliseconds("dial-timeout") : undefined,
       timeoutMs,
       ...route,
     },
@@ -398,7 +391,7 @@ function toSession(
   release: () => void,
 ): OpenSession {
   const { login, client, checkWritable } = connection;
-  const timeoutMs = commandTimeoutMs(flags);
+  const timeoutMs = flags.milliseconds("command-timeout");
   const renewsTimeout = !flags.changed("command-timeout");
   const others: Client[] = [];
   let isClosed = false;

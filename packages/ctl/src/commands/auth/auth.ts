@@ -1,7 +1,7 @@
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { CallOptions, Client } from "@kvorum/client";
 import type { Command } from "../../command.ts";
-import { badArguments } from "../shared/arguments.ts";
+import { badArguments } from "../../ctl-error.ts";
 
 const ROOT = "root";
 

@@ -1,9 +1,9 @@
 /** `auth reset-root`: replaces a lost root password, on a member's host. */
 import { resolve } from "node:path";
 import type { Command } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import { withOffline } from "../../offline.ts";
 import { choosePrinter } from "../../session/choose-printer.ts";
-import { badArguments } from "../shared/arguments.ts";
 
 export const authResetRoot: Command = async ({ args, flags, path }) => {
   const dataDir = flags.string("data-dir");

@@ -1,6 +1,7 @@
 import { Permission_Type } from "@kvorum/proto";
 import { fromBytes } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import {
   fromKeyRange,
@@ -10,12 +11,10 @@ import {
   prefixRange,
 } from "../../input/key-range.ts";
 import { checkRangeWords } from "../../input/range-mistake.ts";
-import { badArguments } from "../shared/arguments.ts";
+import { singleArgument } from "../shared/arguments.ts";
 
 function parseRoleName(args: readonly string[], command: string): string {
-  const [role] = args;
-  if (role !== undefined && args.length === 1) return role;
-  throw badArguments(`role ${command} command requires role name as its argument`);
+  return singleArgument(args, `role ${command} command requires role name as its argument`);
 }
 
 export const roleAdd: Command = async ({ args, session }) => {

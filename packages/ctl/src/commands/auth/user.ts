@@ -1,15 +1,14 @@
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import { checkingUnread, sharedLines } from "../../io/shared-lines.ts";
 import { warnOfIgnored } from "../shared/warn-of-ignored.ts";
 import { logWarning } from "../../io/log.ts";
 import { promptPasswords } from "../../connection/password.ts";
-import { badArguments } from "../shared/arguments.ts";
+import { singleArgument } from "../shared/arguments.ts";
 
 function parseUserName(args: readonly string[], command: string): string {
-  const [name] = args;
-  if (name !== undefined && args.length === 1) return name;
-  throw badArguments(`user ${command} command requires user name as its argument`);
+  return singleArgument(args, `user ${command} command requires user name as its argument`);
 }
 
 /** Prompts twice for a user's new password. With `--interactive=false`, reads the first word of stdin instead. */

@@ -69,9 +69,7 @@ export function timelineLines(timelines: readonly TimelineSummary[], style: Styl
     const details = [
       ...(origin.length === 0 ? [] : [origin.join("; ")]),
       facts.join(", "),
-      ...(rows.length === 0
-        ? ["nothing is restorable"]
-        : alignLines([header, ...rows], () => false)),
+      ...(rows.length === 0 ? ["nothing is restorable"] : alignLines([header, ...rows])),
       ...timeline.problems.map((problem) => `${style.bad("problem:")} ${problem}`),
     ];
     return [

@@ -1,6 +1,6 @@
 /** `backup list`: shows what can be restored from an archive. */
 import type { Command } from "../../command.ts";
-import { badArguments } from "../shared/arguments.ts";
+import { badArguments } from "../../ctl-error.ts";
 import { timelineJson, timelineLines, timelineTable } from "./format-timelines.ts";
 import { withArchive } from "./with-archive.ts";
 

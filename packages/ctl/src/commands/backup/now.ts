@@ -1,18 +1,15 @@
 /** `backup now`: requests a full snapshot and waits until it is archived. */
 import { type BackupProgress, BackupState, type BackupStatus, isTransient } from "@kvorum/proto";
-import { MILLISECOND } from "@kvorum/proto/go";
 import { findResumeStep } from "../../advice/resume-backup.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import { addConnectionFlags } from "../../advice/member-advice.ts";
 import type { Command } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, commandError } from "../../ctl-error.ts";
 import { isoTime } from "../../diagnosis/backup-summary.ts";
-import { ExitCode } from "../../exit-codes.ts";
 import { formatError } from "../../format-error.ts";
 import { openSpinner } from "../../io/progress.ts";
 import { FAST_POLL_MS, pause } from "../../io/pause.ts";
 import type { Session } from "../../session/session.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { readBackupStatus } from "../shared/read-backup-status.ts";
 import { checkFormat, formatPoint, resultListing } from "../shared/result-listing.ts";
 
@@ -29,8 +26,7 @@ function findProblem({ state, archiver, progress }: BackupStatus): string | unde
 
 async function waitForSnapshot(session: Session, index: number): Promise<BackupProgress> {
   const { flags } = session;
-  const timeoutMs =
-    flags.changed("command-timeout") && flags.number("command-timeout") / MILLISECOND;
+  const timeoutMs = flags.changed("command-timeout") && flags.milliseconds("command-timeout");
   const start = performance.now();
   for (let lastHealthy = start; ; await pause(FAST_POLL_MS)) {
     let problem: string | undefined;
@@ -50,8 +46,7 @@ async function waitForSnapshot(session: Session, index: number): Promise<BackupP
     if (problem === undefined) lastHealthy = now;
     if (now - lastHealthy > FAILURE_MS_MAX || (timeoutMs && now - start > timeoutMs)) {
       const reason = problem ?? "--command-timeout has passed";
-      const text = `the snapshot is requested but not archived yet: ${reason}`;
-      throw new CtlError(ExitCode.error, text);
+      throw commandError(`the snapshot is requested but not archived yet: ${reason}`);
     }
   }
 }
@@ -66,7 +61,7 @@ export const backupNow: Command = async (context) => {
     const remedy =
       findResumeStep(status) ??
       `run "${kvorumctl("config set", ["backup-to", "URL"])}", start the members with --backup-to, or use "snapshot save"`;
-    throw new CtlError(ExitCode.error, `continuous backup is not enabled; ${String(remedy)}`);
+    throw commandError(`continuous backup is not enabled; ${String(remedy)}`);
   }
   const { index } = await session.call((options) => session.client.backup.snapshot(options));
   const spinner = await openSpinner(context.io, "waiting for the archiver");

@@ -1,17 +1,15 @@
 /** `backup prune`: deletes what is beyond a retention limit, or a whole timeline. */
 import type { PlannedPrune, PruneOptions } from "@kvorum/server/offline";
-import { MILLISECOND } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badArguments } from "../../ctl-error.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
-import { promptYesNo, requireInteractive } from "../../io/confirm.ts";
+import { confirmOrAbort, requireInteractive } from "../../io/confirm.ts";
 import { openSpinner } from "../../io/progress.ts";
 import type { Style } from "../../io/style.ts";
 import { pluralize } from "../../printers/format-key.ts";
-import { badArguments } from "../shared/arguments.ts";
-import { rejectEmptyFlags, rejectFlags } from "../shared/restore/restore-options.ts";
+import { rejectEmptyFlags } from "../shared/arguments.ts";
+import { rejectFlags } from "../shared/restore/restore-options.ts";
 import { timelineJson, timelineLines, timelineTable } from "./format-timelines.ts";
 import { withArchive } from "./with-archive.ts";
 
@@ -30,17 +28,16 @@ function readOptions(flags: FlagValues): PruneOptions {
   if (invalid !== undefined) {
     throw badArguments(`--${invalid} must be positive; omit it for no limit`);
   }
-  const ageMs = Math.ceil(flags.number("retention") / MILLISECOND);
+  const ageMs = Math.ceil(flags.milliseconds("retention"));
   const timeline = flags.string("timeline") || undefined;
   return { policy: { ageMs, count: flags.number("retention-count") }, dropTimeline, timeline };
 }
 
 function pruneLines(
   { timelines, remaining }: PlannedPrune,
-  isDone: boolean,
   style: Style,
+  verb: "Deleted" | "Would delete",
 ): string[] {
-  const verb = isDone ? "Deleted" : "Would delete";
   const deletions = timelines.map(({ id, isDropped, snapshots, objects, bytes }) => {
     const amount = `${pluralize(objects, "object")}, including ${pluralize(snapshots, "snapshot")} (${humanizeBytes(bytes)})`;
     return `${verb} ${isDropped ? "all" : "part"} of timeline ${id}: ${amount}`;
@@ -56,9 +53,9 @@ function pruneLines(
 async function confirm({ flags, io }: CommandContext, plan: PlannedPrune): Promise<void> {
   if (flags.bool("yes")) return;
   requireInteractive(io);
-  for (const line of pruneLines(plan, false, await io.loadStyle("stderr"))) io.err(`${line}\n`);
-  if (await promptYesNo(io, "This cannot be undone. Continue?")) return;
-  throw new CtlError(ExitCode.interrupted, "nothing was deleted");
+  const style = await io.loadStyle("stderr");
+  for (const line of pruneLines(plan, style, "Would delete")) io.err(`${line}\n`);
+  await confirmOrAbort(io, "This cannot be undone. Continue?", "nothing was deleted");
 }
 
 export const backupPrune: Command = async (context) => {
@@ -89,7 +86,7 @@ export const backupPrune: Command = async (context) => {
     }
     return {
       kind: "listing",
-      lines: (style) => pruneLines(plan, !isDryRun, style),
+      lines: (style) => pruneLines(plan, style, isDryRun ? "Would delete" : "Deleted"),
       table: () => timelineTable(plan.remaining),
       json: () => ({
         url: archive.url,

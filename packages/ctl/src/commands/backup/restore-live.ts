@@ -2,8 +2,7 @@
 import { type BackupStatus, EtcdError, GrpcCode } from "@kvorum/proto";
 import { isPermissionDenied, isRangeEmpty } from "../../bulk/read-keys.ts";
 import type { CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { commandError } from "../../ctl-error.ts";
 import { prefixRange } from "../../input/key-range.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import type { Listing } from "../../report.ts";
@@ -34,8 +33,7 @@ async function checkLineage(
   if (lineage === "" && (await isRangeEmpty(await session(), prefixRange("")))) return;
   const reason =
     lineage === "" ? "has keys and has never been backed up" : `has lineage ${lineage}`;
-  throw new CtlError(
-    ExitCode.error,
+  throw commandError(
     `${archive.url} is the backup of another cluster: timeline ${plan.timeline} has lineage ${plan.lineage || "unknown"}, ` +
       `and this cluster ${reason}; nothing was changed; check --from and the endpoints, or pass --allow-other-cluster`,
   );

@@ -4,11 +4,11 @@ import { dirname, relative, resolve, sep } from "node:path";
 import { chooseRestoreRevision, provisionalRestoreRevision } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
 import { shellQuote } from "@kvorum/proto/text";
+import type { RestoredPoint } from "@kvorum/server/offline";
 import { offlineResumeLines } from "../../advice/resume-backup.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badArguments, commandError } from "../../ctl-error.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
 import { followLinks, tryStat } from "../../io/file-identity.ts";
 import { deriveIo } from "../../io/io.ts";
@@ -18,7 +18,6 @@ import { type Destination, openOutputStream, type OutputStream } from "../../io/
 import { withProgressBar } from "../../io/progress.ts";
 import { withWorkDirectory } from "../../io/work-directory.ts";
 import type { Listing } from "../../report.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { describeInvocation } from "../shared/restore/restore-advice.ts";
 import { type DataDirTarget, memberNames, readBump } from "../shared/restore/restore-options.ts";
 import { type ResultFields, resultListing } from "../shared/result-listing.ts";
@@ -68,26 +67,26 @@ function formatNewRevision({ newRevision, autoBump }: NewRevision): string {
   return autoBump ? `${text} The members raise it above earlier restores when they start.` : text;
 }
 
-function newRevisionFields({ newRevision, autoBump }: NewRevision): ResultFields {
-  return { newRevision: newRevision || null, ...(autoBump && { autoBump }) };
+type Target = { readonly dataDir: string } | { readonly file: string };
+
+function restoreFields(
+  source: PlannedSource,
+  { newRevision, autoBump }: NewRevision,
+  target: Target,
+  point?: RestoredPoint,
+): ResultFields {
+  const bump = { newRevision: newRevision || null, ...(autoBump && { autoBump }) };
+  return { ...sourceFields(source, point), ...bump, ...target };
 }
 
-function dryRunReport(
-  source: PlannedSource,
-  bump: NewRevision,
-  destination: { readonly dataDir: string } | { readonly file: string },
-): Listing {
-  const path = "file" in destination ? destination.file : destination.dataDir;
+function dryRunReport(source: PlannedSource, bump: NewRevision, target: Target): Listing {
+  const path = "file" in target ? target.file : target.dataDir;
   const lines = [
     `Would restore ${formatPlanned(source)} to ${path}`,
     formatDownload(source),
     formatNewRevision(bump),
   ];
-  return resultListing(lines, {
-    ...sourceFields(source),
-    ...newRevisionFields(bump),
-    ...destination,
-  });
+  return resultListing(lines, restoreFields(source, bump, target));
 }
 
 function nextSteps({ name, dataDir, walDir, initialCluster }: DataDirTarget): string[] {
@@ -136,7 +135,7 @@ async function checkDirectory(flag: string, directory: string, other: string): P
   const names = await withOsError("read", directory, () => readdir(directory));
   if (names.every((name) => name === nested || IGNORED_ENTRY.test(name))) return;
   const text = `${flag} ${quote(directory)} is not empty; move its contents away, or choose another directory`;
-  throw new CtlError(ExitCode.error, text);
+  throw commandError(text);
 }
 
 /** Modifies nothing, so that it can run in a dry run and before a long download. */
@@ -202,11 +201,7 @@ export async function restoreToDataDir(
     ...nextSteps(target),
     ...offlineResumeLines(point.backupSettings),
   ];
-  return resultListing(lines, {
-    ...sourceFields(source, point),
-    ...newRevisionFields(bump),
-    dataDir,
-  });
+  return resultListing(lines, restoreFields(source, bump, { dataDir }, point));
 }
 
 /** Opens a pipe before anything else can fail, so that its reader sees EOF. A regular file has no stream. */
@@ -253,7 +248,8 @@ export async function restoreToFile(
         let written = 0;
         for await (const chunk of chunks) {
           await destination.append(chunk);
-          bar.advance((written += chunk.length), totalBytes);
+          written += chunk.length;
+          bar.advance(written, totalBytes);
         }
       });
     if (stream === undefined) await AtomicFile.write(file, write);
@@ -265,11 +261,7 @@ export async function restoreToFile(
     formatNewRevision(bump),
   ];
   if (stream?.isStdout !== true) {
-    return resultListing(lines, {
-      ...sourceFields(source, point),
-      ...newRevisionFields(bump),
-      file,
-    });
+    return resultListing(lines, restoreFields(source, bump, { file }, point));
   }
   for (const line of lines) io.err(`${line}\n`);
   return undefined;

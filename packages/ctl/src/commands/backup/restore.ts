@@ -1,15 +1,15 @@
 /** `backup restore`: validates the flags, plans the restore and passes it to its destination. */
 import { checkPreviewFlags } from "../../bulk/run-bulk-change.ts";
 import type { Command } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
-import { badArguments } from "../shared/arguments.ts";
+import { rejectEmptyFlags } from "../shared/arguments.ts";
 import { optionalTimeFlag } from "../shared/time-flag.ts";
 import {
   checkLiveFlags,
   DATA_DIR_FLAG_NAMES,
   readBump,
   readDataDirFlags,
-  rejectEmptyFlags,
   rejectFlags,
 } from "../shared/restore/restore-options.ts";
 import type { PlannedSource } from "./planned-source.ts";

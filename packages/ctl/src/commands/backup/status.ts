@@ -2,7 +2,7 @@
 import { BackupProgress, BackupState, type BackupStatus } from "@kvorum/proto";
 import { findResumeStep } from "../../advice/resume-backup.ts";
 import type { Command } from "../../command.ts";
-import { SilentExit } from "../../ctl-error.ts";
+import { badArguments, SilentExit } from "../../ctl-error.ts";
 import { examineMembers, membersJson } from "../../diagnosis/backup-members.ts";
 import { backupJson, formatAgo, formatLag } from "../../diagnosis/backup-summary.ts";
 import {
@@ -22,7 +22,6 @@ import { ExitCode } from "../../exit-codes.ts";
 import { alignLines } from "../../printers/columns.ts";
 import { formatTime } from "../../printers/wall-time.ts";
 import type { Session } from "../../session/session.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { readBackupStatus } from "../shared/read-backup-status.ts";
 import { formatPoint } from "../shared/result-listing.ts";
 
@@ -101,7 +100,7 @@ export const backupStatus: Command = async ({ args, session, print }) => {
   await print({
     kind: "listing",
     lines: (style) => [
-      ...(rows.length === 0 ? [] : [...alignLines(rows, () => false), ""]),
+      ...(rows.length === 0 ? [] : [...alignLines(rows), ""]),
       ...diagnosisLines(diagnosis, style),
     ],
     table: () => ({

@@ -1,13 +1,11 @@
 /** `backup verify`: replays an archive and compares hashes. */
 import type { TimelineSummary, TimelineVerification } from "@kvorum/server/offline";
 import type { Command } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badArguments, commandError } from "../../ctl-error.ts";
 import { withWorkDirectory } from "../../io/work-directory.ts";
 import { pluralize } from "../../printers/format-key.ts";
 import type { Listing } from "../../report.ts";
-import { badArguments } from "../shared/arguments.ts";
-import { rejectEmptyFlags } from "../shared/restore/restore-options.ts";
+import { rejectEmptyFlags } from "../shared/arguments.ts";
 import { formatPoint } from "../shared/result-listing.ts";
 import { holeJson } from "./format-timelines.ts";
 import { withArchive, withReplayProgress } from "./with-archive.ts";
@@ -85,7 +83,7 @@ export const backupVerify: Command = async (context) => {
       ),
     );
     if (verified.length === 0) {
-      throw new CtlError(ExitCode.error, `${archive.url} has nothing to verify; see "backup list"`);
+      throw commandError(`${archive.url} has nothing to verify; see "backup list"`);
     }
     const results = verified.map((result) => {
       const holes = summaries.find(({ id }) => id === result.timeline)?.holes ?? [];
@@ -95,6 +93,6 @@ export const backupVerify: Command = async (context) => {
     const [first, ...others] = results.flatMap(({ problems }) => problems);
     if (first === undefined) return undefined;
     const more = others.length === 0 ? "" : ` (and ${pluralize(others.length, "more problem")})`;
-    throw new CtlError(ExitCode.error, `verification failed: ${first}${more}`);
+    throw commandError(`verification failed: ${first}${more}`);
   });
 };

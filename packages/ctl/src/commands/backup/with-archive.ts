@@ -2,8 +2,7 @@
 import { fileURLToPath } from "node:url";
 import type { BackupArchive, ReplayOptions } from "@kvorum/server/offline";
 import type { CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { commandError } from "../../ctl-error.ts";
 import { tryStat } from "../../io/file-identity.ts";
 import type { Io } from "../../io/io.ts";
 import { openProgress, type Progress } from "../../io/progress.ts";
@@ -30,11 +29,11 @@ async function findClusterArchive(context: CommandContext): Promise<Location> {
     remedy,
   );
   const url = progress?.url;
-  if (!url) throw new CtlError(ExitCode.error, `the cluster has no backup archive; ${remedy}`);
+  if (!url) throw commandError(`the cluster has no backup archive; ${remedy}`);
   if (url.startsWith("file:") && (await tryStat(fileURLToPath(url))) === undefined) {
     const host = archiver === "" ? "a member" : archiver;
     const text = `the cluster's archive, ${url}, is not accessible from here; run this command on the host of ${host}, or ${remedy}`;
-    throw new CtlError(ExitCode.error, text);
+    throw commandError(text);
   }
   return { url, clusterTimeline: (archiver !== "" && timeline) || undefined };
 }

@@ -1,16 +1,13 @@
 /** `cert add-signer`: gives the CA key to a member. */
 import type { Command } from "../../command.ts";
 import { hexId } from "../../printers/table-data.ts";
-import { badArguments } from "../shared/arguments.ts";
+import { singleArgument } from "../shared/arguments.ts";
 import { addSigner, findSigners, noSignerError, readMemberPki } from "../shared/signers.ts";
 import { findMember } from "./find-member.ts";
 import { checkOutputFormat, resultReport } from "../shared/result.ts";
 
 export const certAddSigner: Command = async (context) => {
-  const [argument, ...extra] = context.args;
-  if (argument === undefined || extra.length > 0) {
-    throw badArguments("cert add-signer takes one member name or ID");
-  }
+  const argument = singleArgument(context.args, "cert add-signer takes one member name or ID");
   await checkOutputFormat(context);
   const session = await context.session();
   const members = await readMemberPki(session);

@@ -3,6 +3,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { FlagValues } from "../../grammar/flag-values.ts";
+import type { FlagValue } from "../../grammar/command-spec.ts";
 import { directoryDestination, fileStem } from "./destinations.ts";
 
 test("a user's files stay in the directory, and cannot replace those of the CA or another user", () => {
@@ -22,7 +24,8 @@ test("existing files are kept without --force, but an identical CA file is share
   const directory = mkdtempSync(join(tmpdir(), "kvorum-issue-"));
   t.after(() => rmSync(directory, { recursive: true }));
   const issue = async (user: string, trustedCas: string, force = false): Promise<void> => {
-    const { store } = await directoryDestination(user, { directory, force, hasKey: true });
+    const values = new Map<string, FlagValue>(Object.entries({ "output-dir": directory, force }));
+    const { store } = await directoryDestination(user, new FlagValues(values, new Set()));
     await store({ certificate: user, trustedCas, expires: 0 }, "key");
   };
   await issue("a", "first");

@@ -11,12 +11,12 @@ import {
   readIfPresent,
 } from "../../contexts/context-credentials.ts";
 import { contextsPath } from "../../contexts/context-file.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, commandError, CtlError } from "../../ctl-error.ts";
 import { parseCallerCertificate } from "../../diagnosis/caller-certificate.ts";
 import { ExitCode } from "../../exit-codes.ts";
+import { FlagValues } from "../../grammar/flag-values.ts";
 import { writeFiles } from "../../io/write-files.ts";
 import { withEnvironment } from "../../session/session.ts";
-import { badArguments } from "../shared/arguments.ts";
 import type { Issued } from "./sign.ts";
 
 export interface Destination {
@@ -44,17 +44,11 @@ async function checkReplaceable(path: string, mayOverwrite: boolean): Promise<vo
   throw new CtlError(ExitCode.io, text);
 }
 
-export interface DirectoryOptions {
-  readonly directory: string;
-  readonly force: boolean;
-  /** False if the key stays with the author of a signing request. */
-  readonly hasKey: boolean;
-}
-
-export async function directoryDestination(
-  user: string,
-  { directory, force, hasKey }: DirectoryOptions,
-): Promise<Destination> {
+export async function directoryDestination(user: string, flags: FlagValues): Promise<Destination> {
+  const directory = flags.string("output-dir") || ".";
+  const force = flags.bool("force");
+  // The key of a signing request stays with its author.
+  const hasKey = !flags.changed("csr");
   const paths = {
     cacert: join(directory, "ca.pem"),
     cert: join(directory, `${fileStem(user)}.pem`),
@@ -97,7 +91,7 @@ async function checkSameCluster(
     return;
   }
   const cause = `context ${name} trusts none of the signer's CAs, so it may belong to another cluster`;
-  throw new CtlError(ExitCode.error, `${cause}; if the CA was rotated, use --force`);
+  throw commandError(`${cause}; if the CA was rotated, use --force`);
 }
 
 /** `requested` defaults to the user of the context's certificate. */

@@ -1,4 +1,4 @@
-import { badArguments } from "../shared/arguments.ts";
+import { badArguments } from "../../ctl-error.ts";
 import type { MemberPki } from "../shared/signers.ts";
 import { findMembers } from "../shared/find-members.ts";
 

@@ -3,11 +3,11 @@ import { resolve } from "node:path";
 import { Certificates } from "@kvorum/proto";
 import { shellQuote } from "@kvorum/proto/text";
 import type { Command, CommandContext } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import { withOffline } from "../../offline.ts";
 import { formatZonedTime } from "../../printers/wall-time.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { checkOutputFormat, resultReport } from "../shared/result.ts";
-import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
+import { callSigner } from "../shared/signers.ts";
 import { directoryDestination } from "./destinations.ts";
 import { checkRequestFlags, findSignerEndpoint, type Issued, prepareRequest } from "./sign.ts";
 
@@ -24,14 +24,11 @@ async function sign(context: CommandContext, request: MemberRequest): Promise<Is
     return withOffline((offline) => offline.issueMemberCertificate({ ...request, dataDir }));
   }
   const session = await context.session();
-  const target = { endpoint: await findSignerEndpoint(session), retry: "repeatable" } as const;
   const { ttlSeconds: ttl, ...subject } = request;
-  return withUnsupportedMessage(
-    session.call((options) =>
-      session.client.call(Certificates.issueMember, { ...subject, ttl }, { ...options, ...target }),
-    ),
-    "cert issue-member needs a signer that runs Kvorum 0.4.0 or newer: upgrade it",
-  );
+  const endpoint = await findSignerEndpoint(session);
+  const unsupported =
+    "cert issue-member needs a signer that runs Kvorum 0.4.0 or newer: upgrade it";
+  return callSigner(session, endpoint, Certificates.issueMember, { ...subject, ttl }, unsupported);
 }
 
 export const certIssueMember: Command = async (context) => {
@@ -48,11 +45,7 @@ export const certIssueMember: Command = async (context) => {
   }
   checkRequestFlags(flags);
   await checkOutputFormat(context);
-  const { paths, store } = await directoryDestination(name, {
-    directory: flags.string("output-dir") || ".",
-    force: flags.bool("force"),
-    hasKey: !flags.changed("csr"),
-  });
+  const { paths, store } = await directoryDestination(name, flags);
   const { privateKey, ...request } = await prepareRequest(flags, name);
   const issued = await sign(context, { name, hosts, ...request });
   await store(issued, privateKey);

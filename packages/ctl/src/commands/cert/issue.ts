@@ -4,13 +4,11 @@ import { Auth, EtcdError, EtcdErrors } from "@kvorum/proto";
 import { shellQuote } from "@kvorum/proto/text";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badArguments, commandError } from "../../ctl-error.ts";
 import { withOffline } from "../../offline.ts";
 import { formatZonedTime } from "../../printers/wall-time.ts";
 import type { Listing } from "../../report.ts";
 import type { Session } from "../../session/session.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { contextDestination, type Destination, directoryDestination } from "./destinations.ts";
 import { checkOutputFormat, resultReport } from "../shared/result.ts";
 import {
@@ -43,7 +41,7 @@ async function checkUserExists({ client, call }: Session, name: string): Promise
     const { enabled } = await call((options) => client.call(Auth.authStatus, {}, options));
     if (!enabled) return;
     const remedy = kvorumctl("user add", [name], { "no-password": true });
-    throw new CtlError(ExitCode.error, `user ${name} does not exist; create it first: ${remedy}`);
+    throw commandError(`user ${name} does not exist; create it first: ${remedy}`);
   }
 }
 
@@ -91,11 +89,7 @@ export const certIssue: Command = async (context) => {
   await checkOutputFormat(context);
   const destination = flags.bool("update-context")
     ? await contextDestination(context, args[0])
-    : await directoryDestination(args[0] ?? "", {
-        directory: flags.string("output-dir") || ".",
-        force: flags.bool("force"),
-        hasKey: !flags.changed("csr"),
-      });
+    : await directoryDestination(args[0] ?? "", flags);
   const { user } = destination;
   const { privateKey, csr, ttlSeconds } = await prepareRequest(flags, user);
   const issued = await sign(context, { user, csr, ttlSeconds });

@@ -4,10 +4,10 @@ import { buffer } from "node:stream/consumers";
 import type { RestoredSigner } from "@kvorum/server/offline";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import { shortFingerprint } from "../../diagnosis/cluster-pki.ts";
 import { checkIdentityFlag, readIdentities } from "../../input/identities.ts";
 import { withOffline } from "../../offline.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { checkOutputFormat, resultReport } from "../shared/result.ts";
 
 function describe(

@@ -1,12 +1,9 @@
 /** `cert rotate-ca`: moves the cluster to a new CA, and with `--finish` stops trusting the old one. */
-import { MILLISECOND } from "@kvorum/proto/go";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, commandError } from "../../ctl-error.ts";
 import { shortFingerprint, unfinishedRotation } from "../../diagnosis/cluster-pki.ts";
-import { ExitCode } from "../../exit-codes.ts";
 import type { Listing } from "../../report.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { addSigner, type MemberPki, readMemberPki } from "../shared/signers.ts";
 import { findMember } from "./find-member.ts";
 import { checkOutputFormat, resultReport } from "../shared/result.ts";
@@ -89,7 +86,7 @@ async function checkSafeToFinish(
   ];
   if (obstacles.length === 0) return;
   const text = `the rotation was not finished: ${obstacles.join("; ")}; use --force to finish anyway`;
-  throw new CtlError(ExitCode.error, text);
+  throw commandError(text);
 }
 
 async function retireCa(step: Step, force: boolean): Promise<Listing> {
@@ -128,7 +125,7 @@ export const certRotateCa: Command = async (context) => {
   const step: Step = {
     caller,
     members: await readMemberPki(caller.session),
-    timeoutMs: flags.number("timeout") / MILLISECOND,
+    timeoutMs: flags.milliseconds("timeout"),
     report: (line) => io.err(`${line}\n`),
   };
   return flags.bool("finish")

@@ -1,8 +1,7 @@
 /** Repeats the `RotateCa` request until a step of the rotation is done. The cluster holds all the state. */
 import { Certificates, type RotateCaRequest, type RotateCaResponse } from "@kvorum/proto";
 import { kvorumctl } from "../../advice/suggested-command.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { commandError } from "../../ctl-error.ts";
 import { pause, POLL_MS } from "../../io/pause.ts";
 import { isConnectionErrorOrTimeout, summarizeError } from "../../session/error-summary.ts";
 import { CERTIFICATES_UNSUPPORTED, type MemberPki } from "../shared/signers.ts";
@@ -65,7 +64,7 @@ export async function driveRotation(
     if (performance.now() >= deadline) {
       const command = kvorumctl("cert rotate-ca", [], { finish: request.finish });
       const text = `timed out waiting for ${blockers}; repair or remove the member, then resume: ${command}`;
-      throw new CtlError(ExitCode.error, text);
+      throw commandError(text);
     }
     if (blockers !== reported) report(`Waiting for ${blockers}.`);
     reported = blockers;

@@ -1,9 +1,8 @@
 /** Decides whether a step of a CA rotation may run, and which member carries it out. */
 import type { PkiDetails, RotationStatus } from "@kvorum/proto";
 import { kvorumctl } from "../../advice/suggested-command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { commandError } from "../../ctl-error.ts";
 import { currentRotation, keyHolders, unfinishedRotation } from "../../diagnosis/cluster-pki.ts";
-import { ExitCode } from "../../exit-codes.ts";
 import { byMemberId, findSigners, type MemberPki, noSignerError } from "../shared/signers.ts";
 import type { StaleClients } from "./stale-clients.ts";
 
@@ -48,7 +47,7 @@ export function checkNotFinishing(members: readonly MemberPki[]): void {
   const isExposed = keyHolders(views).some(({ ca, isRemoved }) => isRemoved && ca === rotation.ca);
   if (isExposed || !members.some((member) => holdsKey(member, rotation.ca))) return;
   const text = `the last CA rotation is being finished; resume it: ${kvorumctl("cert rotate-ca", [], { finish: true })}`;
-  throw new CtlError(ExitCode.error, text);
+  throw commandError(text);
 }
 
 /** Throws unless the first step of a rotation has got far enough. */
@@ -65,7 +64,7 @@ export function rotationToFinish(members: readonly MemberPki[]): Rotation {
     rotation === undefined
       ? "there is no CA rotation to finish; start one"
       : "not all members trust the new CA yet; resume the first step";
-  throw new CtlError(ExitCode.error, `${cause}: ${kvorumctl("cert rotate-ca")}`);
+  throw commandError(`${cause}: ${kvorumctl("cert rotate-ca")}`);
 }
 
 /** Returns the reasons against retiring the old CA that concern other clients, each with its remedy. */

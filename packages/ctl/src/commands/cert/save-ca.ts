@@ -2,16 +2,14 @@
 import { Certificates } from "@kvorum/proto";
 import { shellQuote, toUtf8 } from "@kvorum/proto/text";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, commandError } from "../../ctl-error.ts";
 import { shortFingerprint } from "../../diagnosis/cluster-pki.ts";
-import { ExitCode } from "../../exit-codes.ts";
 import { explainRejectedRecipient, parseRecipientLists } from "../../input/recipients.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
 import { tryStat } from "../../io/file-identity.ts";
 import { withOffline } from "../../offline.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { checkOutputFormat, resultReport } from "../shared/result.ts";
-import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
+import { callSigner } from "../shared/signers.ts";
 import { findSignerEndpoint } from "./sign.ts";
 
 async function readRecipients({ flags, io }: CommandContext): Promise<string[]> {
@@ -34,7 +32,7 @@ async function checkDestination(file: string, force: boolean): Promise<void> {
     throw badArguments("cert save-ca writes a regular local file; name one, such as ca.age");
   }
   if (existing === undefined || force) return;
-  throw new CtlError(ExitCode.error, `${file} already exists; use --force to overwrite it`);
+  throw commandError(`${file} already exists; use --force to overwrite it`);
 }
 
 export const certSaveCa: Command = async (context) => {
@@ -45,13 +43,10 @@ export const certSaveCa: Command = async (context) => {
   await checkOutputFormat(context);
   await checkDestination(file, flags.bool("force"));
   const session = await context.session();
-  const target = { endpoint: await findSignerEndpoint(session), retry: "repeatable" } as const;
-  const saved = await withUnsupportedMessage(
-    session.call((options) =>
-      session.client.call(Certificates.saveCa, { recipients }, { ...options, ...target }),
-    ),
-    "the signer cannot save the CA: upgrade it to Kvorum 0.6.0 or later",
-  ).catch(explainRejectedRecipient);
+  const endpoint = await findSignerEndpoint(session);
+  const unsupported = "the signer cannot save the CA: upgrade it to Kvorum 0.6.0 or later";
+  const saving = callSigner(session, endpoint, Certificates.saveCa, { recipients }, unsupported);
+  const saved = await saving.catch(explainRejectedRecipient);
   const bytes = flags.bool("armor")
     ? await withOffline((offline) => offline.addArmor(saved.file))
     : saved.file;

@@ -1,8 +1,7 @@
 /** `cert name add`, `remove` and `list`. */
 import { canonicalHost, Certificates } from "@kvorum/proto";
-import { MILLISECOND } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError, SilentExit } from "../../ctl-error.ts";
+import { badArguments, badFeature, commandError, CtlError, SilentExit } from "../../ctl-error.ts";
 import {
   compareNames,
   describeDifference,
@@ -18,10 +17,8 @@ import { type ClusterState, valueOf } from "../../diagnosis/observations.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { pause, POLL_MS } from "../../io/pause.ts";
 import type { Report } from "../../report.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { checkOutputFormat, resultReport } from "../shared/result.ts";
-import { findSigners, noSignerError, toMemberPki } from "../shared/signers.ts";
-import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
+import { callSigner, findSigners, noSignerError, toMemberPki } from "../shared/signers.ts";
 
 const UNSUPPORTED = "shared names need a signer that runs Kvorum 0.7.0 or newer";
 
@@ -44,22 +41,15 @@ export const certNameList: Command = async ({ args, io, session, print }) => {
 async function changeNames(context: CommandContext, action: "add" | "remove"): Promise<Report> {
   const given = context.args.flatMap((argument) => argument.split(","));
   if (given.length === 0) throw badArguments(`cert name ${action} takes host names or addresses`);
-  const timeoutMs = context.flags.number("timeout") / MILLISECOND;
+  const timeoutMs = context.flags.milliseconds("timeout");
   if (timeoutMs < 0) throw badArguments("--timeout must not be negative");
   await checkOutputFormat(context);
   const session = await context.session();
   const collector = await openCollector(session);
-  const target = {
-    endpoint: chooseSigner(await collector.collect()),
-    retry: "repeatable",
-  } as const;
+  const endpoint = chooseSigner(await collector.collect());
   const request = { [action]: given };
-  const { changed, names: recorded } = await withUnsupportedMessage(
-    session.call((options) =>
-      session.client.call(Certificates.changeNames, request, { ...options, ...target }),
-    ),
-    UNSUPPORTED,
-  );
+  const changing = callSigner(session, endpoint, Certificates.changeNames, request, UNSUPPORTED);
+  const { changed, names: recorded } = await changing;
   const asked = given.map((name) => canonicalHost(name.trim()));
   for (const deadlineMs = performance.now() + (timeoutMs || Infinity); ; await pause(POLL_MS)) {
     const state = await collector.collect();
@@ -83,8 +73,7 @@ async function changeNames(context: CommandContext, action: "add" | "remove"): P
       pending.length > 0 &&
       pending.every(({ member, isKnown }) => isKnown && hasOwnCertificate(member));
     if (needsOperator || performance.now() >= deadlineMs) {
-      throw new CtlError(
-        ExitCode.error,
+      throw commandError(
         `the change is saved, but ${problems.join("; ")}; rerun the command to check again`,
       );
     }
@@ -122,5 +111,5 @@ function noCurrentSignerError(state: ClusterState): CtlError {
   const members = state.members.map(toMemberPki);
   const older = findSigners(members).map(({ name }) => sanitize(name));
   if (older.length === 0) return noSignerError(members);
-  return new CtlError(ExitCode.badFeature, `${UNSUPPORTED}: upgrade ${older.join(" or ")}`);
+  return badFeature(`${UNSUPPORTED}: upgrade ${older.join(" or ")}`);
 }

@@ -3,19 +3,12 @@ import { readFile } from "node:fs/promises";
 import { Certificates } from "@kvorum/proto";
 import { toUtf8 } from "@kvorum/proto/text";
 import type { CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { withOsError } from "../../io/os-error.ts";
 import { withOffline } from "../../offline.ts";
 import type { Session } from "../../session/session.ts";
-import { badArguments } from "../shared/arguments.ts";
-import {
-  CERTIFICATES_UNSUPPORTED,
-  findSigners,
-  noSignerError,
-  readMemberPki,
-} from "../shared/signers.ts";
-import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
+import { callSigner, findSigners, noSignerError, readMemberPki } from "../shared/signers.ts";
 
 const CSR_BLOCK = /-----BEGIN (?:NEW )?CERTIFICATE REQUEST-----([^-]+)-----END/;
 const DER_SEQUENCE = 0x30;
@@ -78,17 +71,11 @@ export async function findSignerEndpoint(session: Session): Promise<string> {
   return signer.endpoint;
 }
 
-/** `endpoint` must belong to a signer, because members do not forward the request. */
 export function signAt(
-  { client, call }: Session,
+  session: Session,
   endpoint: string,
-  { user, csr, ttlSeconds: ttl }: SigningRequest,
+  request: SigningRequest,
 ): Promise<Issued> {
-  const target = { endpoint, retry: "repeatable" } as const;
-  return withUnsupportedMessage(
-    call((options) =>
-      client.call(Certificates.issue, { user, csr, ttl }, { ...options, ...target }),
-    ),
-    CERTIFICATES_UNSUPPORTED,
-  );
+  const { user, csr, ttlSeconds: ttl } = request;
+  return callSigner(session, endpoint, Certificates.issue, { user, csr, ttl });
 }

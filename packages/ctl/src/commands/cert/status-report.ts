@@ -59,10 +59,10 @@ function rotationLines({ rotation, staleClients, now }: StatusSummary): readonly
 
 function statusLines(summary: StatusSummary, style: Style): readonly string[] {
   const { caller, diagnosis, now } = summary;
-  const [header = "", ...rows] = alignLines(
-    [HEADER.map((title) => title.toUpperCase()), ...memberRows(summary)],
-    () => false,
-  );
+  const [header = "", ...rows] = alignLines([
+    HEADER.map((title) => title.toUpperCase()),
+    ...memberRows(summary),
+  ]);
   const details = [
     ...caLines(summary),
     ...(caller

@@ -1,10 +1,9 @@
 /** `cert status`: shows the certificates of all members, the CAs and the progress of a rotation. */
 import type { Command } from "../../command.ts";
-import { SilentExit } from "../../ctl-error.ts";
+import { badArguments, SilentExit } from "../../ctl-error.ts";
 import { unfinishedRotation } from "../../diagnosis/cluster-pki.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { toMemberPki } from "../shared/signers.ts";
 import { pkiViews } from "./rotation-plan.ts";
 import { readStaleClients } from "./stale-clients.ts";

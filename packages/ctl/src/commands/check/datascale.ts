@@ -1,22 +1,19 @@
 /** `check datascale`: measures a member's memory usage for a data set of known size. */
-import { MILLISECOND } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import { SilentExit } from "../../ctl-error.ts";
 import { valueOf } from "../../diagnosis/observations.ts";
 import { parseMetrics, readPage } from "../../diagnosis/member-http.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { openSpinner } from "../../io/progress.ts";
-import { trapSignals } from "../../io/signals.ts";
 import { tlsOptions } from "../../connection/client-options.ts";
 import {
   compactAt,
   defragmentAll,
   deleteKeys,
   parseLoadModel,
-  requireEmptyPrefix,
   printErrors,
+  requireEmptyPrefix,
+  writeUntilInterrupted,
 } from "./workload.ts";
-import { type LoadStats, runWriteLoad } from "./write-load.ts";
 
 const MODELS = {
   s: { pairs: 10_000, clients: 50 },
@@ -32,7 +29,7 @@ const MEGABYTE = 1024 * 1024;
 
 async function readMemoryUsage(context: CommandContext, when: "before" | "after"): Promise<number> {
   const { endpoints, flags } = await context.session();
-  const timeoutMs = flags.number("command-timeout") / MILLISECOND;
+  const timeoutMs = flags.milliseconds("command-timeout");
   const page = await readPage(endpoints[0] ?? "", "/metrics", {
     tls: await tlsOptions(flags),
     timeoutMs,
@@ -42,35 +39,6 @@ async function readMemoryUsage(context: CommandContext, when: "before" | "after"
   if ("missing" in page) context.io.out(`${page.missing}\n`);
   context.io.out(`FAIL: Could not read ${MEMORY_METRIC} ${when} the put operations.\n`);
   throw new SilentExit(ExitCode.error);
-}
-
-async function writeDataSet(
-  { io, session }: CommandContext,
-  prefix: string,
-  model: { readonly pairs: number; readonly clients: number },
-): Promise<LoadStats> {
-  const { client, createExtraClient } = await session();
-  const interruption = trapSignals();
-  const spinner = await openSpinner(io, `writing ${model.pairs} pairs`);
-  try {
-    return await runWriteLoad({
-      clients: [
-        client,
-        ...Array.from({ length: model.clients - 1 }, () =>
-          createExtraClient({ balancing: "roundRobin" }),
-        ),
-      ],
-      prefix,
-      keyBytes: KEY_BYTES,
-      valueBytes: VALUE_BYTES,
-      count: model.pairs,
-      signal: interruption.signal,
-      onWrite: (done) => spinner.show(`${done} written`),
-    });
-  } finally {
-    interruption.release();
-    spinner.end();
-  }
 }
 
 export const checkDatascale: Command = async (context) => {
@@ -83,7 +51,18 @@ export const checkDatascale: Command = async (context) => {
   const before = await readMemoryUsage(context, "before");
   const size = `${KEY_BYTES + VALUE_BYTES} bytes per key-value, ${model.clients} concurrent clients`;
   io.out(`Start data scale check for work load [${model.pairs} key-value pairs, ${size}].\n`);
-  const { errors } = await writeDataSet(context, prefix, model);
+  const { errors } = await writeUntilInterrupted(
+    context,
+    `writing ${model.pairs} pairs`,
+    "written",
+    {
+      clients: model.clients,
+      prefix,
+      keyBytes: KEY_BYTES,
+      valueBytes: VALUE_BYTES,
+      count: model.pairs,
+    },
+  );
   const after = await readMemoryUsage(context, "after");
   const revision = await deleteKeys(client, prefix);
   if (flags.bool("auto-compact")) await compactAt(context, client, revision);

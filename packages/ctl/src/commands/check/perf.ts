@@ -4,17 +4,16 @@ import type { Command, CommandContext } from "../../command.ts";
 import { SilentExit } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { openSpinner } from "../../io/progress.ts";
-import { trapSignals } from "../../io/signals.ts";
 import {
   compactAt,
   defragmentAll,
   deleteKeys,
   parseLoadModel,
-  requireEmptyPrefix,
   printErrors,
+  requireEmptyPrefix,
+  writeUntilInterrupted,
 } from "./workload.ts";
-import { type LoadStats, runWriteLoad } from "./write-load.ts";
+import type { LoadStats } from "./write-load.ts";
 
 const MODELS = {
   s: { perSecond: 150, clients: 50 },
@@ -76,33 +75,21 @@ export const checkPerf: Command = async (context) => {
   const { flags, io, path, session } = context;
   const model = MODELS[parseLoadModel(flags.string("load"))];
   const prefix = flags.string("prefix");
-  const { client, createExtraClient, checkWritable } = await session();
+  const { client, checkWritable } = await session();
   await checkWritable();
   await requireEmptyPrefix(client, prefix, `'${path[0].name} del --prefix ${prefix}'`);
-  const clients = [
-    client,
-    ...Array.from({ length: model.clients - 1 }, () =>
-      createExtraClient({ balancing: "roundRobin" }),
-    ),
-  ];
-  const interruption = trapSignals();
-  const spinner = await openSpinner(io, `writing for ${DURATION_SECONDS} s`);
-  let stats: LoadStats;
-  try {
-    stats = await runWriteLoad({
-      clients,
+  const stats = await writeUntilInterrupted(
+    context,
+    `writing for ${DURATION_SECONDS} s`,
+    "writes",
+    {
+      ...model,
       prefix,
       keyBytes: KEY_BYTES,
       valueBytes: VALUE_BYTES,
-      perSecond: model.perSecond,
       durationMs: DURATION_SECONDS * 1000,
-      signal: interruption.signal,
-      onWrite: (done) => spinner.show(`${done} writes`),
-    });
-  } finally {
-    interruption.release();
-    spinner.end();
-  }
+    },
+  );
   await cleanUp(context, client);
   if (flags.bool("auto-defrag")) await defragmentAll(context, client);
   const passed = printResults(context, stats, model.perSecond);

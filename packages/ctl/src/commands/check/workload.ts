@@ -2,9 +2,12 @@ import { CompactionRequest, DeleteRangeRequest, RangeRequest } from "@kvorum/pro
 import type { Client } from "@kvorum/client";
 import { quote } from "@kvorum/proto/go";
 import type { CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badFeature, CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { prefixRange } from "../../input/key-range.ts";
+import { openSpinner } from "../../io/progress.ts";
+import { trapSignals } from "../../io/signals.ts";
+import { type LoadStats, runWriteLoad, type WriteLoad } from "./write-load.ts";
 
 export type LoadModel = "s" | "m" | "l" | "xl";
 
@@ -24,7 +27,7 @@ const CLEANUP_TIMEOUT_MS = 30_000;
 export function parseLoadModel(name: string): LoadModel {
   const model = Object.hasOwn(MODELS, name) ? MODELS[name] : undefined;
   if (model !== undefined) return model;
-  throw new CtlError(ExitCode.badFeature, `unknown load option ${name}`);
+  throw badFeature(`unknown load option ${name}`);
 }
 
 /**
@@ -77,4 +80,31 @@ export function printErrors({ io }: CommandContext, errors: ReadonlyMap<string, 
   io.out("FAIL: too many errors\n");
   for (const [text, count] of errors) io.out(`FAIL: ERROR(${text}) -> ${count}\n`);
   return true;
+}
+
+/** Writes through `clients` connections. On a terminal, a spinner shows the number of writes with their `unit`. */
+export async function writeUntilInterrupted(
+  { io, session }: CommandContext,
+  title: string,
+  unit: string,
+  load: Omit<WriteLoad, "clients" | "signal"> & { readonly clients: number },
+): Promise<LoadStats> {
+  const { client, createExtraClient } = await session();
+  const others = Array.from({ length: load.clients - 1 }, () =>
+    createExtraClient({ balancing: "roundRobin" }),
+  );
+  const trap = trapSignals();
+  const spinner = await openSpinner(io, title);
+  const onWrite = (done: number): void => spinner.show(`${done} ${unit}`);
+  try {
+    return await runWriteLoad({
+      ...load,
+      clients: [client, ...others],
+      signal: trap.signal,
+      onWrite,
+    });
+  } finally {
+    trap.release();
+    spinner.end();
+  }
 }

@@ -83,7 +83,8 @@ class LoadRun {
       const text = formatError(error);
       this.#errors.set(text, (this.#errors.get(text) ?? 0) + 1);
     }
-    this.#load.onWrite?.(++this.#done);
+    this.#done++;
+    this.#load.onWrite?.(this.#done);
   }
 
   #stats(elapsedSeconds: number): LoadStats {

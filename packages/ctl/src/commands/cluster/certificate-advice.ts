@@ -4,12 +4,11 @@ import { shellQuote } from "@kvorum/proto/text";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { valueOf } from "../../diagnosis/observations.ts";
-import { Prober } from "../../diagnosis/prober.ts";
 import type { Io } from "../../io/io.ts";
 import type { Session } from "../../session/session.ts";
 import { countRunning } from "./fault-tolerance.ts";
 import type { Addition } from "./find-added.ts";
-import { readDetails } from "./read-details.ts";
+import { readDetails, readLocalMembers } from "./read-details.ts";
 
 /** Prints nothing unless the cluster issues its members' certificates, and the new member has yet to start. */
 export async function adviseCertificate(session: Session, io: Io, wanted: Addition): Promise<void> {
@@ -22,10 +21,7 @@ export async function adviseCertificate(session: Session, io: Io, wanted: Additi
     );
   }
   if (pki === undefined || (!pki.isManaged && pki.keyHolders.length === 0)) return;
-  const list = await new Prober(session).probe(undefined, (client, options) =>
-    client.cluster.memberList({ ...options, linearizable: false }),
-  );
-  const members = valueOf(list)?.members ?? [];
+  const members = (await readLocalMembers(session))?.members ?? [];
   const others = members.filter(({ peerURLs }) => !sharesUrl(peerURLs, wanted.peerURLs));
   if (members.some((member) => member.name !== "" && !others.includes(member))) return;
   const { running, quorum } = countRunning([...others, { name: "", isLearner: false }]);

@@ -7,7 +7,7 @@ import type { CallOptions } from "@kvorum/client";
 import { EtcdError, EtcdErrors, type Member, type MemberListResponse } from "@kvorum/proto";
 import { parseUint64 } from "@kvorum/proto/go";
 import { kvorumctl } from "../../advice/suggested-command.ts";
-import { CtlError, Explanation } from "../../ctl-error.ts";
+import { commandError, CtlError, Explanation } from "../../ctl-error.ts";
 import type { Observation } from "../../diagnosis/observations.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { NO_RESPONSE, Prober } from "../../diagnosis/prober.ts";
@@ -16,7 +16,8 @@ import { ExitCode } from "../../exit-codes.ts";
 import { hexId } from "../../printers/table-data.ts";
 import type { MemberOutcome } from "../../report.ts";
 import type { Session } from "../../session/session.ts";
-import { badArguments } from "../shared/arguments.ts";
+import { rejectAmbiguous } from "../shared/find-members.ts";
+import { singleArgument } from "../shared/arguments.ts";
 import { findOutcome } from "../shared/find-outcome.ts";
 import { AddedNames, type NamedMember, nameOf } from "../../diagnosis/added-names.ts";
 import { parseDecimalMemberId } from "../../input/ids.ts";
@@ -28,9 +29,7 @@ const SETTLE_MS = 8000;
 export const INVALID_ID_MESSAGE = "bad member ID arg (%s), expecting ID in Hex";
 
 export function parseMemberArgument(args: readonly string[]): string {
-  const [member] = args;
-  if (member === undefined || args.length !== 1) throw badArguments("member ID is not provided");
-  return member;
+  return singleArgument(args, "member ID is not provided");
 }
 
 export const isName = (argument: string): boolean => parseUint64(argument, 16).error !== undefined;
@@ -97,7 +96,7 @@ export class NameLookupError extends CtlError {
   /** True if the members could not be listed. */
   readonly isUnanswered: boolean;
 
-  constructor(etcdctlMessage: string, reason: string, isUnanswered = false) {
+  constructor(etcdctlMessage: string, reason: string, { isUnanswered = false } = {}) {
     super(ExitCode.badArgs, etcdctlMessage, { cause: new Explanation(reason) });
     this.reason = reason;
     this.isUnanswered = isUnanswered;
@@ -114,7 +113,8 @@ async function resolveMemberName(
     // A connection error explains itself. A timeout usually means that the cluster has no quorum.
     const hint = ` while looking up the member named ${sanitize(name)}: check the cluster with ${kvorumctl("status")}`;
     const isTimeout = list.missing === NO_RESPONSE;
-    throw new NameLookupError(etcdctlMessage, list.missing + (isTimeout ? hint : ""), true);
+    const reason = list.missing + (isTimeout ? hint : "");
+    throw new NameLookupError(etcdctlMessage, reason, { isUnanswered: true });
   }
   const members = await new AddedNames(session).annotate(list.value);
   const member = findByName(members, name);
@@ -129,11 +129,10 @@ async function resolveMemberName(
 
 /** Throws if the name is ambiguous. An empty name, such as an unset variable, never selects an unstarted member. */
 export function findByName(members: readonly NamedMember[], name: string): Member | undefined {
-  const [member, ...others] = members.filter((item) => name !== "" && nameOf(item) === name);
-  if (member === undefined || others.length === 0) return member;
-  const ids = [member, ...others].map(({ ID }) => hexId(ID)).join(" or ");
-  const text = `${others.length + 1} members are named ${sanitize(name)}: specify one by ID, ${ids}`;
-  throw new CtlError(ExitCode.badArgs, text);
+  const matches = members.filter((item) => name !== "" && nameOf(item) === name);
+  const ids = matches.map(({ ID }) => ID);
+  rejectAmbiguous(sanitize(name), ids);
+  return matches[0];
 }
 
 /** Adds a hint to the error if the argument was parsed as an ID but matches a member's name or decimal ID. */
@@ -148,7 +147,7 @@ async function addNameHint(session: Session, argument: string, error: unknown): 
   if (named === undefined) return error;
   const kind = nameOf(named) === argument ? "name" : "decimal ID";
   const reason = `${argument}: no member has this ID (a hexadecimal argument is always treated as an ID); the member with this ${kind} has ID ${hexId(named.ID)}`;
-  return new CtlError(ExitCode.error, formatError(error), { cause: new Explanation(reason) });
+  return commandError(formatError(error), { cause: new Explanation(reason) });
 }
 
 export function listMembers(session: Session): Promise<Observation<readonly Member[]>> {

@@ -2,16 +2,14 @@
 import { CallError, UnreachableError } from "@kvorum/client";
 import { EtcdError, EtcdErrors, GrpcCode, isTransient } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError, Explanation } from "../../ctl-error.ts";
+import { CtlError, exitCodeOf, Explanation } from "../../ctl-error.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
-import { valueOf } from "../../diagnosis/observations.ts";
-import { Prober } from "../../diagnosis/prober.ts";
-import { ExitCode } from "../../exit-codes.ts";
 import { formatError } from "../../format-error.ts";
 import { summarizeError } from "../../session/error-summary.ts";
 import { findMembers } from "../shared/find-members.ts";
 import { NameLookupError } from "./change-member.ts";
 import { printsWarnings } from "./fault-tolerance.ts";
+import { readLocalMembers } from "./read-details.ts";
 import {
   CAUSES,
   describeAbsence,
@@ -59,10 +57,8 @@ async function explain(context: CommandContext, action: Action, error: unknown):
   const subject = `${action} ${change.target ? memberLabel(change.target) : nameSubject(context, action)}`;
   if (describe !== undefined) {
     const cause = (members.length > 0 && describe(change)) || summarizeError(error);
-    const exitCode = error instanceof CtlError ? error.exitCode : ExitCode.error;
-    return new CtlError(exitCode, formatError(error), {
-      cause: new Explanation(`cannot ${subject}: ${cause}`),
-    });
+    const options = { cause: new Explanation(`cannot ${subject}: ${cause}`) };
+    return new CtlError(exitCodeOf(error), formatError(error), options);
   }
   const cause = isStalled ? describeStall(action, change) : summarizeError(error);
   if (cause === undefined) return error;
@@ -131,10 +127,6 @@ function toChange(
 /** Needs no quorum. Returns no members if they cannot be listed. */
 async function readMembers(context: CommandContext): Promise<readonly MemberInfo[]> {
   const session = await context.session();
-  const list = valueOf(
-    await new Prober(session).probe(undefined, (client, options) =>
-      client.cluster.memberList({ ...options, linearizable: false }),
-    ),
-  );
+  const list = await readLocalMembers(session);
   return list === undefined ? [] : new ClusterView(session).inspect(list);
 }

@@ -2,10 +2,9 @@
 import { areSameUrls, sharesUrl } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
 import { kvorumctl } from "../../advice/suggested-command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { commandError } from "../../ctl-error.ts";
 import { type NamedMember, nameOf } from "../../diagnosis/added-names.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
-import { ExitCode } from "../../exit-codes.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { addressOf, foldName } from "./near-match.ts";
 
@@ -29,8 +28,7 @@ function rejectNearMatch(members: readonly NamedMember[], { name, peerURLs }: Ad
   );
   if (similar === undefined) return;
   const found = `${nameOf(similar) || hexId(similar.ID)} at ${similar.peerURLs.join(",")}`;
-  throw new CtlError(
-    ExitCode.error,
+  throw commandError(
     `no member was added, because ${quote(name)} resembles member ${sanitize(found)}: ` +
       "use its exact name and address, or omit --if-not-exists to add another member",
   );
@@ -57,8 +55,7 @@ export function findAdded(
     (isPromoted || roleOf(member) === roleOf(wanted));
   if (isSame) return member;
   const found = `a ${roleOf(member)}${name && ` named ${name}`} at ${member.peerURLs.join(",")}`;
-  throw new CtlError(
-    ExitCode.error,
+  throw commandError(
     `no member was added, because the cluster already has ${sanitize(found)}: ` +
       `choose another name and address, or first run ${kvorumctl("member remove", [hexId(member.ID)])}`,
   );

@@ -11,16 +11,14 @@ import {
 } from "@kvorum/proto";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments } from "../../ctl-error.ts";
 import { AddedNames, type NamedMember, nameOf } from "../../diagnosis/added-names.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
-import { ExitCode } from "../../exit-codes.ts";
-import { isInteractive, promptYesNo } from "../../io/confirm.ts";
+import { confirmOrAbort, isInteractive } from "../../io/confirm.ts";
 import type { Io } from "../../io/io.ts";
 import { hexId } from "../../printers/table-data.ts";
 import type { Report } from "../../report.ts";
 import type { Session } from "../../session/session.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
 import { adviseCertificate } from "./certificate-advice.ts";
 import { applyChange, outcomeFor, retryUnhealthy } from "./change-member.ts";
@@ -102,12 +100,12 @@ function parseAddition({ args, flags }: CommandContext): Addition {
 }
 
 async function readExisting(session: Session, wanted: Addition): Promise<Result | undefined> {
-  const read = (linearizable: boolean) =>
-    session.call((options) => session.client.cluster.memberList({ ...options, linearizable }));
-  const local = await read(false);
+  const read = (consistency: { linearizable: boolean }) =>
+    session.call((options) => session.client.cluster.memberList({ ...options, ...consistency }));
+  const local = await read({ linearizable: false });
   // A cluster has no quorum until its second voter starts, and that voter needs these settings to start.
   const { running, quorum } = countRunning(local.members);
-  const list = running < quorum ? local : await read(true);
+  const list = running < quorum ? local : await read({ linearizable: true });
   const member = findAdded(await new AddedNames(session).annotate(list.members), wanted);
   return member && { response: { ...list, member }, changed: false };
 }
@@ -162,13 +160,8 @@ async function report(
     printsWarnings(context) && !isLearner ? countAfterChange(session, response) : undefined,
   ]);
   if (!changed) io.err(`${sanitize(name)} is already a member: nothing was added\n`);
-  if (printsWarnings(context)) {
-    warnIfNameInUse(
-      io,
-      members.filter(({ ID }) => ID !== id),
-      name,
-    );
-  }
+  const others = members.filter(({ ID }) => ID !== id);
+  if (printsWarnings(context)) warnIfNameInUse(io, others, name);
   if (after !== undefined) io.err(formatToleranceWarning(after));
   const ifNotExists = flags.bool("if-not-exists");
   const outcome = outcomeFor(session, ifNotExists || isReadReplica || flags.bool("force"));
@@ -241,6 +234,5 @@ async function confirmVoter(io: Io, session: Session, name: string): Promise<voi
   io.err(
     "Use --learner to add a non-voting member and member promote to make it a voter, or --yes to skip this prompt.\n",
   );
-  if (await promptYesNo(io, "Add it as a voter now?")) return;
-  throw new CtlError(ExitCode.interrupted, "no member was added");
+  await confirmOrAbort(io, "Add it as a voter now?", "no member was added");
 }

@@ -12,9 +12,9 @@ import {
   writeContexts,
 } from "../../contexts/context-file.ts";
 import { moveRecord } from "../../contexts/member-record.ts";
+import { badArguments } from "../../ctl-error.ts";
 import { withOffline } from "../../offline.ts";
 import { withEnvironment } from "../../session/session.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { checkOutputFormat } from "../shared/result.ts";
 
 const URL_FLAGS = ["listen-client-urls", "advertise-client-urls", "listen-peer-urls"];

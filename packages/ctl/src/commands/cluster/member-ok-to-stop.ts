@@ -1,7 +1,6 @@
 /** `member ok-to-stop`: tells whether the cluster keeps its quorum without the given members. */
-import { MILLISECOND } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
-import { CtlError, SilentExit } from "../../ctl-error.ts";
+import { badArguments, commandError, SilentExit } from "../../ctl-error.ts";
 import { QUICK_CHECKS } from "../../diagnosis/diagnose.ts";
 import { CLUSTER } from "../../diagnosis/finding.ts";
 import type { ClusterState, MemberState } from "../../diagnosis/observations.ts";
@@ -13,9 +12,8 @@ import type { Listing } from "../../report.ts";
 import { summarizeError } from "../../session/error-summary.ts";
 import type { Session } from "../../session/session.ts";
 import { skipChecks } from "../shared/skip-checks.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { checkOutputFormat } from "../shared/result.ts";
-import { findMembers } from "../shared/find-members.ts";
+import { findMembers, rejectAmbiguous } from "../shared/find-members.ts";
 import { type GuardVerdict, QuorumGuard } from "./quorum-guard.ts";
 import {
   ClusterObserver,
@@ -28,15 +26,11 @@ import { isRollingOthers } from "./roll/roll-lock.ts";
 /** Looks up a member by ID, falling back to the name. */
 function findMember({ members }: ClusterState, argument: string): MemberState {
   const matches = findMembers(members, argument);
-  if (matches.length === 1) return matches[0]!;
-  if (matches.length > 1) {
-    const ids = matches.map((member) => hexId(member.id)).join(" or ");
-    throw badArguments(
-      `${matches.length} members are named ${argument}: specify one by ID, ${ids}`,
-    );
-  }
+  const ids = matches.map(({ id }) => id);
+  rejectAmbiguous(argument, ids);
+  if (matches[0] !== undefined) return matches[0];
   const names = members.map(({ name }) => name).join(", ");
-  throw new CtlError(ExitCode.error, `no member is named ${argument}; the members are ${names}`);
+  throw commandError(`no member is named ${argument}; the members are ${names}`);
 }
 
 /** A roll may stop its next member at any moment, so the quorum that remains now is no evidence. */
@@ -100,7 +94,7 @@ export const memberOkToStop: Command = async (context) => {
   if (args.length === 0 || args.includes("")) {
     throw badArguments("member ok-to-stop takes the names or IDs of the members to stop");
   }
-  const timeoutMs = flags.number("timeout") / MILLISECOND;
+  const timeoutMs = flags.milliseconds("timeout");
   if (timeoutMs < 0) throw badArguments("--timeout must not be negative");
   if (flags.changed("timeout") && !flags.bool("wait")) throw badArguments("--timeout needs --wait");
   const checks = skipChecks(context, QUICK_CHECKS);

@@ -2,14 +2,12 @@
 import { classifyError, EtcdError, EtcdErrors, sharesUrl } from "@kvorum/proto";
 import { formatDuration, MILLISECOND } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, commandError } from "../../ctl-error.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
-import { ExitCode } from "../../exit-codes.ts";
 import { hexId } from "../../printers/table-data.ts";
 import type { Report } from "../../report.ts";
 import { summarizeError } from "../../session/error-summary.ts";
 import type { Session } from "../../session/session.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { prepareRemoval } from "./member-remove.ts";
 import { checkPeerUrls } from "./peer-urls.ts";
 import { ClusterView, type MemberInfo } from "./replacement/cluster-view.ts";
@@ -122,7 +120,7 @@ class Pruner {
         const removed = this.removed.map(displayName).join(", ");
         const progress = removed === "" ? "" : `, with only ${removed} removed`;
         const text = `gave up after ${formatDuration(timeout)}${progress}: ${outcome.reason}`;
-        throw new CtlError(ExitCode.error, text);
+        throw commandError(text);
       }
       if (outcome.reason !== reported) this.#context.io.err(`Waiting: ${outcome.reason}\n`);
       reported = outcome.reason;
@@ -139,12 +137,7 @@ class Pruner {
     const { client } = this.#view;
     const endpoints = staying.flatMap(({ response }) => response?.endpoint ?? []);
     if (endpoints.length > 0) client.setEndpoints(endpoints);
-    const { rotateCa: advice } = await prepareRemoval(
-      this.#session,
-      this.#context.io,
-      member.id,
-      false,
-    );
+    const { rotateCa: advice } = await prepareRemoval(this.#session, this.#context.io, member.id);
     if (member.isLeader && member.response !== undefined) {
       // Clients would otherwise wait for an election.
       const { endpoint } = member.response;
@@ -216,11 +209,10 @@ export const memberPrune: Command = explainingRefusal("prune", async (context) =
   const pruner = new Pruner(context, session, lists);
   if (isDryRun) {
     const { leaving, obstacle } = await pruner.plan();
-    if (obstacle !== undefined)
-      throw new CtlError(ExitCode.error, describeRefusal(leaving, obstacle));
-    return toReport(leaving, true);
+    if (obstacle !== undefined) throw commandError(describeRefusal(leaving, obstacle));
+    return toReport(leaving, isDryRun);
   }
   await session.checkWritable();
   await pruner.run(timeout);
-  return toReport(pruner.removed, false);
+  return toReport(pruner.removed, isDryRun);
 });

@@ -9,17 +9,14 @@ import {
 import { parseUint64, quote } from "@kvorum/proto/go";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, commandError, CtlError } from "../../ctl-error.ts";
 import { AddedNames, type NamedMember, nameOf } from "../../diagnosis/added-names.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
-import { Prober } from "../../diagnosis/prober.ts";
-import { ExitCode } from "../../exit-codes.ts";
 import { parseDecimalMemberId } from "../../input/ids.ts";
 import type { Io } from "../../io/io.ts";
 import { hexId } from "../../printers/table-data.ts";
 import type { Report } from "../../report.ts";
 import type { Session } from "../../session/session.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { MEMBER_ID } from "../shared/find-members.ts";
 import {
   applyChange,
@@ -51,7 +48,7 @@ import {
 } from "./replacement/ca-key.ts";
 import { ClusterView } from "./replacement/cluster-view.ts";
 import { explainingRefusal } from "./explain-refusal.ts";
-import { readDetails } from "./read-details.ts";
+import { readDetails, readLocalMembers } from "./read-details.ts";
 
 /** An unset variable may arrive with the quotes or the line ending around it. */
 const isBlank = (argument: string): boolean => /^[\s"',]*$/.test(argument);
@@ -110,12 +107,8 @@ export const memberRemove: Command = explainingRefusal("remove", async (context)
 });
 
 async function mayBeVoter(session: Session, id: bigint): Promise<boolean> {
-  const list = await new Prober(session).probe(undefined, (client, options) =>
-    client.cluster.memberList({ ...options, linearizable: false }),
-  );
-  return (
-    "missing" in list || !list.value.members.some(({ ID, isLearner }) => ID === id && isLearner)
-  );
+  const members = (await readLocalMembers(session))?.members ?? [];
+  return !members.some(({ ID, isLearner }) => ID === id && isLearner);
 }
 
 function remove(session: Session, id: bigint): Promise<MemberRemoveResponse> {
@@ -166,8 +159,7 @@ export function isAbsent(members: readonly NamedMember[], argument: string): boo
     MEMBER_ID.test(argument.toLowerCase()) || parseDecimalMemberId(argument) !== undefined;
   if (unnamed === undefined || isId) return true;
   const label = `${hexId(unnamed.ID)} at ${sanitize(unnamed.peerURLs.join(","))}`;
-  throw new CtlError(
-    ExitCode.error,
+  throw commandError(
     `cannot tell whether ${sanitize(argument)} is a member: member ${label} has no name until it starts; to remove it, use its ID`,
   );
 }
@@ -190,7 +182,7 @@ export async function prepareRemoval(
   session: Session,
   io: Io,
   id: bigint,
-  isForced: boolean,
+  isForced = false,
 ): Promise<{ readonly rotateCa?: RotationAdvice | undefined; readonly rejoins: boolean }> {
   const details = await readDetails(session);
   const rejoins = "value" in details && details.value?.autoJoin === true;

@@ -1,17 +1,15 @@
 /** `member replace`: replaces a member without cluster downtime. */
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, commandError } from "../../ctl-error.ts";
 import { usesAutoJoin } from "../../diagnosis/auto-join.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
-import { ExitCode } from "../../exit-codes.ts";
 import { parseDecimalMemberId } from "../../input/ids.ts";
-import { promptYesNo } from "../../io/confirm.ts";
+import { confirmOrAbort } from "../../io/confirm.ts";
 import { LINE_BREAK } from "../../io/escape.ts";
 import { pause, SLOW_POLL_MS } from "../../io/pause.ts";
 import type { Fields } from "../../plain-json.ts";
 import { hexId } from "../../printers/table-data.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { findMembers } from "../shared/find-members.ts";
 import { checkPeerUrls } from "./peer-urls.ts";
 import {
@@ -113,8 +111,7 @@ function checkPeerTls(members: readonly MemberInfo[], { peerUrls }: Replacement)
 /** The cluster would refuse the invitation, but only after the old member may have been removed. */
 function checkAdmitsMembers(members: readonly MemberInfo[], { old }: Replacement): void {
   if (!members.some(({ response }) => response?.details?.tls?.mode === "allowed")) return;
-  throw new CtlError(
-    ExitCode.error,
+  throw commandError(
     `cannot replace ${sanitize(old)}, because no member can join while the cluster accepts both TLS and plaintext; ` +
       `nothing was changed; remove it if it is lost, and finish securing the cluster: ${kvorumctl("cluster tls status")}`,
   );
@@ -212,9 +209,7 @@ export const memberReplace: Command = explainingRefusal("replace", async (contex
   await session.checkWritable();
   if (!printsResult) await printPlan({ changed: true });
   const unseen = isText ? undefined : planReport(plan, replacement, {});
-  if (!(await promptYesNo(io, "Continue?", unseen))) {
-    throw new CtlError(ExitCode.interrupted, "nothing was changed");
-  }
+  await confirmOrAbort(io, "Continue?", "nothing was changed", unseen);
   report("", "If interrupted, resume with:", `  ${resume}`, "");
   const autoJoin = usesAutoJoin(members.map(({ response }) => response?.details));
   const options = { session, view, readMembers, waits, isForced, autoJoin, report, notify };

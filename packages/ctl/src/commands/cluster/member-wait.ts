@@ -3,17 +3,15 @@ import { type CatchUp, type MemberFault, classifyError } from "@kvorum/proto";
 import { formatDuration, MILLISECOND } from "@kvorum/proto/go";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, commandError } from "../../ctl-error.ts";
 import { describeCatchUp, findCatchUp } from "../../diagnosis/checks/catch-up.ts";
 import { LAG_ENTRIES_MAX } from "../../diagnosis/checks/membership.ts";
 import { formatFault, isLocalFault } from "../../diagnosis/checks/faults.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
-import { ExitCode } from "../../exit-codes.ts";
 import { pause, POLL_MS } from "../../io/pause.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { summarizeError } from "../../session/error-summary.ts";
-import { badArguments } from "../shared/arguments.ts";
-import { findMembers } from "../shared/find-members.ts";
+import { findMembers, rejectAmbiguous } from "../shared/find-members.ts";
 import { ClusterView, type MemberInfo } from "./replacement/cluster-view.ts";
 import { displayName } from "./replacement/next-step.ts";
 
@@ -80,14 +78,11 @@ export class MemberWaiter {
   #find(members: readonly MemberInfo[]): MemberInfo | undefined {
     const matches = findMembers(members, this.#argument);
     const label = sanitize(this.#argument);
-    if (matches.length > 1) {
-      const ids = matches.map(({ id }) => hexId(id)).join(" or ");
-      const text = `${matches.length} members are named ${label}: specify one by ID, ${ids}`;
-      throw new CtlError(ExitCode.badArgs, text);
-    }
+    const ids = matches.map(({ id }) => id);
+    rejectAmbiguous(label, ids);
     // A name may be reused by a replacement, but an ID never is.
     if (matches.length === 0 && this.#seenId !== undefined && hexId(this.#seenId) === label) {
-      throw new CtlError(ExitCode.error, `member ${label} was removed from the cluster`);
+      throw commandError(`member ${label} was removed from the cluster`);
     }
     this.#seenId = matches[0]?.id;
     return matches[0];
@@ -179,7 +174,7 @@ export const memberWait: Command = async ({ args, flags, io, session }) => {
       leftMs = flags.changed("timeout") ? 0 : reporter.progressMs + timeoutMs - performance.now();
     }
     const text = `${label} is not ready after ${formatDuration(timeout)}: ${reporter.reason}`;
-    throw new CtlError(ExitCode.error, text);
+    throw commandError(text);
   };
   const ready = poll(view, argument, signal, (reason, transfer) =>
     reporter.update(reason, transfer, performance.now()),

@@ -1,5 +1,6 @@
 import { areSameUrls, type Member } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import { checkPeerUrls, NO_PEER_URLS_MESSAGE } from "./peer-urls.ts";
 import {
   applyChange,
@@ -10,7 +11,6 @@ import {
   outcomeFor,
   parseMemberArgument,
 } from "./change-member.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { valueOf } from "../../diagnosis/observations.ts";
 import { explainingRefusal } from "./explain-refusal.ts";
 

@@ -1,9 +1,9 @@
 import type { MoveLeaderResponse } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { ExitCode } from "../../exit-codes.ts";
+import { singleArgument } from "../shared/arguments.ts";
 import { changeMember } from "./change-member.ts";
 import type { Session } from "../../session/session.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { explainingRefusal, LeaderNotListedError } from "./explain-refusal.ts";
 
 interface Transfer {
@@ -36,10 +36,7 @@ async function transfer({ client, call, endpoints }: Session, to: bigint): Promi
 export const moveLeader: Command = explainingRefusal(
   "transfer leadership to",
   async ({ args, session }) => {
-    const [member] = args;
-    if (member === undefined || args.length !== 1) {
-      throw badArguments("move-leader command needs 1 argument");
-    }
+    const member = singleArgument(args, "move-leader command needs 1 argument");
     const openSession = await session();
     const { id: to, response } = await changeMember(openSession, member, {
       invalidIdMessage: "%s",

@@ -1,5 +1,5 @@
-import type { MemberDetails } from "@kvorum/proto";
-import type { Observation } from "../../diagnosis/observations.ts";
+import type { MemberDetails, MemberListResponse } from "@kvorum/proto";
+import { type Observation, valueOf } from "../../diagnosis/observations.ts";
 import { Prober } from "../../diagnosis/prober.ts";
 import type { Session } from "../../session/session.ts";
 
@@ -23,4 +23,12 @@ export async function readDetails(
   return Promise.any(reads)
     .catch(() => ({ missing: "no endpoint responds" }))
     .finally(() => done.abort());
+}
+
+/** Needs no quorum. Returns undefined if no endpoint responds. */
+export async function readLocalMembers(session: Session): Promise<MemberListResponse | undefined> {
+  const list = await new Prober(session).probe(undefined, (client, options) =>
+    client.cluster.memberList({ ...options, linearizable: false }),
+  );
+  return valueOf(list);
 }

@@ -1,11 +1,10 @@
 import { Barrier, DoubleBarrier } from "@kvorum/client";
 import { toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Listing } from "../../report.ts";
 import { withLease, leaseTimingFromFlags, LOST, runWhileHeld } from "./held-lease.ts";
-import { badArguments } from "../shared/arguments.ts";
 
 const LOST_MESSAGE = "lost the barrier slot; the program was terminated";
 

@@ -2,10 +2,9 @@ import { RangeResponse } from "@kvorum/proto";
 import { Election } from "@kvorum/client";
 import { toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { type HeldLease, lossError, waitWhileHeld, withLease } from "./held-lease.ts";
-import { badArguments } from "../shared/arguments.ts";
 
 interface Campaign extends HeldLease {
   readonly election: Election;

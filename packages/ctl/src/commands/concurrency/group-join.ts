@@ -2,10 +2,9 @@
 import { Group, type Membership } from "@kvorum/client";
 import { fromBytes, toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, CtlError } from "../../ctl-error.ts";
 import { runProgram } from "../../io/run-program.ts";
 import { type SignalTrap, trapSignals } from "../../io/signals.ts";
-import { badArguments } from "../shared/arguments.ts";
 
 interface Arguments {
   readonly group: string;

@@ -2,10 +2,10 @@
 import { Group, type GroupMember } from "@kvorum/client";
 import { toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import { formatKey, textField } from "../../printers/format-key.ts";
 import { trapSignals } from "../../io/signals.ts";
 import { alignLines } from "../../printers/columns.ts";
-import { badArguments } from "../shared/arguments.ts";
 
 const formatName = ({ name }: GroupMember): string => formatKey(toBytes(name));
 

@@ -2,13 +2,12 @@
 import { once } from "node:events";
 import { Session as LeaseSession, type SessionOptions } from "@kvorum/client";
 import type { CommandContext } from "../../command.ts";
-import { CtlError, Explanation } from "../../ctl-error.ts";
+import { badArguments, CtlError, Explanation } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { formatError } from "../../format-error.ts";
 import { type SignalTrap, trapSignals } from "../../io/signals.ts";
 import type { Session } from "../../session/session.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
-import { badArguments } from "../shared/arguments.ts";
 import type { StartOptions } from "../../io/native-process.ts";
 import type { ProgramFailure } from "../../io/run-program.ts";
 import { runUntilAborted } from "../../io/run-until-aborted.ts";

@@ -3,11 +3,10 @@ import { hostname } from "node:os";
 import type { Election, LeaderWork } from "@kvorum/client";
 import { fromBytes, toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { INTERRUPTED, type ProgramFailure } from "../../io/run-program.ts";
 import { trapSignals } from "../../io/signals.ts";
-import { badArguments } from "../shared/arguments.ts";
 import {
   isStillHeld,
   leaseTimingFromFlags,

@@ -1,7 +1,7 @@
 import { Mutex, type QueueLock, type Session, RwLock, Semaphore } from "@kvorum/client";
 import { fromBytes, toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { runProgram } from "../../io/run-program.ts";
 import {
@@ -14,7 +14,6 @@ import {
   LOST,
   runWhileHeld,
 } from "./held-lease.ts";
-import { badArguments } from "../shared/arguments.ts";
 
 function lockError(message: string, lease?: Session): CtlError {
   return new CtlError(ExitCode.error, message, { cause: lease?.loss });

@@ -2,10 +2,9 @@ import { CallError, Queue, type WaitOptions } from "@kvorum/client";
 import { type KeyValue, RangeResponse } from "@kvorum/proto";
 import { toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { withLease, leaseTimingFromFlags, LOST, runWhileHeld } from "./held-lease.ts";
-import { badArguments } from "../shared/arguments.ts";
 
 const PRIORITY_MAX = 65_535;
 const LOST_MESSAGE = "the program was terminated, and the item goes to the next consumer";

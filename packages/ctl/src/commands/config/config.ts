@@ -2,10 +2,10 @@
 import { toGoDuration } from "@kvorum/proto";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { explainRejectedRecipient, parseRecipientLists } from "../../input/recipients.ts";
 import type { Io } from "../../io/io.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
 
 export const SETTINGS_UNSUPPORTED =

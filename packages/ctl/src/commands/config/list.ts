@@ -1,11 +1,11 @@
 /** `config list`: shows the cluster-wide settings, and the member flags that differ from them. */
 import type { SettingState } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import { type Observation, valueOf } from "../../diagnosis/observations.ts";
 import { groupBy } from "../../diagnosis/group-by.ts";
 import { Prober } from "../../diagnosis/prober.ts";
 import { alignLines } from "../../printers/columns.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { SETTINGS_UNSUPPORTED } from "./config.ts";
 import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
@@ -83,7 +83,7 @@ export const configList: Command = async (context) => {
   const settings = respondingSettings.map((state) => toSetting(state, responses));
   return {
     kind: "listing",
-    lines: () => alignLines(settings.map(toRow), () => false),
+    lines: () => alignLines(settings.map(toRow)),
     table: () => ({ header: ["setting", "value", "from"], rows: settings.map(toRow) }),
     json: () => ({
       settings: settings.map(({ name, cluster = null, flags }) => {

@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { withScheme } from "@kvorum/proto";
-import { MILLISECOND, quote } from "@kvorum/proto/go";
+import { quote } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import {
   type Context,
@@ -17,15 +17,14 @@ import { hasAddress } from "../../contexts/address.ts";
 import { credentialsFromVariables } from "../../contexts/credentials.ts";
 import { pruneCachedIds, updateForeignIds } from "../../contexts/cluster-id-cache.ts";
 import { readRecord, recordKey, removeRecord } from "../../contexts/member-record.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badArguments } from "../../ctl-error.ts";
 import type { FlagValue } from "../../grammar/command-spec.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { CONTEXT_FLAGS } from "../../grammar/global-flags.ts";
 import { alignLines } from "../../printers/columns.ts";
 import type { Report } from "../../report.ts";
 import { withEnvironment } from "../../session/session.ts";
-import { badArguments } from "../shared/arguments.ts";
+import { singleArgument } from "../shared/arguments.ts";
 
 const NO_CONTEXTS_PATH =
   "cannot locate the contexts file: set HOME, or set KVORUMCTL_CONTEXTS to a file path";
@@ -33,16 +32,14 @@ const FILE_FLAGS: ReadonlySet<string> = new Set(["cacert", "cert", "key"]);
 
 function loadContexts({ io }: CommandContext): { path: string; contexts: Contexts } {
   const path = contextsPath(io.env);
-  if (path === undefined) throw new CtlError(ExitCode.badArgs, NO_CONTEXTS_PATH);
+  if (path === undefined) throw badArguments(NO_CONTEXTS_PATH);
   const contexts: Contexts = readContexts(path) ?? { current: undefined, all: new Map() };
   for (const warning of contexts.warnings ?? []) io.err(warning);
   return { path, contexts };
 }
 
 function parseName({ args }: CommandContext, command: string): string {
-  const [name] = args;
-  if (name !== undefined && args.length === 1) return name;
-  throw badArguments(`context ${command} takes one name`);
+  return singleArgument(args, `context ${command} takes one name`);
 }
 
 const createReport = (text: string, fields: Readonly<Record<string, unknown>>): Report => ({
@@ -88,7 +85,7 @@ async function recordClusterId({ flags, io }: CommandContext, context: Context):
   if (!context.isReadOnly) return;
   const { ContextCluster } = await import("../../contexts/context-cluster.ts");
   const cluster = new ContextCluster(context, flags, io);
-  await cluster.fetchLiveId(flags.number("dial-timeout") / MILLISECOND);
+  await cluster.fetchLiveId(flags.milliseconds("dial-timeout"));
   cluster.close();
 }
 
@@ -207,7 +204,7 @@ export const contextList: Command = (command) => {
     lines: () =>
       contexts.length === 0
         ? ["no contexts yet; context add makes one"]
-        : alignLines(contexts.map(toRow), () => false),
+        : alignLines(contexts.map(toRow)),
     table: () => ({
       header: ["in use", "name", "endpoints", "user", "read-only"],
       rows: contexts.map((context) => [

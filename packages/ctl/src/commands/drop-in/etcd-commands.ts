@@ -1,7 +1,6 @@
 /** The commands that differ from kvorumctl's when it runs as etcdctl or etcdutl. */
 import type { Command } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badFeature } from "../../ctl-error.ts";
 import { API_VERSION, ETCD_VERSION } from "../../version.ts";
 
 /** Prints exactly etcd's two lines, because installers parse them. */
@@ -12,8 +11,7 @@ export const etcdVersion: Command = ({ io, path }) => {
 };
 
 export const migrate: Command = () => {
-  throw new CtlError(
-    ExitCode.badFeature,
+  throw badFeature(
     "this etcdutl is Kvorum's, whose data directory has no etcd schema to migrate; " +
       "to move data from or to etcd, save a snapshot and restore it",
   );

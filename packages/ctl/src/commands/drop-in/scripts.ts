@@ -7,12 +7,11 @@ import { delimiter, dirname, join, resolve } from "node:path";
 import { quote } from "@kvorum/proto/go";
 import { shellQuote } from "@kvorum/proto/text";
 import type { Command } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, badFeature, commandError, CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
 import type { Io } from "../../io/io.ts";
 import { formatOsError } from "../../io/os-error.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { checkFormat, resultListing } from "../shared/result-listing.ts";
 
 /** The launcher of each name, relative to the package's `bin`. */
@@ -37,7 +36,7 @@ function attempt<T>(operation: string, path: string, work: () => T): T {
 
 function readDirectoryArgument([directory = ""]: readonly string[]): string {
   if (process.platform === "win32") {
-    throw new CtlError(ExitCode.badFeature, "drop-in needs a POSIX shell, which Windows lacks");
+    throw badFeature("drop-in needs a POSIX shell, which Windows lacks");
   }
   if (directory === "") throw badArguments("the directory argument is empty");
   if (!attempt("stat", directory, () => fs.statSync(directory)).isDirectory()) {
@@ -61,7 +60,7 @@ function findLaunchers(): string {
     fs.existsSync(join(each, LAUNCHERS.etcdctl)),
   );
   if (bin !== undefined) return bin;
-  throw new CtlError(ExitCode.error, "cannot find Kvorum's package; run its own bin/kvorumctl");
+  throw commandError("cannot find Kvorum's package; run its own bin/kvorumctl");
 }
 
 /** An installation with its own runtime has a launcher for each name, whose path a package upgrade keeps. */
@@ -105,8 +104,7 @@ export const install: Command = async (context) => {
   const paths = NAMES.map((name) => join(directory, name));
   const foreign = paths.filter((path) => classify(path) === "foreign");
   if (foreign.length > 0) {
-    throw new CtlError(
-      ExitCode.error,
+    throw commandError(
       `refusing to overwrite ${foreign.join(", ")}, which this command did not create; ` +
         "uninstall that first, or choose another directory",
     );

@@ -4,7 +4,7 @@ import type { Command, CommandContext } from "../../command.ts";
 import { chooseContexts, withContextConnectionFlags } from "../../contexts/choose-context.ts";
 import { CREDENTIAL_FLAGS } from "../../contexts/credentials.ts";
 import { leadsToCluster } from "../../contexts/leads-to-cluster.ts";
-import { CtlError, SilentExit } from "../../ctl-error.ts";
+import { badArguments, commandError, CtlError, SilentExit } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { prefixRange } from "../../input/key-range.ts";
@@ -23,7 +23,6 @@ import { chooseDecoder } from "../../session/choose-decoder.ts";
 import { loadSecretWarning } from "../../session/secret-warning.ts";
 import { choosePrinter } from "../../session/choose-printer.ts";
 import { openClient } from "../../session/session.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { optionalTimeFlag, parseTimeFlag } from "../shared/time-flag.ts";
 import {
   type Context,
@@ -128,7 +127,7 @@ async function diffRevisions(context: CommandContext, prefix: string): Promise<b
   const differs = await printDifferences(context, store.printer, knownDifferences());
   const gap = earlier.unknown.warning ?? later.unknown.warning;
   if (gap === undefined) return differs;
-  if (!differs) throw new CtlError(ExitCode.error, `${gap}; the other keys are identical`);
+  if (!differs) throw commandError(`${gap}; the other keys are identical`);
   io.err(`Warning: ${gap}, so differences may be missing\n`);
   return true;
 }

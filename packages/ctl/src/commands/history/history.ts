@@ -1,5 +1,6 @@
 /** `history`: lists the changes to a key or a prefix, newest first. */
 import type { Command, CommandContext } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import type { Style } from "../../io/style.ts";
 import type { KeyRange } from "../../input/key-range.ts";
 import {
@@ -17,7 +18,6 @@ import { loadValueDiff } from "../../history/value-diff.ts";
 import type { TimeSpec } from "@kvorum/proto/time";
 import { chooseDecoder } from "../../session/choose-decoder.ts";
 import { loadSecretWarning } from "../../session/secret-warning.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { keyRangeArgument } from "./key-range-argument.ts";
 import { parseTimeFlag } from "../shared/time-flag.ts";
 

@@ -1,8 +1,7 @@
 /** Decides whether the name given to `history purge` is one key or a prefix. */
 import { EtcdError, EtcdErrors, Event_EventType } from "@kvorum/proto";
 import { toBytes } from "@kvorum/proto/go";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { commandError } from "../../ctl-error.ts";
 import type { Io } from "../../io/io.ts";
 import { type KeyRange, singleKeyRange, prefixRange } from "../../input/key-range.ts";
 import { formatKey } from "../../printers/format-key.ts";
@@ -37,10 +36,7 @@ export async function knownKeyScope(name: string, session: Session): Promise<Pur
   if ((await isKnown(scope.range, session)) !== false) return scope;
   const hint =
     "check the name, or use --prefix for a prefix or for a key whose history has expired";
-  throw new CtlError(
-    ExitCode.error,
-    `${scope.text} was not found in the store or the history; ${hint}`,
-  );
+  throw commandError(`${scope.text} was not found in the store or the history; ${hint}`);
 }
 
 /**

@@ -11,9 +11,8 @@ import type { Client } from "@kvorum/client";
 import { addConnectionFlags } from "../../advice/member-advice.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
-import { promptYesNo } from "../../io/confirm.ts";
+import { confirmOrAbort } from "../../io/confirm.ts";
+import { badArguments, commandError } from "../../ctl-error.ts";
 import {
   checkLongerKeys,
   inferScope,
@@ -23,7 +22,6 @@ import {
 } from "./purge-scope.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import type { Listing } from "../../report.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
 import { formatKey, textField, pluralize } from "../../printers/format-key.ts";
 
@@ -50,7 +48,7 @@ export const historyPurge: Command = async (context) => {
   const problem = await checkLongerKeys(args[0]!, await session());
   if (problem === undefined) return report;
   await print(report);
-  throw new CtlError(ExitCode.error, `this covers only ${scope.text}, and ${problem}`);
+  throw commandError(`this covers only ${scope.text}, and ${problem}`);
 };
 
 async function purge(context: CommandContext, scope: PurgeScope): Promise<Listing> {
@@ -62,9 +60,8 @@ async function purge(context: CommandContext, scope: PurgeScope): Promise<Listin
     return withUnsupportedMessage(preview, UNSUPPORTED_MESSAGE);
   }
   await checkWritable();
-  if (!flags.bool("yes") && !(await promptYesNo(io, confirmationPrompt(scope, mustErase)))) {
-    throw new CtlError(ExitCode.interrupted, "nothing was removed");
-  }
+  const question = confirmationPrompt(scope, mustErase);
+  if (!flags.bool("yes")) await confirmOrAbort(io, question, "nothing was removed");
   const response = await withUnsupportedMessage(
     call((options) => client.history.purge(scope.range, options)),
     UNSUPPORTED_MESSAGE,
@@ -83,7 +80,7 @@ async function purge(context: CommandContext, scope: PurgeScope): Promise<Listin
   // it as a prefix.
   const exactHint = scope.isExact && !flags.bool("exact") ? ", with --exact or --prefix," : "";
   const text = `${erasureErrors(erasure!).join("; ")}; run this command again${exactHint} once that is resolved`;
-  throw new CtlError(ExitCode.error, text);
+  throw commandError(text);
 }
 
 async function resolveScope({ args, flags, io, session }: CommandContext): Promise<PurgeScope> {

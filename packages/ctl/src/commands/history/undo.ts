@@ -6,8 +6,7 @@ import { checkPreviewFlags, runBulkChange } from "../../bulk/run-bulk-change.ts"
 import type { SkippedKeys } from "../../bulk/skipped-keys.ts";
 import { EMPTY_PREFIX_WARNING } from "../../bulk/undo-hint.ts";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badArguments, commandError } from "../../ctl-error.ts";
 import type { KeyRange } from "../../input/key-range.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import { getMap, getString } from "../../kubernetes/tree.ts";
@@ -17,7 +16,6 @@ import type { History } from "../../history/history.ts";
 import { openHistory } from "../../history/open-history.ts";
 import type { TimeSpec } from "@kvorum/proto/time";
 import type { Session } from "../../session/session.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { keyRangeArgument } from "./key-range-argument.ts";
 import { optionalTimeFlag } from "../shared/time-flag.ts";
 
@@ -174,7 +172,7 @@ export const undo: Command = async (context) => {
       }
       const isUnknown = skipped.noHistory.count > 0 || skipped.incomplete.warning !== undefined;
       if (notes.length > 0 && (isOneKey || isUnknown)) {
-        throw new CtlError(ExitCode.error, notes.join("; "));
+        throw commandError(notes.join("; "));
       }
       if (isOneKey) await rejectIfPrefix(store, args[0]!, history);
       if (to !== undefined) notes.push(...(await keptChangeNotes(context, request)));

@@ -1,12 +1,10 @@
 import { toBytes } from "@kvorum/proto/go";
+import { badArguments, commandError } from "../../ctl-error.ts";
 import { planCopy } from "./plan-copy.ts";
 import { checkPreviewFlags, runBulkChange } from "../../bulk/run-bulk-change.ts";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
 import { formatKeyCount, formatKey } from "../../printers/format-key.ts";
 import { rejectIfPrefix } from "../../history/reject-if-prefix.ts";
-import { badArguments } from "../shared/arguments.ts";
 
 function encryptionWarning(count: number): string {
   const values = count === 1 ? "1 value is" : `${count} values are`;
@@ -42,7 +40,7 @@ async function copy(context: CommandContext, name: "cp" | "mv"): Promise<undefin
       if (encrypted > 0) io.err(encryptionWarning(encrypted));
       if (isPrefix || plan.length + plan.unchanged > 0) return;
       await rejectIfPrefix(store, source);
-      throw new CtlError(ExitCode.error, `key ${formatKey(toBytes(source))} not found`);
+      throw commandError(`key ${formatKey(toBytes(source))} not found`);
     },
     summary: ({ changes, unchanged, revision }) => ({
       kind: "listing",

@@ -1,8 +1,7 @@
 /** `du`: reports space usage by key prefix. */
 import { EtcdError, EtcdErrors, GrpcCode, isTransient } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badArguments, commandError } from "../../ctl-error.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { prefixRange } from "../../input/key-range.ts";
 import { openSpinner } from "../../io/progress.ts";
@@ -14,7 +13,7 @@ import { readUsage, type Usage, type UsageQuery, type UsageSummary } from "../..
 import { formatKey, formatKeyCount, pluralize, textField } from "../../printers/format-key.ts";
 import { alignLines } from "../../printers/columns.ts";
 import type { Report } from "../../report.ts";
-import { badArguments, optionalPrefix } from "../shared/arguments.ts";
+import { optionalPrefix } from "../shared/arguments.ts";
 
 function usageJson({ name, isDirectory, keys, bytes, modRevision }: Usage): object {
   const identity = isDirectory ? { ...textField("folder", name), keys } : textField("key", name);
@@ -92,7 +91,7 @@ async function measureUsage(
       if (!mayRetry || attempt === ATTEMPTS_MAX) throw error;
     }
   }
-  if (query.oldVersions) throw new CtlError(ExitCode.error, UNSUPPORTED);
+  if (query.oldVersions) throw commandError(UNSUPPORTED);
   return retryOnCompaction(() =>
     readUsage(store, query, (keys) => showProgress(formatKeyCount(keys))),
   );

@@ -1,5 +1,5 @@
 import type { Command } from "../../command.ts";
-import { badArguments } from "../shared/arguments.ts";
+import { badArguments } from "../../ctl-error.ts";
 import { editKey } from "../shared/edit-key.ts";
 
 export const edit: Command = async ({ args, io, session }) => {

@@ -1,8 +1,7 @@
 /** `export`: writes keys as human-readable text that suits diffs and version control. */
 import { quote, toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badArguments, badFeature, commandError } from "../../ctl-error.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { type KeyRange, prefixRange } from "../../input/key-range.ts";
 import { formatKeyCount } from "../../printers/format-key.ts";
@@ -15,13 +14,13 @@ import { retryOnCompaction, type Page, readPages } from "../../keyspace/pages.ts
 import { openHistory } from "../../history/open-history.ts";
 import { IncompleteRanges } from "../../history/incomplete-ranges.ts";
 import { unsupportedFormatError } from "../../printers/printer.ts";
-import { badArguments, optionalPrefix } from "../shared/arguments.ts";
+import { optionalPrefix } from "../shared/arguments.ts";
 import { optionalTimeFlag } from "../shared/time-flag.ts";
 
 function parseFormatName(text: string): FormatName {
   const name = FORMAT_NAMES.find((known) => known === text);
   if (name !== undefined) return name;
-  throw new CtlError(ExitCode.badFeature, `unknown format ${quote(text)}, expected jsonl or yaml`);
+  throw badFeature(`unknown format ${quote(text)}, expected jsonl or yaml`);
 }
 
 const INCOMPLETE = { error: "the export is incomplete" };
@@ -45,10 +44,7 @@ async function* pagesToExport(
   for await (const page of unknown.track(history.pages(range, { revision }))) {
     // An incomplete export would still declare its prefix, so `apply --prune` would delete the missing keys.
     if (unknown.warning !== undefined) {
-      throw new CtlError(
-        ExitCode.error,
-        `${unknown.warning}; get --prefix --at shows the other keys`,
-      );
+      throw commandError(`${unknown.warning}; get --prefix --at shows the other keys`);
     }
     yield page;
   }

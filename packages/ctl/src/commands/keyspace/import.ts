@@ -1,9 +1,10 @@
 /** `import` and `apply`: write keys from a file. */
 import { quote, toBytes } from "@kvorum/proto/go";
+import { badArguments } from "../../ctl-error.ts";
 import { startsWith } from "../../input/key-range.ts";
 import { type KeyFile, readKeyFile } from "../../keyspace/files/key-file.ts";
 import { formatKey, formatKeyCount } from "../../printers/format-key.ts";
-import { badArguments } from "../shared/arguments.ts";
+import { singleArgument } from "../shared/arguments.ts";
 import { planFileSync } from "./plan-file-sync.ts";
 import { checkPreviewFlags, runBulkChange, type Totals } from "../../bulk/run-bulk-change.ts";
 import type { Command, CommandContext } from "../../command.ts";
@@ -21,8 +22,7 @@ async function withKeyFile(
   use: (file: KeyFile) => Promise<void>,
 ): Promise<undefined> {
   const { args, flags, io } = context;
-  const [path] = args;
-  if (path === undefined || args.length > 1) throw badArguments(`${name} takes one file, or -`);
+  const path = singleArgument(args, `${name} takes one file, or -`);
   checkPreviewFlags(context);
   const format = INPUT_FORMATS.find((known) => known === flags.string("format"));
   if (format === undefined && flags.changed("format")) {

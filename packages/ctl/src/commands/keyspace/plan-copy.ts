@@ -1,7 +1,6 @@
 import type { KeyValue } from "@kvorum/proto";
 import { toBytes } from "@kvorum/proto/go";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badArguments } from "../../ctl-error.ts";
 import type { ProgressBar } from "../../io/progress.ts";
 import { singleKeyRange, startsWith, prefixRange } from "../../input/key-range.ts";
 import { formatKey } from "../../printers/format-key.ts";
@@ -56,11 +55,11 @@ function createKeyMapper(request: CopyRequest): (key: Uint8Array) => Uint8Array 
   return (key) => {
     const target = Buffer.concat([destination, key.subarray(source.length)]);
     if (target.length === 0) {
-      throw new CtlError(ExitCode.badArgs, `${formatKey(key)} would become an empty key`);
+      throw badArguments(`${formatKey(key)} would become an empty key`);
     }
     if (!request.isPrefix || !startsWith(target, source)) return target;
     const text = `${formatKey(key)} would become ${formatKey(target)}, which is still under the source prefix`;
-    throw new CtlError(ExitCode.badArgs, text);
+    throw badArguments(text);
   };
 }
 

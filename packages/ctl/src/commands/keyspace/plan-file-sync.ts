@@ -1,8 +1,7 @@
 /** Plans the changes that sync keys to match a file. Keys that already match are left unchanged. */
 import type { KeyValue } from "@kvorum/proto";
 import { fromBytes } from "@kvorum/proto/go";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { commandError } from "../../ctl-error.ts";
 import type { ProgressBar } from "../../io/progress.ts";
 import { prefixRange } from "../../input/key-range.ts";
 import type { KeyFile } from "../../keyspace/files/key-file.ts";
@@ -96,6 +95,6 @@ async function checkLeasesExist(
     const { TTL } = await call((options) => client.lease.timeToLive({ ID }, options));
     if (TTL > 0) continue;
     const text = `lease ${hexId(ID)}, which the file references, does not exist; use --ignore-leases to write the keys without leases`;
-    throw new CtlError(ExitCode.error, text);
+    throw commandError(text);
   }
 }

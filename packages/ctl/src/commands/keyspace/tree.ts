@@ -1,11 +1,12 @@
 /** `tree`: prints the keys under a prefix as a tree. */
 import { toBytes } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import type { Style } from "../../io/style.ts";
 import { formatKeyCount, formatKey, textField } from "../../printers/format-key.ts";
 import { readEntries, type Entry } from "../../keyspace/directories.ts";
 import { retryOnCompaction } from "../../keyspace/pages.ts";
-import { badArguments, optionalPrefix } from "../shared/arguments.ts";
+import { optionalPrefix } from "../shared/arguments.ts";
 import { entryJson } from "./ls.ts";
 import { startsWith } from "../../input/key-range.ts";
 

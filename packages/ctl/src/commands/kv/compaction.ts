@@ -1,19 +1,15 @@
 import { CompactionRequest } from "@kvorum/proto";
 import { parseInt64, toSafeNumber } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
-import { badArguments } from "../shared/arguments.ts";
+import { commandError } from "../../ctl-error.ts";
+import { singleArgument } from "../shared/arguments.ts";
 import { printResult } from "../shared/print-result.ts";
 
 export const compaction: Command = async (context) => {
   const { args, flags, session } = context;
-  const [argument] = args;
-  if (argument === undefined || args.length !== 1) {
-    throw badArguments("compaction command needs 1 argument");
-  }
+  const argument = singleArgument(args, "compaction command needs 1 argument");
   const revision = parseInt64(argument, 10);
-  if (revision.error !== undefined) throw new CtlError(ExitCode.error, revision.error);
+  if (revision.error !== undefined) throw commandError(revision.error);
   const { client, call } = await session();
   const request = CompactionRequest.create({
     revision: toSafeNumber(revision.value),

@@ -1,6 +1,7 @@
 import { DeleteRangeRequest } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import type { Io } from "../../io/io.ts";
 import {
@@ -11,7 +12,7 @@ import {
   prefixRange,
 } from "../../input/key-range.ts";
 import { pause } from "../../io/pause.ts";
-import { badArguments, TOO_MANY_ARGUMENTS, PREFIX_FROM_KEY_CONFLICT } from "../shared/arguments.ts";
+import { PREFIX_FROM_KEY_CONFLICT, TOO_MANY_ARGUMENTS } from "../shared/arguments.ts";
 import { DECODE_FLAGS } from "../shared/flags.ts";
 
 /** Delay before a range is deleted without `--range`, so that the user can interrupt the command. */

@@ -2,8 +2,7 @@ import { compare } from "@kvorum/client";
 import { type DeleteRangeRequest, type DeleteRangeResponse, RequestOp } from "@kvorum/proto";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import { commonPrefix, formatUndoHint } from "../../bulk/undo-hint.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { commandError } from "../../ctl-error.ts";
 import type { Io } from "../../io/io.ts";
 import type { KeyRange } from "../../input/key-range.ts";
 import { confirmDeletion, isInteractive, CONFIRM_THRESHOLD } from "../../io/confirm.ts";
@@ -71,5 +70,5 @@ export async function deleteIfConfirmed(
   if (deletion !== undefined) return { ...deletion, header };
   const text =
     "keys were created in the range after the prompt; nothing was deleted; run the command again, or pass --yes";
-  throw new CtlError(ExitCode.error, text);
+  throw commandError(text);
 }

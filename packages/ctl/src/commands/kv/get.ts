@@ -7,8 +7,7 @@ import {
   toBuffer,
 } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badArguments, badFeature } from "../../ctl-error.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import {
   fromKeyRange,
@@ -22,10 +21,9 @@ import type { ReportOf } from "../../report.ts";
 import { chooseDecoder } from "../../session/choose-decoder.ts";
 import { choosePrinter } from "../../session/choose-printer.ts";
 import {
-  badArguments,
   isSerializable,
-  TOO_MANY_ARGUMENTS,
   PREFIX_FROM_KEY_CONFLICT,
+  TOO_MANY_ARGUMENTS,
 } from "../shared/arguments.ts";
 import type { GlobSelection } from "./glob/glob-selection.ts";
 
@@ -42,10 +40,6 @@ const SORT_TARGETS: Readonly<Record<string, number>> = {
   VALUE: RangeRequest_SortTarget.VALUE,
   VERSION: RangeRequest_SortTarget.VERSION,
 };
-
-function badFeature(message: string): CtlError {
-  return new CtlError(ExitCode.badFeature, message);
-}
 
 function parseKeyRange(args: readonly string[], flags: FlagValues): KeyRange {
   const [key = "", end] = args;

@@ -10,7 +10,7 @@ import {
 } from "@kvorum/client";
 import { EtcdError, EtcdErrors, type PutRequest, PutResponse } from "@kvorum/proto";
 import type { CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { commandError, CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { formatError } from "../../format-error.ts";
 import type { Io } from "../../io/io.ts";
@@ -76,7 +76,7 @@ class KeyLease {
       const { method, faults } = error;
       const cause = new CallError(error, { method, faults, isOutcomeUnknown: false }, error.cause);
       const text = `failed to grant lease (${formatError(error)}); the key was not written`;
-      throw new CtlError(ExitCode.error, text, { cause });
+      throw commandError(text, { cause });
     }
   }
 

@@ -1,10 +1,11 @@
 import { PutRequest } from "@kvorum/proto";
 import { fromBytes, toBytes } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { DECODED_INPUT_MESSAGE, isDecodedOutput } from "../../kubernetes/decoded-text.ts";
 import { parseAnyLeaseId } from "../../input/ids.ts";
-import { badArguments, unwrapParsed } from "../shared/arguments.ts";
+import { unwrapParsed } from "../shared/arguments.ts";
 
 const USAGE_ERROR = "put command needs 1 argument and input from stdin or 2 arguments";
 

@@ -7,8 +7,7 @@ import {
   type RangeResponse,
 } from "@kvorum/proto";
 import type { CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { commandError } from "../../ctl-error.ts";
 import { openHistory } from "../../history/open-history.ts";
 import { type Select, selectInMemory } from "./select-keys.ts";
 import { IncompleteRanges } from "../../history/incomplete-ranges.ts";
@@ -38,7 +37,7 @@ export async function readAt(
   }
   const response = await select(pages());
   if (incomplete.warning !== undefined) {
-    if (response.count === 0) throw new CtlError(ExitCode.error, incomplete.warning);
+    if (response.count === 0) throw commandError(incomplete.warning);
     if (request.rangeEnd.length > 0) {
       io.err(`Warning: ${incomplete.warning}, so keys may be missing\n`);
     }

@@ -1,5 +1,6 @@
 import { type Compare, RequestOp, TxnRequest } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import { type CommandSpec, leafCommand, localFlags } from "../../grammar/command-spec.ts";
 import { countExtraArguments } from "../../grammar/extra-arguments.ts";
 import { findCommand } from "../../grammar/find-command.ts";
@@ -13,7 +14,6 @@ import { checkUnquotedRange } from "../../input/range-mistake.ts";
 import { checkingUnread, sharedLines } from "../../io/shared-lines.ts";
 import { type Warn, warnOfIgnored } from "../shared/warn-of-ignored.ts";
 import { parseCompare, invalidInput } from "./txn-parser.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { buildDeleteRequest } from "./del.ts";
 import { buildRangeRequest } from "./get.ts";
 import { buildPutRequest } from "./put.ts";

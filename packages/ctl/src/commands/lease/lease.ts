@@ -3,18 +3,12 @@ import type { EtcdError } from "@kvorum/proto";
 import { parseInt64, toSafeNumber } from "@kvorum/proto/go";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { commandError, CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toSeconds } from "../../grammar/flag-values.ts";
-import { badArguments, parseLeaseId, unwrapParsed } from "../shared/arguments.ts";
+import { parseLeaseId, singleArgument, unwrapParsed } from "../shared/arguments.ts";
 import { findOutcome } from "../shared/find-outcome.ts";
 import { formatError } from "../../format-error.ts";
-
-function singleArgument(args: readonly string[], message: string): string {
-  const [argument] = args;
-  if (argument === undefined || args.length !== 1) throw badArguments(message);
-  return argument;
-}
 
 async function withExitCode<T>(promise: Promise<T>, exitCode: number, text = "%s"): Promise<T> {
   try {
@@ -101,7 +95,7 @@ export const leaseKeepAlive: Command = async ({ path, args, flags, session, prin
         error instanceof CallError
           ? `no renewal succeeded within the TTL, so the lease may have expired; check with ${kvorumctl("lease timetolive", [id.toString(16)])}`
           : "the lease is lost, and so are its keys; grant a new one";
-      throw new CtlError(ExitCode.error, text, { cause: error });
+      throw commandError(text, { cause: error });
     }
   }
   return undefined;

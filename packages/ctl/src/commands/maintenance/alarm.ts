@@ -1,6 +1,6 @@
 import { AlarmRequest_AlarmAction, AlarmResponse } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
-import { badArguments } from "../shared/arguments.ts";
+import { badArguments } from "../../ctl-error.ts";
 
 export const alarmList: Command = async ({ args, session }) => {
   if (args.length !== 0) throw badArguments("alarm list command accepts no arguments");

@@ -1,7 +1,6 @@
 import { hideEndpointPasswords } from "@kvorum/proto";
-import { CtlError } from "../../ctl-error.ts";
+import { commandError } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
 import type { Session } from "../../session/session.ts";
 
 /** Returns the target endpoints: the configured ones or, with `--cluster`, the client URLs of all members. */
@@ -17,10 +16,8 @@ export async function clusterEndpoints({
     return members.flatMap((member) => member.clientURLs.map(hideEndpointPasswords));
   } catch (error) {
     const reason = formatError(error);
-    throw new CtlError(
-      ExitCode.error,
-      `failed to fetch endpoints from etcd cluster member list: ${reason}`,
-      { cause: error },
-    );
+    throw commandError(`failed to fetch endpoints from etcd cluster member list: ${reason}`, {
+      cause: error,
+    });
   }
 }

@@ -1,5 +1,5 @@
 import type { Command } from "../../command.ts";
-import { SilentExit, CtlError } from "../../ctl-error.ts";
+import { commandError, SilentExit } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { clusterEndpoints } from "./cluster-endpoints.ts";
 import { elapsedSince, printResult } from "../shared/print-result.ts";
@@ -11,7 +11,7 @@ import { withOffline } from "../../offline.ts";
 /** Defragments the data directory of a stopped member, like `etcdutl defrag`. */
 export const defragOffline: Command = async ({ flags, io }) => {
   if (!flags.changed("data-dir")) {
-    throw new CtlError(ExitCode.error, 'required flag(s) "data-dir" not set');
+    throw commandError('required flag(s) "data-dir" not set');
   }
   const path = flags.string("data-dir");
   const start = process.hrtime.bigint();
@@ -27,7 +27,7 @@ export const defragOffline: Command = async ({ flags, io }) => {
     });
   } catch (error) {
     const message = `Failed to defragment etcd data[${path}] (${(error as Error).message})`;
-    throw new CtlError(ExitCode.error, message, { cause: error });
+    throw commandError(message, { cause: error });
   }
   return undefined;
 };

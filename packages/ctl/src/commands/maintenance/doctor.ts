@@ -1,6 +1,6 @@
 /** `doctor`: runs all checks that a client can perform. */
 import type { Command } from "../../command.ts";
-import { SilentExit } from "../../ctl-error.ts";
+import { badArguments, SilentExit } from "../../ctl-error.ts";
 import type { ClusterState } from "../../diagnosis/observations.ts";
 import { diagnosisJson, diagnosisLines, roundTripLines } from "../../diagnosis/format-findings.ts";
 import { CHECKS, diagnose, type Diagnosis, isHealthy } from "../../diagnosis/diagnose.ts";
@@ -8,7 +8,6 @@ import { withNotes } from "../../diagnosis/notes.ts";
 import { reportRoundTrips } from "../../diagnosis/round-trips.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { openSpinner } from "../../io/progress.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
 import { skipChecks } from "../shared/skip-checks.ts";
 

@@ -1,6 +1,6 @@
 import { DowngradeRequest_DowngradeAction as Action } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
-import { badArguments } from "../shared/arguments.ts";
+import { badArguments } from "../../ctl-error.ts";
 
 function parseTargetVersion(args: readonly string[]): string {
   const [version] = args;

@@ -1,6 +1,6 @@
 import { type MemberDetails, AlarmType, EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError, SilentExit } from "../../ctl-error.ts";
+import { commandError, SilentExit } from "../../ctl-error.ts";
 import { formatFault } from "../../diagnosis/checks/faults.ts";
 import { formatError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -89,7 +89,7 @@ export const endpointHealth: Command = async ({ explain, session, print }) => {
   );
   await print({ kind: "endpointHealth", items });
   if (items.some((item) => item.error !== "")) {
-    throw new CtlError(ExitCode.error, "unhealthy cluster");
+    throw commandError("unhealthy cluster");
   }
   return undefined;
 };

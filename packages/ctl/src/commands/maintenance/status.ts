@@ -1,6 +1,6 @@
 /** `status`: shows all members and any problems. */
 import type { Command, CommandContext } from "../../command.ts";
-import { SilentExit } from "../../ctl-error.ts";
+import { badArguments, SilentExit } from "../../ctl-error.ts";
 import { backupJson, backupLine } from "../../diagnosis/backup-summary.ts";
 import { findBackupStatus } from "../../diagnosis/checks/backups.ts";
 import { type Collector, openCollector } from "../../diagnosis/collect.ts";
@@ -21,7 +21,6 @@ import { withNotes } from "../../diagnosis/notes.ts";
 import { countTolerated, formatTolerance } from "../../diagnosis/stop-safety.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Listing } from "../../report.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { skipChecks } from "../shared/skip-checks.ts";
 
 function statusReport(state: ClusterState, checked: Diagnosis): Listing {

@@ -3,7 +3,7 @@ import { getConvertibleMinor, getEtcdMinor, SECURITY_DEFAULTS } from "@kvorum/pr
 import { shellQuote } from "@kvorum/proto/text";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
-import { CtlError, SilentExit } from "../../ctl-error.ts";
+import { commandError, SilentExit } from "../../ctl-error.ts";
 import {
   findVersionProblems,
   listEtcdMembers,
@@ -244,7 +244,7 @@ export const migrateCheck: Command = async (context) => {
     const advice = isMigrating(state)
       ? `run ${kvorumctl("migrate status")}`
       : "point --endpoints at the etcd cluster";
-    throw new CtlError(ExitCode.error, `no member that responds runs etcd: ${advice}`);
+    throw commandError(`no member that responds runs etcd: ${advice}`);
   }
   const diagnosis = diagnoseCluster(state);
   const unsafe = diagnosis.findings.filter(isUnsafe);

@@ -2,12 +2,11 @@
 import { EtcdError, EtcdErrors, GrpcCode, Migration } from "@kvorum/proto";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { commandError } from "../../ctl-error.ts";
 import { listEtcdMembers } from "../../diagnosis/checks/migration.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { isMigrating, type MemberState } from "../../diagnosis/observations.ts";
-import { ExitCode } from "../../exit-codes.ts";
-import { promptYesNo, requireInteractive } from "../../io/confirm.ts";
+import { confirmOrAbort, requireInteractive } from "../../io/confirm.ts";
 import { hexId } from "../../printers/table-data.ts";
 import type { Session } from "../../session/session.ts";
 import { observeCluster } from "./observe.ts";
@@ -56,17 +55,14 @@ async function cleanUp(
 export const migrateCleanup: Command = async (context) => {
   const { session, state } = await observeCluster(context);
   if (isMigrating(state) || listEtcdMembers(state).length > 0) {
-    throw new CtlError(
-      ExitCode.error,
+    throw commandError(
       `the migration is not finalized: run ${kvorumctl("migrate finalize")} first; nothing was changed`,
     );
   }
   await session.checkWritable();
   if (!context.flags.bool("yes")) {
     requireInteractive(context.io);
-    if (!(await promptYesNo(context.io, PROMPT))) {
-      throw new CtlError(ExitCode.interrupted, "nothing was changed");
-    }
+    await confirmOrAbort(context.io, PROMPT);
   }
   const members = await Promise.all(state.members.map((member) => cleanUp(session, member)));
   const rows = members.map(({ name, removed, error }) =>
@@ -83,8 +79,7 @@ export const migrateCleanup: Command = async (context) => {
   });
   const failed = members.filter(({ error }) => error !== "").map(({ name }) => sanitize(name));
   if (failed.length === 0) return undefined;
-  throw new CtlError(
-    ExitCode.error,
+  throw commandError(
     `etcd's files may remain on ${failed.join(", ")}: run this command again once that is resolved`,
   );
 };

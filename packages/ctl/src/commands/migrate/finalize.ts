@@ -2,10 +2,9 @@
 import { EtcdError, EtcdErrors, Migration } from "@kvorum/proto";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { commandError, CtlError } from "../../ctl-error.ts";
 import { isMigrating, responsiveMembers } from "../../diagnosis/observations.ts";
-import { ExitCode } from "../../exit-codes.ts";
-import { promptYesNo, requireInteractive } from "../../io/confirm.ts";
+import { confirmOrAbort, requireInteractive } from "../../io/confirm.ts";
 import { FAST_POLL_MS, pause } from "../../io/pause.ts";
 import { resultReport } from "../shared/result.ts";
 import { observeCluster, type ObservedCluster, requireSafe } from "./observe.ts";
@@ -14,8 +13,7 @@ const HASH_ATTEMPTS = 9;
 /** Hashing reads the whole store, which can take longer than `--command-timeout`. */
 const HASH_TIMEOUT_MS = 600_000;
 
-const refuse = (reason: string): CtlError =>
-  new CtlError(ExitCode.error, `${reason}; nothing was changed`);
+const refuse = (reason: string): CtlError => commandError(`${reason}; nothing was changed`);
 
 function checkMembers({ state }: ObservedCluster): void {
   for (const { name, status, about } of state.members) {
@@ -87,12 +85,8 @@ export const migrateFinalize: Command = async (context) => {
   const isConfirmed = context.flags.bool("yes");
   if (!isConfirmed) requireInteractive(context.io);
   await checkHashes(cluster);
-  if (
-    !isConfirmed &&
-    !(await promptYesNo(context.io, "After this, no etcd member can join the cluster. Continue?"))
-  ) {
-    throw new CtlError(ExitCode.interrupted, "nothing was changed");
-  }
+  const question = "After this, no etcd member can join the cluster. Continue?";
+  if (!isConfirmed) await confirmOrAbort(context.io, question);
   const { changed } = await session.call((options) =>
     session.client.call(Migration.finalize, {}, options),
   );

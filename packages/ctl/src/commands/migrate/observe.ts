@@ -1,10 +1,9 @@
 /** Reads a cluster for the `migrate` commands. */
 import { Auth, EtcdError, EtcdErrors } from "@kvorum/proto";
-import { MILLISECOND } from "@kvorum/proto/go";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { CommandContext } from "../../command.ts";
 import { tlsOptions } from "../../connection/client-options.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, commandError, CtlError } from "../../ctl-error.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
 import { diagnose, listUnsafe, QUICK_CHECKS } from "../../diagnosis/diagnose.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
@@ -17,7 +16,6 @@ import {
 } from "../../diagnosis/observations.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Session } from "../../session/session.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { checkOutputFormat } from "../shared/result.ts";
 
 export interface ObservedCluster {
@@ -56,7 +54,7 @@ export async function observeCluster(
       `cannot list the members: ${reason}; ${failure?.advice ?? "check --endpoints and the credentials"}`,
     );
   }
-  const timeoutMs = session.flags.number("command-timeout") / MILLISECOND;
+  const timeoutMs = session.flags.milliseconds("command-timeout");
   const options = { tls: await tlsOptions(session.flags), timeoutMs };
   const read: ObservedCluster["read"] = ({ endpoint }, path) => readPage(endpoint, path, options);
   return { session, state, read };
@@ -66,8 +64,7 @@ export async function observeCluster(
 export function requireSafe({ state }: ObservedCluster): void {
   const [reason] = listUnsafe(diagnose(state, QUICK_CHECKS));
   if (reason === undefined) return;
-  throw new CtlError(
-    ExitCode.error,
+  throw commandError(
     `${sanitize(reason)}; run ${kvorumctl("migrate status")} for the remedy; nothing was changed`,
   );
 }
@@ -77,9 +74,6 @@ export async function isAuthEnabled({ client, call }: Session): Promise<boolean>
     return (await call((options) => client.call(Auth.authStatus, {}, options))).enabled;
   } catch (error) {
     if (!(error instanceof EtcdError && error.is(EtcdErrors.permissionDenied))) throw error;
-    throw new CtlError(
-      ExitCode.error,
-      "permission denied: authenticate as a user with the root role",
-    );
+    throw commandError("permission denied: authenticate as a user with the root role");
   }
 }

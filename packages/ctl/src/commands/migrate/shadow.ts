@@ -1,25 +1,22 @@
 /** `migrate promote` and `migrate remove-shadow`: end a member's time as a shadow. */
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { commandError } from "../../ctl-error.ts";
 import { findMissingFlags, findVersionProblems } from "../../diagnosis/checks/migration.ts";
 import { type MemberState, responsiveMembers } from "../../diagnosis/observations.ts";
-import { ExitCode } from "../../exit-codes.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { resultReport } from "../shared/result.ts";
 import { observeCluster, type ObservedCluster, requireSafe } from "./observe.ts";
 
-const fail = (text: string): CtlError => new CtlError(ExitCode.error, text);
-
 function findShadow({ state }: ObservedCluster, advise: (id: string) => string): MemberState {
   const [shadow, other] = state.members.filter(({ about }) => about?.migration?.isShadow === true);
   if (other !== undefined) {
-    throw fail("several shadow members respond: name only one in --endpoints");
+    throw commandError("several shadow members respond: name only one in --endpoints");
   }
   if (shadow !== undefined) return shadow;
   const unnamed = state.members.find(({ isLearner, hasStarted }) => isLearner && !hasStarted);
-  if (unnamed === undefined) throw fail("the cluster has no shadow member");
-  throw fail(
+  if (unnamed === undefined) throw commandError("the cluster has no shadow member");
+  throw commandError(
     `no shadow member responds: add its client URL to --endpoints${advise(hexId(unnamed.id))}`,
   );
 }
@@ -27,7 +24,7 @@ function findShadow({ state }: ObservedCluster, advise: (id: string) => string):
 /** A shadow member accepts no changes, and only the leader can judge a promotion. */
 async function sendToLeader({ session, state }: ObservedCluster): Promise<void> {
   const leader = responsiveMembers(state).find(([{ id }, status]) => status.leader === id);
-  if (leader === undefined) throw fail(`no leader responds: run ${kvorumctl("status")}`);
+  if (leader === undefined) throw commandError(`no leader responds: run ${kvorumctl("status")}`);
   session.client.setEndpoints([leader[0].endpoint]);
   await session.checkWritable();
 }
@@ -37,16 +34,20 @@ export const migratePromote: Command = async (context) => {
   const shadow = findShadow(cluster, () => "");
   const { id, name, about, deep } = shadow;
   const [problem] = findVersionProblems(cluster.state, "voter");
-  if (problem !== undefined) throw fail(problem);
+  if (problem !== undefined) throw commandError(problem);
   if (about!.migration!.verifiedRevision === 0) {
-    throw fail(`${name} has not compared its hash with etcd's yet: try again later`);
+    throw commandError(`${name} has not compared its hash with etcd's yet: try again later`);
   }
   if ("missing" in deep.settings) {
-    throw fail(`the flags of ${name} cannot be compared with etcd's: ${deep.settings.missing}`);
+    throw commandError(
+      `the flags of ${name} cannot be compared with etcd's: ${deep.settings.missing}`,
+    );
   }
   const flags = findMissingFlags(shadow, cluster.state);
   if (flags.length > 0) {
-    throw fail(`the flags of ${name} differ from etcd's: restart it with ${flags.join(" ")}`);
+    throw commandError(
+      `the flags of ${name} differ from etcd's: restart it with ${flags.join(" ")}`,
+    );
   }
   requireSafe(cluster);
   await sendToLeader(cluster);

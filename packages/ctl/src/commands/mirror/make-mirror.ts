@@ -22,9 +22,8 @@ import {
 } from "@kvorum/client";
 import { toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError, Explanation } from "../../ctl-error.ts";
+import { badArguments, commandError, CtlError, Explanation } from "../../ctl-error.ts";
 import { formatError, formatWatchError } from "../../format-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { prefixRange, startsWith } from "../../input/key-range.ts";
 import { formatKeyCount } from "../../printers/format-key.ts";
@@ -38,7 +37,6 @@ import {
 } from "../../keyspace/pages.ts";
 import type { Report } from "../../report.ts";
 import { withDestination } from "../../session/session.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { checkDeletions } from "../../bulk/protections.ts";
 import { backOff, withBackoff } from "../../keyspace/back-off.ts";
 import { DestinationAdvice } from "./destination-advice.ts";
@@ -180,7 +178,7 @@ class Mirror {
       await writer.abort();
       if (written === 0 || error instanceof CompactedDuringReadError) throw error;
       const text = `${formatError(error)}; at least ${formatKeyCount(written)} copied; run the command again`;
-      throw new CtlError(ExitCode.error, text, { cause: error });
+      throw commandError(text, { cause: error });
     }
     const lines = (): readonly string[] => [`${formatKeyCount(keys)} copied`];
     return { kind: "listing", lines, json: () => ({ revision, keys }) };
@@ -267,7 +265,7 @@ async function run(
     if (error instanceof CtlError) throw error;
     const isSourceRestored = error instanceof WatchCompactedError && error.isRestored;
     const cause = isSourceRestored ? new Explanation(SOURCE_RESTORED) : error;
-    throw new CtlError(ExitCode.error, formatWatchError(error), { cause });
+    throw commandError(formatWatchError(error), { cause });
   } finally {
     clearInterval(timer);
   }

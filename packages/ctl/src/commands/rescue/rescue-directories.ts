@@ -2,12 +2,10 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { ArchiveComparison, RecoverableData, Rescue, Survivor } from "@kvorum/server/offline";
-import { MILLISECOND } from "@kvorum/proto/go";
 import type { CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { commandError } from "../../ctl-error.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
-import { ExitCode } from "../../exit-codes.ts";
-import { promptYesNo, requireInteractive } from "../../io/confirm.ts";
+import { confirmOrAbort, requireInteractive } from "../../io/confirm.ts";
 import type { Listing } from "../../report.ts";
 import { withOffline } from "../../offline.ts";
 import { hexId } from "../../printers/table-data.ts";
@@ -125,8 +123,7 @@ async function confirmRecovery(
   unseen: Listing | undefined,
 ): Promise<void> {
   if (flags.bool("yes") && losesWrites(archive)) {
-    throw new CtlError(
-      ExitCode.error,
+    throw commandError(
       "nothing was changed, because the backup archive holds writes that the rescue cannot recover " +
         `(${sanitize(archive.reason ?? "")}): fix that, or pass --skip-archive to go on without them`,
     );
@@ -143,8 +140,7 @@ async function confirmRecovery(
         ? ", without the archived writes"
         : "";
   const question = `Continue with ${name} as the only member${writes}${drop}? All others must rejoin.`;
-  if (await promptYesNo(io, question, unseen)) return;
-  throw new CtlError(ExitCode.interrupted, "nothing was changed");
+  await confirmOrAbort(io, question, "nothing was changed", unseen);
 }
 
 /** Most rescues need no certificate, so variables that name unusable files do not prevent one. */
@@ -167,10 +163,7 @@ async function openRescue(
   paths: readonly { readonly dataDir: string; readonly walDir: string }[],
 ): Promise<Rescue> {
   const tls = await readCertificate(context);
-  const timeoutMs = Math.max(
-    PROBE_TIMEOUT_MS_MIN,
-    context.flags.number("dial-timeout") / MILLISECOND,
-  );
+  const timeoutMs = Math.max(PROBE_TIMEOUT_MS_MIN, context.flags.milliseconds("dial-timeout"));
   const dropFrom = context.flags.changed("drop-from")
     ? context.flags.number("drop-from")
     : undefined;

@@ -6,7 +6,7 @@ import { quorumSize } from "@kvorum/proto";
 import type { ArchiveComparison } from "@kvorum/server/offline";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { CommandContext } from "../../command.ts";
-import { CtlError, SilentExit } from "../../ctl-error.ts";
+import { badFeature, commandError, CtlError, SilentExit } from "../../ctl-error.ts";
 import { findSplitBrain } from "../../diagnosis/checks/split-brain.ts";
 import { Collector } from "../../diagnosis/collect.ts";
 import { responsiveMembers, type ClusterState } from "../../diagnosis/observations.ts";
@@ -56,20 +56,18 @@ function checkRecoveryApplies(state: ClusterState, running: readonly SurvivingMe
   // Fenced members have no leader either, but rescuing one of them would create yet another cluster.
   const split = findSplitBrain(state);
   if (split !== undefined) {
-    throw new CtlError(ExitCode.error, `${sanitize(split.problem)}: see "${status}"`);
+    throw commandError(`${sanitize(split.problem)}: see "${status}"`);
   }
   const [, follower] = responsiveMembers(state).find(([, { leader }]) => leader !== 0n) ?? [];
   if (follower !== undefined) {
     const leader = state.members.find(({ id }) => id === follower.leader);
-    throw new CtlError(
-      ExitCode.error,
+    throw commandError(
       `the cluster still has a quorum, led by ${sanitize(leader?.name ?? "another member")}: see "${status}"`,
     );
   }
   const unsupported = running.find(({ term }) => term === undefined);
   if (unsupported === undefined) return;
-  throw new CtlError(
-    ExitCode.badFeature,
+  throw badFeature(
     `${sanitize(unsupported.name)} does not report its last log entry: stop all members and pass their data directories; ` +
       "for etcd members, use --force-new-cluster instead",
   );

@@ -3,9 +3,7 @@ import { existsSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { quote } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
-import { badArguments } from "../shared/arguments.ts";
+import { badArguments, commandError } from "../../ctl-error.ts";
 
 const ENDPOINT = /^(?:https?|unixs?):\/\/.|^[^/]+:\d+$/;
 
@@ -43,8 +41,7 @@ function checkOwner(directory: string): void {
   if (existsSync(join(directory, "member/STORE")) && getOwnerUid("member/STORE") === currentUid) {
     return;
   }
-  throw new CtlError(
-    ExitCode.error,
+  throw commandError(
     `${directory} is owned by user ${uid}: run this command as that user or as root`,
   );
 }

@@ -1,11 +1,7 @@
 import { type Parsed, quote } from "@kvorum/proto/go";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { FlagValues } from "../../grammar/flag-values.ts";
+import { badArguments, badFeature } from "../../ctl-error.ts";
 import { parseAnyLeaseId } from "../../input/ids.ts";
-
-export function badArguments(message: string, hint?: string): CtlError {
-  return new CtlError(ExitCode.badArgs, message, { hint });
-}
 
 /** Returns the parsed value. Otherwise throws a "bad arguments" error, with the reason in place of `%s`. */
 export function unwrapParsed<T>(parsed: Parsed<T>, message: string): T {
@@ -24,7 +20,7 @@ export function parseLeaseId(text: string): bigint {
 export function isSerializable(consistency: string, displayValue: string = consistency): boolean {
   if (consistency === "s") return true;
   if (consistency === "l") return false;
-  throw new CtlError(ExitCode.badFeature, `unknown consistency flag ${quote(displayValue)}`);
+  throw badFeature(`unknown consistency flag ${quote(displayValue)}`);
 }
 
 export const PREFIX_FROM_KEY_CONFLICT =
@@ -36,4 +32,16 @@ export const TOO_MANY_ARGUMENTS =
 export function optionalPrefix(command: string, args: readonly string[]): string {
   if (args.length > 1) throw badArguments(`${command} takes one prefix`);
   return args[0] ?? "";
+}
+
+/** Returns the only argument, or throws `message`. */
+export function singleArgument(args: readonly string[], message: string): string {
+  if (args.length !== 1) throw badArguments(message);
+  return args[0]!;
+}
+
+/** An empty value is usually an unset variable, and must not select the default. */
+export function rejectEmptyFlags(flags: FlagValues, names: readonly string[]): void {
+  const empty = names.find((name) => flags.changed(name) && flags.string(name) === "");
+  if (empty !== undefined) throw badArguments(`--${empty} is empty; give it a value or omit it`);
 }

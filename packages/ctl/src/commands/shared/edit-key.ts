@@ -4,9 +4,8 @@ import { isOutcomeUnknown, putOp } from "@kvorum/client";
 import type { KeyValue } from "@kvorum/proto";
 import { toUtf8 } from "@kvorum/proto/text";
 import { fromBytes, toBytes } from "@kvorum/proto/go";
-import { CtlError } from "../../ctl-error.ts";
+import { badFeature, commandError, CtlError } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
 import { DraftFile, editorCommand, openEditor } from "../../io/editor.ts";
 import {
   ConcurrentModificationError,
@@ -32,7 +31,7 @@ function rejectBinary(key: Uint8Array, value: Uint8Array): void {
   const text =
     `the value of ${formatKey(key)} is not text; export the key, change its valueBase64, ` +
     "and write it back with apply";
-  throw new CtlError(ExitCode.badFeature, text);
+  throw badFeature(text);
 }
 
 /** Most editors end the last line with a newline, even if the value had none. Some add a BOM, or save UTF-16. */
@@ -64,7 +63,7 @@ function draftSavedError(error: unknown, key: Uint8Array, path: string): CtlErro
     : formatError(error);
   const state = isOutcomeUnknown(error) ? "the value may have been written" : "nothing was written";
   const text = `${reason}; ${state}, and your edits are saved in ${path}`;
-  return new CtlError(ExitCode.error, text, { cause: error });
+  return commandError(text, { cause: error });
 }
 
 function editReport(key: Uint8Array, outcome: string, revision: number): Listing {

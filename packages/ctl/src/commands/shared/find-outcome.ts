@@ -1,5 +1,4 @@
 import { CallError, type CallOptions, type Client, NoLeaderError } from "@kvorum/client";
-import { MILLISECOND } from "@kvorum/proto/go";
 import { FAST_POLL_MS, pause } from "../../io/pause.ts";
 import type { Session } from "../../session/session.ts";
 
@@ -19,7 +18,7 @@ export async function findOutcome<T>(
     if (!isUnknown || error.cause instanceof NoLeaderError) throw error;
     // The connection that lost the response may lose the next one too.
     const client = session.createExtraClient({ failFast: false, onWait: undefined });
-    const deadlineMs = performance.now() + session.flags.number("command-timeout") / MILLISECOND;
+    const deadlineMs = performance.now() + session.flags.milliseconds("command-timeout");
     do {
       const timeoutMs = Math.max(FAST_POLL_MS, deadlineMs - performance.now());
       const response = await look(client, { timeoutMs }).catch(() => undefined);

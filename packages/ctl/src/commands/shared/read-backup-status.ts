@@ -1,7 +1,6 @@
 import { BackupStatus } from "@kvorum/proto";
 import { isPermissionDenied } from "../../bulk/read-keys.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { commandError } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import { withUnsupportedMessage } from "./with-unsupported-message.ts";
@@ -22,6 +21,6 @@ export async function readBackupStatus(
   } catch (error) {
     if (!isPermissionDenied(error)) throw error;
     const text = `${formatError(error)}: ${feature} requires the root role${advice}`;
-    throw new CtlError(ExitCode.error, text, { cause: error });
+    throw commandError(text, { cause: error });
   }
 }

@@ -1,7 +1,6 @@
 /** The output of the commands that change certificates or addresses. */
 import type { CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badFeature } from "../../ctl-error.ts";
 import type { Listing } from "../../report.ts";
 import { choosePrinter } from "../../session/choose-printer.ts";
 import { withEnvironment } from "../../session/session.ts";
@@ -23,6 +22,5 @@ export async function checkOutputFormat({ path, flags, io }: CommandContext): Pr
   const { format } = await choosePrinter(path, flags, withEnvironment(path, flags, io));
   const name = flags.string("output") || format;
   if (!["fields", "protobuf", "raw"].includes(name)) return;
-  const text = `${name} not supported as output format; use -o json, yaml or table`;
-  throw new CtlError(ExitCode.badFeature, text);
+  throw badFeature(`${name} not supported as output format; use -o json, yaml or table`);
 }

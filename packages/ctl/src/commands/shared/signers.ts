@@ -1,16 +1,29 @@
 /** Finds the signers, which are the members that hold the CA key, and makes other members signers. */
-import { Certificates, type PkiDetails } from "@kvorum/proto";
+import { Certificates, type MethodDefinition, type PkiDetails } from "@kvorum/proto";
 import { RESTORE_CA } from "../../advice/restore-ca.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badFeature, commandError, CtlError } from "../../ctl-error.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
 import type { MemberState } from "../../diagnosis/observations.ts";
-import { ExitCode } from "../../exit-codes.ts";
 import type { Session } from "../../session/session.ts";
 import { withUnsupportedMessage } from "./with-unsupported-message.ts";
 
 export const CERTIFICATES_UNSUPPORTED =
   "this server does not issue certificates: use your own CA; Kvorum issues them since 0.3.0";
+
+/** Sends a request that is safe to repeat to a signer's endpoint, because members do not forward it. */
+export function callSigner<Request, Response>(
+  { client, call }: Session,
+  endpoint: string,
+  method: MethodDefinition<Request, Response>,
+  request: Partial<Request>,
+  unsupportedMessage: string = CERTIFICATES_UNSUPPORTED,
+): Promise<Response> {
+  const response = call((options) =>
+    client.call(method, request, { ...options, endpoint, retry: "repeatable" }),
+  );
+  return withUnsupportedMessage(response, unsupportedMessage);
+}
 
 export interface MemberPki {
   readonly id: bigint;
@@ -56,15 +69,14 @@ export function noSignerError(members: readonly MemberPki[]): CtlError {
   const unchecked = members.filter(({ problem }) => problem !== undefined);
   const problems = unchecked.map(({ name, problem }) => `${name}: ${problem}`).join("; ");
   if (unchecked.length === members.length) {
-    return new CtlError(
-      ExitCode.error,
+    return commandError(
       `no member could be checked (${problems}); for the remedy, run ${kvorumctl("doctor")}`,
     );
   }
   if (members.every(({ pki }) => pki === undefined) && unchecked.length === 0) {
     const text =
       "this cluster does not issue certificates: that requires Kvorum 0.3.0 or later, with TLS";
-    return new CtlError(ExitCode.badFeature, text);
+    return badFeature(text);
   }
   const failed = members.find(({ pki }) => pki?.error !== undefined);
   const remedy = (): string => {
@@ -75,7 +87,7 @@ export function noSignerError(members: readonly MemberPki[]): CtlError {
       ? `${String(RESTORE_CA)}; if the key is lost, create a new CA with ${kvorumctl("cert rotate-ca")}`
       : "start a member of Kvorum 0.3.0 or later with --ca-key-file, or use your own CA";
   };
-  return new CtlError(ExitCode.error, `no reachable member holds the CA key: ${remedy()}`);
+  return commandError(`no reachable member holds the CA key: ${remedy()}`);
 }
 
 /**
@@ -83,7 +95,7 @@ export function noSignerError(members: readonly MemberPki[]): CtlError {
  * result of `readMemberPki`.
  */
 export async function addSigner(
-  { client, call }: Session,
+  session: Session,
   members: readonly MemberPki[],
   id: bigint,
 ): Promise<boolean> {
@@ -91,12 +103,6 @@ export async function addSigner(
   if (signers.some((signer) => signer.id === id)) return false;
   const [signer] = signers;
   if (signer === undefined) throw noSignerError(members);
-  const target = { endpoint: signer.endpoint, retry: "repeatable" } as const;
-  const { changed } = await withUnsupportedMessage(
-    call((options) =>
-      client.call(Certificates.addSigner, { memberId: id }, { ...options, ...target }),
-    ),
-    CERTIFICATES_UNSUPPORTED,
-  );
-  return changed;
+  const request = { memberId: id };
+  return (await callSigner(session, signer.endpoint, Certificates.addSigner, request)).changed;
 }

@@ -1,6 +1,6 @@
 import type { CommandContext } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import type { Check } from "../../diagnosis/finding.ts";
-import { badArguments } from "./arguments.ts";
 
 /** Applies `--skip`. */
 export function skipChecks({ flags }: CommandContext, checks: readonly Check[]): readonly Check[] {

@@ -1,6 +1,6 @@
+import { badArguments } from "../../ctl-error.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { parseTimeSpec, type TimeSpec } from "@kvorum/proto/time";
-import { badArguments } from "./arguments.ts";
 
 export function parseTimeFlag(name: string, text: string): TimeSpec {
   const { value, error } = parseTimeSpec(text);

@@ -1,5 +1,5 @@
 import { EtcdError, GrpcCode } from "@kvorum/proto";
-import { CtlError } from "../../ctl-error.ts";
+import { badFeature, CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 
 /** Exit codes for RPC errors whose message is printed as is, keyed by gRPC code. */
@@ -18,7 +18,7 @@ export async function withUnsupportedMessage<T>(
   } catch (error) {
     if (!(error instanceof EtcdError)) throw error;
     if (error.code === GrpcCode.Unimplemented) {
-      throw new CtlError(ExitCode.badFeature, unsupportedMessage, { cause: error });
+      throw badFeature(unsupportedMessage, { cause: error });
     }
     // Known etcd errors (those with a `status`) are rethrown unchanged, because scripts expect their usual form.
     const exitCode = error.status === undefined ? EXIT_CODES.get(error.code) : undefined;

@@ -1,10 +1,10 @@
 /** An operator inside a word is text, as in `put dsn a=1;b=2`, except where the line shows that it was not meant so. */
+import { badArguments } from "../../ctl-error.ts";
 import { allFlags, type CommandSpec, leafCommand } from "../../grammar/command-spec.ts";
 import { countExtraArguments } from "../../grammar/extra-arguments.ts";
 import { findCommand } from "../../grammar/find-command.ts";
 import { scanArguments, toFlagValues } from "../../grammar/scan-arguments.ts";
 import { checkUnquotedRange, INNER_OPERATOR } from "../../input/range-mistake.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { NO_OPERATORS, scanLine } from "./parse-line.ts";
 
 /** `words` is the command that `line` was parsed to. Throws CtlError. */

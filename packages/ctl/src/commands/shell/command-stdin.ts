@@ -1,7 +1,7 @@
 import { Readable } from "node:stream";
 import { ReadStream } from "node:tty";
+import { badArguments } from "../../ctl-error.ts";
 import type { Io } from "../../io/io.ts";
-import { badArguments } from "../shared/arguments.ts";
 
 const STDIN = 0;
 

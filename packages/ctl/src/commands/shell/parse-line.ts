@@ -1,5 +1,5 @@
 /** Splits a line of the shell into words, with the quoting of sh and no expansion. */
-import { badArguments } from "../shared/arguments.ts";
+import { badArguments } from "../../ctl-error.ts";
 
 /** A quoted string, an escaped character, or a run of other characters. */
 const PART = /'[^']*'|"[^"\\]*(?:\\.[^"\\]*)*"|\\.|[^ \t'"\\]+/sy;

@@ -9,9 +9,9 @@ import {
 } from "../../contexts/choose-context.ts";
 import { type Context, contextsPath, readContexts } from "../../contexts/context-file.ts";
 import { CREDENTIAL_FLAGS, credentialsFromVariables } from "../../contexts/credentials.ts";
+import { badArguments } from "../../ctl-error.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { CONTEXT_FLAGS } from "../../grammar/global-flags.ts";
-import { badArguments } from "../shared/arguments.ts";
 
 function toContext(name: string, flags: FlagValues): Context {
   const settings = CONTEXT_FLAGS.filter(

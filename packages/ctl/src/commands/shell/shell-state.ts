@@ -4,7 +4,7 @@ import { toBytes } from "@kvorum/proto/go";
 import type { CommandContext } from "../../command.ts";
 import { chooseContexts, ENDPOINT_FLAGS, isOverridden } from "../../contexts/choose-context.ts";
 import { CREDENTIAL_FLAGS, withoutCredentialVariables } from "../../contexts/credentials.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import {
   allFlags,
@@ -18,7 +18,6 @@ import type { FlagValues } from "../../grammar/flag-values.ts";
 import { CONTEXT_FLAGS } from "../../grammar/global-flags.ts";
 import { scanArguments, scanCommand, toFlagValues } from "../../grammar/scan-arguments.ts";
 import { ConnectionCache } from "../../session/connection-cache.ts";
-import { badArguments } from "../shared/arguments.ts";
 import type { LineSource } from "./line-source.ts";
 import { parseLine } from "./parse-line.ts";
 import { ShellCredentials } from "./shell-credentials.ts";

@@ -4,14 +4,12 @@ import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { checkPreviewFlags } from "../../bulk/run-bulk-change.ts";
 import type { CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badArguments, commandError } from "../../ctl-error.ts";
 import { withSnapshotFile } from "../../input/snapshot-input.ts";
 import { withWorkDirectory } from "../../io/work-directory.ts";
 import { withOffline } from "../../offline.ts";
 import { formatKeyCount } from "../../printers/format-key.ts";
 import type { Listing } from "../../report.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { DIGEST_BYTES, DigestVerifier, hasDigest } from "../shared/snapshot-digest.ts";
 import {
   checkLiveRestore,
@@ -41,7 +39,7 @@ async function verifyDigest(file: string, name: string): Promise<void> {
     const problem = hasDigest(digest.size)
       ? "is corrupt: it does not match its checksum; use another backup"
       : "has no checksum: it is truncated, or a copy of etcd's database file, which needs --skip-hash-check";
-    throw new CtlError(ExitCode.error, `${name} ${problem}`, { cause: error });
+    throw commandError(`${name} ${problem}`, { cause: error });
   }
 }
 

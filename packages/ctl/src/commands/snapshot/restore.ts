@@ -6,11 +6,12 @@ import { shellQuote } from "@kvorum/proto/text";
 import { offlineResumeLines } from "../../advice/resume-backup.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import { logLine, logWarning } from "../../io/log.ts";
 import { hasDigest } from "../shared/snapshot-digest.ts";
 import { withSnapshotFile } from "../../input/snapshot-input.ts";
 import { withOffline } from "../../offline.ts";
-import { badArguments } from "../shared/arguments.ts";
+import { singleArgument } from "../shared/arguments.ts";
 import { describeInvocation } from "../shared/restore/restore-advice.ts";
 import {
   checkLiveFlags,
@@ -87,10 +88,7 @@ function printRestored(
 
 export const snapshotRestore: Command = withQuiet(async (context) => {
   const { args, flags, io } = context;
-  const [path] = args;
-  if (path === undefined || args.length !== 1) {
-    throw badArguments("snapshot restore requires exactly one argument");
-  }
+  const path = singleArgument(args, "snapshot restore requires exactly one argument");
   // etcdutl has neither --auto-bump nor --live.
   const autoBump = flags.has("auto-bump") && flags.bool("auto-bump");
   if (autoBump) {

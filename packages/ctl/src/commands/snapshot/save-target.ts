@@ -2,13 +2,13 @@
 import type { SnapshotProvenance } from "@kvorum/proto";
 import type { FreeSpaceOptions, Shortage } from "@kvorum/proto/disk";
 import type { CommandContext } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { isObjectUrl, openObjectUrl } from "../../input/object-url.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
 import { tryStat } from "../../io/file-identity.ts";
 import { openOutputStream, type OutputStream } from "../../io/output-stream.ts";
-import { badArguments } from "../shared/arguments.ts";
 import type { SnapshotDestination } from "../shared/snapshot/snapshot-writer.ts";
 import { ObjectUpload } from "./object-upload.ts";
 import { Retention } from "./retention.ts";

@@ -13,7 +13,7 @@ import { logWarning } from "../../io/log.ts";
 import type { OutputStream } from "../../io/output-stream.ts";
 import { openProgress } from "../../io/progress.ts";
 import type { Session } from "../../session/session.ts";
-import { badArguments } from "../shared/arguments.ts";
+import { singleArgument } from "../shared/arguments.ts";
 import { elapsedSince, printResult } from "../shared/print-result.ts";
 import { reportStoredSnapshot } from "../shared/report-stored-snapshot.ts";
 import {
@@ -215,10 +215,7 @@ function divertOutput(io: Io, stream: OutputStream): Io {
 
 export const snapshotSave: Command = withQuiet(async (context) => {
   const { args, flags } = context;
-  const [path] = args;
-  if (path === undefined || args.length !== 1) {
-    throw badArguments("snapshot save expects one argument <filename>");
-  }
+  const path = singleArgument(args, "snapshot save expects one argument <filename>");
   const isOffline = flags.changed("data-dir") || flags.changed("wal-dir");
   const offline = isOffline ? await import("./save-data-dir.ts") : undefined;
   offline?.checkDataDirFlags(flags, path);

@@ -26,7 +26,7 @@ export function printSummary(
   nextSteps: readonly string[],
 ): void {
   const cells = rows.map(([label, value]) => [`  ${label}:`, value]);
-  const lines = [title, ...alignLines(cells, () => false), "", ...nextSteps];
+  const lines = [title, ...alignLines(cells), "", ...nextSteps];
   for (const line of lines) io.out(`${line.trimEnd()}\n`);
 }
 

@@ -3,11 +3,11 @@ import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { logWarning } from "../../io/log.ts";
+import { singleArgument } from "../shared/arguments.ts";
 import { hasDigest } from "../shared/snapshot-digest.ts";
 import { withSnapshotFile } from "../../input/snapshot-input.ts";
 import { withOffline } from "../../offline.ts";
 import { choosePrinter } from "../../session/choose-printer.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { verifyFile } from "./file-progress.ts";
 import {
   acceptsNewFields,
@@ -25,10 +25,7 @@ const NO_DIGEST_WARNING =
 
 export const snapshotStatus: Command = withQuiet(async (context) => {
   const { args, flags, io, path: command, print } = context;
-  const [path] = args;
-  if (path === undefined || args.length !== 1) {
-    throw badArguments("snapshot status requires exactly one argument");
-  }
+  const path = singleArgument(args, "snapshot status requires exactly one argument");
   await withSnapshotFile({ io, flags, path, operation: "stat" }, async (file) => {
     await choosePrinter(command, flags); // Report an unknown format before reading the file.
     const status = await verifyFile(io, file);

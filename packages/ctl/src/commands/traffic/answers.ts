@@ -8,8 +8,6 @@ import {
   type MemberFailure,
 } from "../../diagnosis/traffic/member-finder.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import type { Style } from "../../io/style.ts";
-import { alignLines } from "../../printers/columns.ts";
 import type { Listing } from "../../report.ts";
 
 /** Returns "m1, m2: connection refused; m3: no response". */
@@ -42,15 +40,4 @@ export async function printAnswers(
   for (const { member, reason } of failures) io.err(`${member} is missing: ${reason}\n`);
   if (failures.length > 0) throw new SilentExit(ExitCode.attention);
   return undefined;
-}
-
-/** Aligns rows under a heading. The columns from `firstNumber` on are numbers. */
-export function tableLines(
-  { header, rows }: ReturnType<NonNullable<Listing["table"]>>,
-  firstNumber: number,
-  { strong }: Style,
-): readonly string[] {
-  const titles = header.map((title) => title.toUpperCase());
-  const [heading = "", ...lines] = alignLines([titles, ...rows], (i) => i >= firstNumber);
-  return [strong(heading), ...lines];
 }

@@ -4,21 +4,24 @@ import { canonicalUrl, type LimitTarget, parseSize } from "@kvorum/proto";
 import { quote, toBytes } from "@kvorum/proto/go";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { CommandContext } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import { fullCommandName, leafCommand } from "../../grammar/command-spec.ts";
-import { badArguments } from "../shared/arguments.ts";
 
 export type Invocation = Pick<CommandContext, "path" | "args" | "flags">;
 
 const ROWS_MAX = 100_000;
 
 /** Parses pairs such as `user alice`, whose first words are the command's `selectors`. */
-function parseSelectors(context: Invocation, isRequired: boolean): ReadonlyMap<string, string> {
+function parseSelectors(
+  context: Invocation,
+  { isOptional = false } = {},
+): ReadonlyMap<string, string> {
   const { path, args, flags } = context;
   const kinds = Object.keys(leafCommand(path).selectors ?? {});
   const command = fullCommandName(path);
   const expected = `${kinds.slice(0, -1).join(", ")} or ${kinds.at(-1)}`;
   const usage = `expected ${expected}, followed by a value, as in: ${command} user alice`;
-  if (isRequired && args.length === 0) {
+  if (!isOptional && args.length === 0) {
     const note = flags.changed("user") ? " (--user is the user that you log in as)" : "";
     throw badArguments(`nothing is selected${note}; ${usage}`);
   }
@@ -64,8 +67,11 @@ function checkAddress(text: string): void {
   );
 }
 
-export function parseClientSelection(context: Invocation, isRequired: boolean): ClientSelection {
-  const selectors = parseSelectors(context, isRequired);
+export function parseClientSelection(
+  context: Invocation,
+  options?: { isOptional: boolean },
+): ClientSelection {
+  const selectors = parseSelectors(context, options);
   const [address, connection] = [selectors.get("address"), selectors.get("connection")];
   if (address !== undefined) checkAddress(address);
   return {
@@ -76,7 +82,7 @@ export function parseClientSelection(context: Invocation, isRequired: boolean): 
 }
 
 export function parseLimitTarget(context: Invocation): LimitTarget {
-  const selectors = parseSelectors(context, true);
+  const selectors = parseSelectors(context);
   if (selectors.size > 1) throw badArguments("a limit applies to a user or to a prefix, not both");
   return { user: selectors.get("user") ?? "", prefix: toBytes(selectors.get("prefix") ?? "") };
 }

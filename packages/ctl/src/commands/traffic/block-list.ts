@@ -1,7 +1,7 @@
 /** `block list`: shows the clients whose requests the members reject. */
 import type { Command } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import { failuresOf, responsesOf } from "../../diagnosis/traffic/member-finder.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { printAnswers, requireAnyAnswer } from "./answers.ts";
 import { listConnections } from "./client-list.ts";
 import { blockJson, blockLines, blocksOf, findMembers } from "./connections.ts";

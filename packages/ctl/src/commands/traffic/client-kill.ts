@@ -1,9 +1,8 @@
 /** `client kill`, `block set` and `block unset`: close connections on all members, and keep a client out for a while. */
 import type { ClientKillResponse } from "@kvorum/proto";
-import { MILLISECOND } from "@kvorum/proto/go";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, commandError } from "../../ctl-error.ts";
 import { formatClient } from "../../diagnosis/traffic/client-name.ts";
 import {
   type Answer,
@@ -13,12 +12,11 @@ import {
   responsesOf,
 } from "../../diagnosis/traffic/member-finder.ts";
 import { withoutPort } from "../../diagnosis/traffic/observe-traffic.ts";
-import { ExitCode } from "../../exit-codes.ts";
-import { isInteractive, promptYesNo } from "../../io/confirm.ts";
+import { confirmOrAbort, isInteractive } from "../../io/confirm.ts";
+import { tableLines } from "../../printers/columns.ts";
 import { pluralize } from "../../printers/format-key.ts";
 import type { Listing } from "../../report.ts";
-import { badArguments } from "../shared/arguments.ts";
-import { formatFailures, requireAnyAnswer, tableLines } from "./answers.ts";
+import { formatFailures, requireAnyAnswer } from "./answers.ts";
 import { type ClientSelection, hasPort, parseClientSelection } from "./arguments.ts";
 import { listConnections } from "./client-list.ts";
 import {
@@ -81,9 +79,9 @@ async function finish(
   const failures = failuresOf(answers);
   if (failures.length > 0) {
     const others = hasEffect ? "" : "nothing matches on the members that responded, but ";
-    throw new CtlError(ExitCode.error, `${others}${rest} on ${formatFailures(failures)}`);
+    throw commandError(`${others}${rest} on ${formatFailures(failures)}`);
   }
-  if (!hasEffect) throw new CtlError(ExitCode.error, noMatch);
+  if (!hasEffect) throw commandError(noMatch);
   return undefined;
 }
 
@@ -102,8 +100,7 @@ async function confirm(
   if (clients.size <= 1) return;
   const examples = [...clients].slice(0, 3).join(", ") + (clients.size > 3 ? ", …" : "");
   const question = `This closes the connections of ${clients.size} clients (${examples}). Continue?`;
-  if (await promptYesNo(io, question)) return;
-  throw new CtlError(ExitCode.interrupted, "nothing was closed");
+  await confirmOrAbort(io, question, "nothing was closed");
 }
 
 /** A block on the member of one connection would only move the client to the next, so it is extended to all. */
@@ -121,7 +118,7 @@ async function toBlockedClient(
   const failures = failuresOf(answers);
   const missing =
     failures.length === 0 ? "" : `could not ask ${formatFailures(failures)}; elsewhere `;
-  throw new CtlError(ExitCode.error, `${missing}${describeNoMatch()}`);
+  throw commandError(`${missing}${describeNoMatch()}`);
 }
 
 /** A block succeeds even if it names the wrong client. A lookup that fails only omits its warning. */
@@ -157,8 +154,8 @@ async function warnAboutBlock(
 /** `blockFlag` names the flag with the duration of the block. */
 async function closeConnections(context: CommandContext, blockFlag: string): Promise<undefined> {
   const { flags } = context;
-  const given = parseClientSelection(context, true);
-  const blockMs = Math.ceil(flags.number(blockFlag) / MILLISECOND);
+  const given = parseClientSelection(context);
+  const blockMs = Math.ceil(flags.milliseconds(blockFlag));
   if (flags.changed(blockFlag) && (blockMs <= 0 || blockMs > BLOCK_MS_MAX)) {
     throw badArguments(
       `--${blockFlag} must be above 0 and at most 1h; for longer, use ${kvorumctl("limit set")}`,
@@ -195,7 +192,7 @@ function unblockReport(answers: Answers): Listing {
 }
 
 export const blockUnset: Command = async (context) => {
-  const selection = parseClientSelection(context, true);
+  const selection = parseClientSelection(context);
   if (hasPort(selection.address)) {
     throw badArguments("a block has no port; give only the IP address");
   }

@@ -8,8 +8,9 @@ import {
   type FoundMember,
   responsesOf,
 } from "../../diagnosis/traffic/member-finder.ts";
+import { tableLines } from "../../printers/columns.ts";
 import type { Listing } from "../../report.ts";
-import { printAnswers, requireAnyAnswer, tableLines } from "./answers.ts";
+import { printAnswers, requireAnyAnswer } from "./answers.ts";
 import { type ClientSelection, parseClientSelection, parseRowLimit } from "./arguments.ts";
 import {
   blockJson,
@@ -75,7 +76,7 @@ export function clientListReport(
 }
 
 export const clientList: Command = async (context) => {
-  const selection = parseClientSelection(context, false);
+  const selection = parseClientSelection(context, { isOptional: true });
   const limit = parseRowLimit(context);
   // One of the connections may be kvorumctl's own.
   const answers = await listConnections(await findMembers(context), selection, limit + 1);

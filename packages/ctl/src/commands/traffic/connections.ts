@@ -1,17 +1,23 @@
 /** Selects the members for `client` commands, and formats their connections and blocks. */
-import type { ClientBlock, ClientFilter, ConnectionInfo, WatchedRange } from "@kvorum/proto";
-import { formatDuration, MILLISECOND, quote } from "@kvorum/proto/go";
+import {
+  type ClientBlock,
+  type ClientFilter,
+  type ConnectionInfo,
+  formatDurationMs,
+  type WatchedRange,
+} from "@kvorum/proto";
+import { quote } from "@kvorum/proto/go";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { commandError } from "../../ctl-error.ts";
 import { groupBy } from "../../diagnosis/group-by.ts";
 import { formatClient } from "../../diagnosis/traffic/client-name.ts";
 import { type FoundMember, openMemberFinder } from "../../diagnosis/traffic/member-finder.ts";
-import { ExitCode } from "../../exit-codes.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { isOpenEnded, prefixEnd } from "../../input/key-range.ts";
 import { formatAge } from "../../printers/format-age.ts";
 import { formatKey, textField } from "../../printers/format-key.ts";
+import type { TableData } from "../../printers/table-data.ts";
 import { type ClientSelection, formatConnectionId } from "./arguments.ts";
 
 export type Connection = ConnectionInfo & { readonly member: string };
@@ -45,7 +51,7 @@ export function selectMembers(
     member === undefined
       ? `no member is named ${name}; the members are ${members.map((known) => known.name).join(", ")}`
       : `several members are named ${name}; select the connection by its address and port`;
-  throw new CtlError(ExitCode.error, text);
+  throw commandError(text);
 }
 
 export function toFilter({ user, address, connection }: ClientSelection): ClientFilter {
@@ -68,10 +74,7 @@ export function blocksOf(responses: Responses): readonly Block[] {
 
 export const FIRST_NUMBER_COLUMN = 4;
 
-export function connectionTable(connections: readonly Connection[]): {
-  readonly header: readonly string[];
-  readonly rows: readonly (readonly string[])[];
-} {
+export function connectionTable(connections: readonly Connection[]): TableData {
   const names = ["connection", "user", "address", "protocol"];
   return {
     header: [...names, "age", "idle", "calls", "watchers", "requests", "bytes"],
@@ -129,7 +132,7 @@ export function blockLines(
     ];
     if (hasEnded) return `${client} is no longer blocked on ${members}`;
     const seconds = Math.ceil(Math.max(...group.map(({ remainingMs }) => remainingMs)) / 1000);
-    const line = `${client} is blocked on ${members} for ${formatDuration(seconds * 1000 * MILLISECOND)}`;
+    const line = `${client} is blocked on ${members} for ${formatDurationMs(seconds * 1000)}`;
     const lacking = expected.filter((name) => !group.some(({ member }) => member === name));
     if (lacking.length === 0) return line;
     return `${line}, but not on ${lacking.join(", ")}; a restart ends a block, so repeat ${kvorumctl("block set")}`;

@@ -1,15 +1,16 @@
 /** `limit list`: shows the limits, with the counts of all members. */
 import type { LimitListResponse } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import {
   type Answer,
   failuresOf,
   openMemberFinder,
   responsesOf,
 } from "../../diagnosis/traffic/member-finder.ts";
+import { tableLines } from "../../printers/columns.ts";
 import type { Listing } from "../../report.ts";
-import { badArguments } from "../shared/arguments.ts";
-import { printAnswers, requireAnyAnswer, tableLines } from "./answers.ts";
+import { printAnswers, requireAnyAnswer } from "./answers.ts";
 import { formatExactSize, formatMode, formatTarget, limitJson } from "./format-limit.ts";
 
 const COUNTS = ["delayed", "rejected", "reported"] as const;

@@ -2,10 +2,10 @@
 import { type Limit, Limit_Mode, type LimitTarget } from "@kvorum/proto";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import { pluralize } from "../../printers/format-key.ts";
 import type { Listing } from "../../report.ts";
 import type { Session } from "../../session/session.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { type Invocation, parseByteRate, parseLimitTarget, parseRequestRate } from "./arguments.ts";
 import { formatExactSize, formatTarget, limitJson, targetJson } from "./format-limit.ts";
 import { prepareChange } from "./prepare-change.ts";

@@ -3,12 +3,13 @@ import type { Protection } from "@kvorum/proto";
 import { toBytes } from "@kvorum/proto/go";
 import { kvorumctl, type SuggestedCommand } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import { leafCommand } from "../../grammar/command-spec.ts";
 import { prefixRange } from "../../input/key-range.ts";
+import { tableLines } from "../../printers/columns.ts";
 import { formatKeyCount, formatPrefix, textField } from "../../printers/format-key.ts";
 import type { Listing } from "../../report.ts";
-import { badArguments } from "../shared/arguments.ts";
-import { tableLines } from "./answers.ts";
+import { singleArgument } from "../shared/arguments.ts";
 import { prepareChange } from "./prepare-change.ts";
 import { awaitRuleResponse, lookupOptions } from "./rules.ts";
 
@@ -25,18 +26,16 @@ function protectionJson({ prefix, keysMax }: Protection): Readonly<Record<string
 /** `protect PREFIX` is short for `protect set PREFIX`. */
 export const protect: Command = async (context) => {
   const { args, dashIndex } = context;
-  const [text] = args;
-  const meant = dashIndex === 0 ? undefined : MISTYPED.get(text ?? "");
+  const meant = dashIndex === 0 ? undefined : MISTYPED.get(args[0] ?? "");
   if (meant !== undefined) {
     throw badArguments(
-      `unknown command "${text}"; use ${meant}, or put -- before a prefix of that name`,
+      `unknown command "${args[0]}"; use ${meant}, or put -- before a prefix of that name`,
     );
   }
-  if (text === undefined || args.length > 1) {
-    throw badArguments(
-      "protect takes one prefix ('' for all keys), or the command set, unset or list",
-    );
-  }
+  singleArgument(
+    args,
+    "protect takes one prefix ('' for all keys), or the command set, unset or list",
+  );
   return protectSet(context);
 };
 
@@ -72,10 +71,8 @@ export const protectSet: Command = async (context) => {
 };
 
 export const protectUnset: Command = async (context) => {
-  const [text] = context.args;
-  if (text === undefined || context.args.length > 1) {
-    throw badArguments(`protect ${leafCommand(context.path).name} takes one prefix`);
-  }
+  const usage = `protect ${leafCommand(context.path).name} takes one prefix`;
+  const text = singleArgument(context.args, usage);
   const prefix = toBytes(text);
   const report: Listing = {
     kind: "listing",

@@ -1,16 +1,14 @@
 /** Provides the helpers that the `limit` and `protect` commands share. */
 import type { CallOptions, Client } from "@kvorum/client";
 import { Auth, EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
-import { MILLISECOND } from "@kvorum/proto/go";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { commandError } from "../../ctl-error.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { formatKey } from "../../printers/format-key.ts";
 import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
 
 /** A lookup that only serves a warning must not hold up the command on a busy cluster. */
 export function lookupOptions(flags: FlagValues): CallOptions {
-  return { timeoutMs: flags.number("dial-timeout") / MILLISECOND };
+  return { timeoutMs: flags.milliseconds("dial-timeout") };
 }
 
 const UNSUPPORTED =
@@ -22,7 +20,7 @@ export async function awaitRuleResponse<T>(response: Promise<T>, notFound?: stri
     return await withUnsupportedMessage(response, UNSUPPORTED);
   } catch (error) {
     const isNotFound = error instanceof EtcdError && error.code === GrpcCode.NotFound;
-    throw isNotFound ? new CtlError(ExitCode.error, notFound ?? error.message) : error;
+    throw isNotFound ? commandError(notFound ?? error.message) : error;
   }
 }
 

@@ -1,6 +1,7 @@
 /** `top`: shows the heaviest clients, prefixes and keys of all members. */
 import { quote } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
+import { badArguments } from "../../ctl-error.ts";
 import {
   type Load,
   MEASURES,
@@ -21,7 +22,6 @@ import { alignLines } from "../../printers/columns.ts";
 import type { Listing } from "../../report.ts";
 import { deriveIo } from "../../io/io.ts";
 import { isDumbTerminal } from "../../ui/terminal/terminal.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { printAnswers, requireAnyAnswer } from "./answers.ts";
 import { parseRowLimit } from "./arguments.ts";
 

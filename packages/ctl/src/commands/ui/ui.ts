@@ -1,6 +1,6 @@
 /** `ui`: an interactive full-screen view of the cluster. */
 import type { Command } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, CtlError } from "../../ctl-error.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
 import { requireTerminal } from "../../io/require-terminal.ts";
 import { unstyled } from "../../io/style.ts";
@@ -9,7 +9,7 @@ import type { Session } from "../../session/session.ts";
 import type { EditKey } from "../../ui/keys/key-writer.ts";
 import { runUi } from "../../ui/run.ts";
 import { isDumbTerminal } from "../../ui/terminal/terminal.ts";
-import { badArguments, optionalPrefix } from "../shared/arguments.ts";
+import { optionalPrefix } from "../shared/arguments.ts";
 import { deriveIo, type Io } from "../../io/io.ts";
 import { openMemberFinder } from "../../diagnosis/traffic/member-finder.ts";
 

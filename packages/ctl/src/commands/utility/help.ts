@@ -1,7 +1,6 @@
 import { quote } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { commandError } from "../../ctl-error.ts";
 import { isRunnable, leafCommand } from "../../grammar/command-spec.ts";
 import { findCommand, unknownCommand } from "../../grammar/find-command.ts";
 import {
@@ -22,10 +21,7 @@ export const help: Command = async ({ args, io, path }) => {
   const found = findCommand(path[0], args);
   const [unknown] = isRunnable(leafCommand(found.path)) ? [] : found.args;
   if (unknown !== undefined && path[0].isDropIn !== true) {
-    throw new CtlError(
-      ExitCode.error,
-      markLineBreaks(unknownCommand(found.path, unknown).trimEnd()),
-    );
+    throw commandError(markLineBreaks(unknownCommand(found.path, unknown).trimEnd()));
   }
   if (found.error !== undefined) {
     const topic = args.map(quoteRaw).join(" ");

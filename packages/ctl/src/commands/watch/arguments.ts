@@ -3,10 +3,10 @@
  */
 import type { WatchOptions } from "@kvorum/client";
 import { quote } from "@kvorum/proto/go";
+import { badArguments } from "../../ctl-error.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import type { KeyGlob } from "../../input/key-glob.ts";
 import { type KeyRange, singleKeyRange, rangeBetween, prefixRange } from "../../input/key-range.ts";
-import { badArguments } from "../shared/arguments.ts";
 
 export interface WatchTarget {
   /** Key and range end. */

@@ -1,13 +1,12 @@
 /** `watch -i`: reads "watch …" and "progress" commands from stdin. The watches run concurrently. */
 import type { Watcher } from "@kvorum/client";
 import type { CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { scanArguments, toFlagValues } from "../../grammar/scan-arguments.ts";
 import { argify } from "../../input/argify.ts";
 import { sharedLines } from "../../io/shared-lines.ts";
 import { warnOfIgnored } from "../shared/warn-of-ignored.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { buildWatchOptions, type WatchTarget, parseGlob, parseWatchTarget } from "./arguments.ts";
 import { filterEvents } from "./filter-events.ts";
 import type { KeyGlob } from "../../input/key-glob.ts";

@@ -1,7 +1,7 @@
 /** `watch --live PREFIX`: shows the keys in a table that updates as they change. */
 import type { KeyValue } from "@kvorum/proto";
 import type { CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, badFeature, CtlError } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { KeyGlob } from "../../input/key-glob.ts";
@@ -10,7 +10,6 @@ import { readPages, retryOnCompaction, type Store } from "../../keyspace/pages.t
 import { chooseDecoder } from "../../session/choose-decoder.ts";
 import { LiveRows } from "../../ui/live/live-rows.ts";
 import { showLiveTable } from "../../ui/live/live-table.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { filterEvents } from "./filter-events.ts";
 
 /** Maximum number of keys loaded at the start. Other keys appear when they change. */
@@ -39,8 +38,8 @@ export async function watchLive(
   glob: KeyGlob | undefined,
 ): Promise<undefined> {
   const { args, io } = context;
-  if (!io.stdoutIsTerminal) throw new CtlError(ExitCode.badFeature, NO_TERMINAL_MESSAGE);
-  if (io.env["TERM"] === "dumb") throw new CtlError(ExitCode.badFeature, DUMB_TERMINAL_MESSAGE);
+  if (!io.stdoutIsTerminal) throw badFeature(NO_TERMINAL_MESSAGE);
+  if (io.env["TERM"] === "dumb") throw badFeature(DUMB_TERMINAL_MESSAGE);
   if (args.length > 1) throw badArguments("watch --live takes one prefix");
   const [prefix = ""] = args;
   const decoder = await chooseDecoder(context.flags, { format: "simple", isDefault: true });

@@ -2,11 +2,11 @@ import { readFile } from "node:fs/promises";
 import { RestoreDetector } from "@kvorum/client";
 import type { ResponseHeader } from "@kvorum/proto";
 import { toUtf8 } from "@kvorum/proto/text";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
 import { runOnExit } from "../../io/run-on-exit.ts";
-import { formatOpenError, formatOsError } from "../../io/os-error.ts";
+import { formatOsError } from "../../io/os-error.ts";
 import type { KeyRange } from "../../input/key-range.ts";
 
 const SAVE_DELAY_MIN_MS = 100;
@@ -107,7 +107,10 @@ export class PositionFile {
     try {
       AtomicFile.writeSync({ path, text });
     } catch (error) {
-      throw ioError(`could not write ${path} (${formatOpenError(error, `${path}.part`)})`, error);
+      throw ioError(
+        `could not write ${path} (${formatOsError("open", error, `${path}.part`)})`,
+        error,
+      );
     }
     this.#unsaved = undefined;
     const delayMs = Math.max(SAVE_DELAY_MIN_MS, SAVE_DELAY_FACTOR * (performance.now() - startMs));
@@ -123,10 +126,7 @@ export class PositionFile {
   }
 
   #invalidFileError(reason: string): CtlError {
-    return new CtlError(
-      ExitCode.badArgs,
-      `${this.#path} ${reason}: specify another file or remove it`,
-    );
+    return badArguments(`${this.#path} ${reason}: specify another file or remove it`);
   }
 }
 

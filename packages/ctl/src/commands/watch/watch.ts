@@ -1,8 +1,7 @@
 import type { Command } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { badArguments, CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { chooseDecoder } from "../../session/choose-decoder.ts";
-import { badArguments } from "../shared/arguments.ts";
 import { DECODE_FLAGS } from "../shared/flags.ts";
 import { filterEvents } from "./filter-events.ts";
 import { follow } from "./follow.ts";

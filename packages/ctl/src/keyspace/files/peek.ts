@@ -17,7 +17,10 @@ export async function peek<T extends { readonly length: number }>(
   for (let size = 0; size < length && !isComplete; ) {
     const next = await chunks.next();
     if (next.done === true) isComplete = true;
-    else size += head[head.push(next.value) - 1]!.length;
+    else {
+      head.push(next.value);
+      size += next.value.length;
+    }
   }
   async function* stream(): AsyncGenerator<T> {
     try {

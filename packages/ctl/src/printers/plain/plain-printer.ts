@@ -1,7 +1,6 @@
 /** The `--output` formats. They support every kind of report, because they all render plain data. */
 import { quote } from "@kvorum/proto/go";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badFeature } from "../../ctl-error.ts";
 import type { Report } from "../../report.ts";
 import type { Output } from "../output.ts";
 import type { Printer } from "../printer.ts";
@@ -77,13 +76,10 @@ export function loadPlainPrinter(name: string): Promise<Printer> {
     case "raw":
       return rawPrinter();
     case "template":
-      throw new CtlError(
-        ExitCode.badFeature,
-        "the template is missing; for example: -o template='{{.key}}'",
-      );
+      throw badFeature("the template is missing; for example: -o template='{{.key}}'");
     default: {
       const text = `unknown output ${quote(name)}, expected json, yaml, table, raw or template='{{.key}}'`;
-      throw new CtlError(ExitCode.badFeature, text);
+      throw badFeature(text);
     }
   }
 }

@@ -4,8 +4,7 @@
  * functions are not supported; programs that need them should use JSON output.
  */
 import { quote } from "@kvorum/proto/go";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badFeature } from "../../ctl-error.ts";
 import type { Output, Part } from "../output.ts";
 import { type Document, getEntries, type Fields, formatInline } from "./document.ts";
 import { JsonText } from "./json-text.ts";
@@ -18,12 +17,8 @@ const BASE64_SUFFIX = "Base64";
 
 type Segment = string | { readonly path: readonly string[] };
 
-function templateError(text: string): CtlError {
-  return new CtlError(ExitCode.badFeature, text);
-}
-
 function parseLiteral(text: string): string {
-  if (text.includes("{{")) throw templateError(`unterminated field in template: ${quote(text)}`);
+  if (text.includes("{{")) throw badFeature(`unterminated field in template: ${quote(text)}`);
   return text.replaceAll(/\\[nt\\]/g, (escape) => ESCAPES[escape] ?? escape);
 }
 
@@ -86,9 +81,7 @@ export class Template {
       return formatField(rest.length === 0 ? entry[name] : lookupPath(entry[name], rest));
     }
     if (knownFields.has(name + BASE64_SUFFIX)) return "";
-    throw templateError(
-      `unknown field .${name}; available fields: .${[...knownFields].join(", .")}`,
-    );
+    throw badFeature(`unknown field .${name}; available fields: .${[...knownFields].join(", .")}`);
   }
 }
 
@@ -99,7 +92,7 @@ export function parseTemplate(text: string): Template {
   for (const match of text.matchAll(FIELD)) {
     const [placeholder, path = ""] = match;
     if (!PATH.test(path)) {
-      throw templateError(
+      throw badFeature(
         `${quote(placeholder)} is not a field; use fields such as {{.key}} and {{.value.name}}`,
       );
     }

@@ -1,7 +1,6 @@
 /** Writes only the raw bytes of values, so that a stored file is reproduced exactly. */
 import type { KeyValue, TxnResponse } from "@kvorum/proto";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badFeature } from "../../ctl-error.ts";
 import type { Report } from "../../report.ts";
 import type { Output } from "../output.ts";
 
@@ -35,7 +34,7 @@ export function writeValues(report: Report, output: Output): void {
   const kvs = collectKvs(report);
   if (kvs === undefined) {
     const message = "-o raw prints key values, but this command returns none; use -o json";
-    throw new CtlError(ExitCode.badFeature, message);
+    throw badFeature(message);
   }
   for (const { value } of kvs) output.writeRaw(value);
 }

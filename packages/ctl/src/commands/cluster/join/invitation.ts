@@ -2,10 +2,9 @@
 import type { InvitationInfo } from "@kvorum/proto";
 import { kvorumctl } from "../../../advice/suggested-command.ts";
 import type { Command } from "../../../command.ts";
-import { CtlError } from "../../../ctl-error.ts";
-import { ExitCode } from "../../../exit-codes.ts";
+import { badArguments, commandError } from "../../../ctl-error.ts";
 import { unsupportedFormatError } from "../../../printers/printer.ts";
-import { badArguments } from "../../shared/arguments.ts";
+import type { Session } from "../../../session/session.ts";
 import { withUnsupportedMessage } from "../../shared/with-unsupported-message.ts";
 
 const UNSUPPORTED_MESSAGE =
@@ -23,14 +22,14 @@ function toJson({ id, name, state, expires, memberId, readReplica }: InvitationI
   };
 }
 
+async function listInvitations({ client, call }: Session): Promise<readonly InvitationInfo[]> {
+  const listing = call((options) => client.cluster.invitationList(options));
+  return (await withUnsupportedMessage(listing, UNSUPPORTED_MESSAGE)).invitations;
+}
+
 export const invitationList: Command = async ({ args, session }) => {
   if (args.length > 0) throw badArguments("member invitation list takes no arguments");
-  const { client, call } = await session();
-  const response = await withUnsupportedMessage(
-    call((options) => client.cluster.invitationList(options)),
-    UNSUPPORTED_MESSAGE,
-  );
-  const invitations = response.invitations.map(toJson);
+  const invitations = (await listInvitations(await session())).map(toJson);
   const rows = invitations.map(({ id, name, state, expires, member = "" }) => {
     return [id, name, state, expires, member];
   });
@@ -54,11 +53,8 @@ export const invitationRevoke: Command = async ({ args, session }) => {
   if (printer.format === "fields" || printer.format === "protobuf") {
     throw unsupportedFormatError(printer.format);
   }
-  const list = async (): Promise<InvitationInfo[]> => {
-    const listing = call((options) => client.cluster.invitationList(options));
-    const { invitations } = await withUnsupportedMessage(listing, UNSUPPORTED_MESSAGE);
-    return invitations.filter(({ id }) => args.includes(id));
-  };
+  const list = async (): Promise<InvitationInfo[]> =>
+    (await listInvitations(await session())).filter(({ id }) => args.includes(id));
   checkUnused(await list());
   const { revoked } = await call((options) => client.cluster.invitationRevoke(args, options));
   // A member may have joined in the meantime.
@@ -78,8 +74,7 @@ export const invitationRevoke: Command = async ({ args, session }) => {
 function checkUnused(invitations: readonly InvitationInfo[]): void {
   const used = invitations.find(({ state }) => state === "used");
   if (used === undefined) return;
-  throw new CtlError(
-    ExitCode.error,
+  throw commandError(
     `invitation ${used.id} has already been used and admits nobody else: ` +
       `to undo the join, run ${kvorumctl("member remove", [used.memberId.toString(16)])}`,
   );

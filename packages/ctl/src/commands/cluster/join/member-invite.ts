@@ -1,6 +1,6 @@
 /** `member invite`: prints the command that starts a new member. */
 import type { Command } from "../../../command.ts";
-import { badArguments } from "../../shared/arguments.ts";
+import { badArguments } from "../../../ctl-error.ts";
 import { withUnsupportedMessage } from "../../shared/with-unsupported-message.ts";
 import { REPLICAS_UNSUPPORTED_MESSAGE } from "../replicas-unsupported.ts";
 import { explainingRefusal } from "../explain-refusal.ts";

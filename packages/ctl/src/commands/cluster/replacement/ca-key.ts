@@ -1,9 +1,8 @@
 /** Keeps the CA key in the cluster when a signer leaves, and says when the CA has to be rotated. */
 import { EtcdError } from "@kvorum/proto";
 import { kvorumctl } from "../../../advice/suggested-command.ts";
-import { CtlError } from "../../../ctl-error.ts";
+import { commandError, CtlError } from "../../../ctl-error.ts";
 import { sanitize } from "../../../diagnosis/format-findings.ts";
-import { ExitCode } from "../../../exit-codes.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import { summarizeError } from "../../../session/error-summary.ts";
 import type { Session } from "../../../session/session.ts";
@@ -92,7 +91,7 @@ export function checkCanIssue(
       ? `no member holds the CA key, so the new member cannot get a certificate; run ${commands}`
       : `no running member holds the CA key, so the new member cannot get a certificate; start ${names}, ` +
         `or if the key is lost, rotate the certificate authority (CA): run ${commands}`;
-  throw new CtlError(ExitCode.error, `nothing was changed: ${text}`);
+  throw commandError(`nothing was changed: ${text}`);
 }
 
 const canSendKey = ({ response }: MemberInfo): boolean => response?.details?.pki?.isSigner === true;
@@ -116,8 +115,7 @@ export function checkCanHandOver(members: readonly MemberInfo[], leaving: Member
 }
 
 function handOverError(leaving: MemberInfo, reason: string): CtlError {
-  return new CtlError(
-    ExitCode.error,
+  return commandError(
     `${displayName(leaving)} was not removed, because it is the only signer and cannot pass on the CA key: ${reason}; ` +
       `fix that, or use --force and rotate the CA afterward`,
   );

@@ -1,6 +1,5 @@
 import type { Client } from "@kvorum/client";
 import type { KeyHolder, MemberDetails, MemberListResponse, StatusResponse } from "@kvorum/proto";
-import { MILLISECOND } from "@kvorum/proto/go";
 import { tlsOptions } from "../../../connection/client-options.ts";
 import { findCatchUp } from "../../../diagnosis/checks/catch-up.ts";
 import { EndpointProber } from "../../../diagnosis/endpoint-prober.ts";
@@ -60,8 +59,8 @@ export class ClusterView {
     this.#session = session;
     this.#prober = new Prober(session);
     this.#probeTimeoutMs = Math.min(
-      session.flags.number("dial-timeout") / MILLISECOND + RESPONSE_MS,
-      session.flags.number("command-timeout") / MILLISECOND,
+      session.flags.milliseconds("dial-timeout") + RESPONSE_MS,
+      session.flags.milliseconds("command-timeout"),
     );
     this.client = session.createExtraClient({ onWait: undefined });
   }

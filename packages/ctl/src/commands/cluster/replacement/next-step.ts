@@ -7,9 +7,8 @@
  */
 import { sharesUrl } from "@kvorum/proto";
 import { kvorumctl } from "../../../advice/suggested-command.ts";
-import { CtlError } from "../../../ctl-error.ts";
+import { commandError } from "../../../ctl-error.ts";
 import { sanitize } from "../../../diagnosis/format-findings.ts";
-import { ExitCode } from "../../../exit-codes.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import { findMembers } from "../../shared/find-members.ts";
 import type { MemberInfo } from "./cluster-view.ts";
@@ -51,10 +50,6 @@ export function describeUnknown(member: MemberInfo): string {
   );
 }
 
-export function replacementError(message: string): CtlError {
-  return new CtlError(ExitCode.error, message);
-}
-
 /** True for a learner until it is promoted, and for a read replica until it has started. */
 function isJoining({ name, isLearner, isReadReplica }: MemberInfo): boolean {
   return isReadReplica ? name === "" : isLearner;
@@ -82,7 +77,7 @@ export function findOldAndNew(members: readonly MemberInfo[], replacement: Repla
   const [first, ...others] = matches.filter((member) => member !== joiner);
   if (others.length > 0) {
     const ids = [first, ...others].map((member) => hexId(member?.id ?? 0n)).join(" or ");
-    throw replacementError(`several members are named ${sanitize(old)}: specify one by ID, ${ids}`);
+    throw commandError(`several members are named ${sanitize(old)}: specify one by ID, ${ids}`);
   }
   return { old: first, joiner };
 }
@@ -100,7 +95,7 @@ export function nextStep(
   const hasOtherRole = joiner.isReadReplica !== (replacement.isReadReplica === true);
   if (hasOtherRole || (joiner.name !== "" && joiner.name !== replacement.name)) {
     const url = sanitize(replacement.peerUrls.join(","));
-    throw replacementError(
+    throw commandError(
       `${url} is the address of ${describeOccupant(joiner, hasOtherRole)}; specify the new member's address`,
     );
   }
@@ -131,7 +126,7 @@ function checkIsIntact(members: readonly MemberInfo[], member: MemberInfo): void
     ? "holds another history"
     : faults.some(({ kind }) => kind === "fileLost" || kind === "corrupt") && "has damaged data";
   if (problem === false) return;
-  throw replacementError(
+  throw commandError(
     `${displayName(member)} ${problem}, and is still running: save its data as ${kvorumctl("status")} shows, stop it, and rerun the command`,
   );
 }
@@ -142,11 +137,11 @@ function checkCanAdd(
   { name, peerUrls, newId, isReadReplica }: Replacement,
   old: MemberInfo | undefined,
 ): void {
-  if (newId !== undefined) throw replacementError("the new member was removed by another client");
+  if (newId !== undefined) throw commandError("the new member was removed by another client");
   const learner = members.find((member) => member.isLearner && !member.isReadReplica);
   if (learner !== undefined && isReadReplica !== true) {
     const remove = kvorumctl("member remove", [hexId(learner.id)]);
-    throw replacementError(
+    throw commandError(
       `another member, ${displayName(learner)}, is still joining: wait until it is promoted, or remove it: ${remove}`,
     );
   }
@@ -154,13 +149,13 @@ function checkCanAdd(
     const mustGoFirst = old.name === name || sharesUrl(old.peerUrls, peerUrls);
     if (mustGoFirst) {
       const alternative = "or give the new member another --name and --peer-urls";
-      throw replacementError(`${describeUnknown(old)}, ${alternative}`);
+      throw commandError(`${describeUnknown(old)}, ${alternative}`);
     }
   }
   const sameName = members.find((member) => nameOf(member) === name);
   if (sameName === undefined || (sameName === old && old.isRunning === false)) return;
   const conflict = sameName === old ? "is still running" : "is another member";
-  throw replacementError(
+  throw commandError(
     `${displayName(sameName)} ${conflict}: choose a different name for the new member with --name`,
   );
 }

@@ -1,18 +1,12 @@
 import { quorumSize } from "@kvorum/proto";
-import type { Style } from "../../../io/style.ts";
+import { commandError } from "../../../ctl-error.ts";
 import { sanitize } from "../../../diagnosis/format-findings.ts";
-import { alignLines } from "../../../printers/columns.ts";
 import type { Fields } from "../../../plain-json.ts";
+import { tableLines } from "../../../printers/columns.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import type { Listing } from "../../../report.ts";
 import type { MemberInfo } from "./cluster-view.ts";
-import {
-  displayName,
-  nextStep,
-  replacementError,
-  type Replacement,
-  type Step,
-} from "./next-step.ts";
+import { displayName, nextStep, type Replacement, type Step } from "./next-step.ts";
 
 export interface VoterCounts {
   readonly voters: number;
@@ -41,28 +35,15 @@ export function applyStep(
   step: Step,
   { name, peerUrls, isReadReplica = false }: Replacement,
 ): readonly MemberInfo[] {
-  switch (step.kind) {
-    case "remove":
-      return members.filter((member) => member !== step.member);
-    case "add":
-      return [...members, { ...NEW_LEARNER, peerUrls, isReadReplica }];
-    case "start":
-      return members.map((member) =>
-        member === step.member ? { ...member, name, isRunning: true } : member,
-      );
-    case "promote":
-      return members.map((member) =>
-        member === step.member ? { ...member, isLearner: false } : member,
-      );
-    case "catch-up":
-      return members.map((member) =>
-        member === step.member ? { ...member, isRunning: true, isServing: true } : member,
-      );
-    case "add-signer":
-      return members.map((member) =>
-        member === step.member ? { ...member, isSigner: true } : member,
-      );
-  }
+  if (step.kind === "add") return [...members, { ...NEW_LEARNER, peerUrls, isReadReplica }];
+  if (step.kind === "remove") return members.filter((member) => member !== step.member);
+  const changes = {
+    start: { name, isRunning: true },
+    promote: { isLearner: false },
+    "catch-up": { isRunning: true, isServing: true },
+    "add-signer": { isSigner: true },
+  }[step.kind];
+  return members.map((member) => (member === step.member ? { ...member, ...changes } : member));
 }
 
 const NEW_LEARNER: MemberInfo = {
@@ -84,7 +65,7 @@ export function planReplacement(members: readonly MemberInfo[], replacement: Rep
   let current = members;
   for (let step = nextStep(current, replacement); step !== undefined; ) {
     const problem = describeQuorumLoss(current, step, replacement);
-    if (problem !== undefined) throw replacementError(problem);
+    if (problem !== undefined) throw commandError(problem);
     current = applyStep(current, step, replacement);
     steps.push({ step, ...countVoters(current) });
     step = nextStep(current, replacement);
@@ -146,18 +127,12 @@ function toRows({ before, steps }: Plan, replacement: Replacement): string[][] {
   ];
 }
 
-function planLines(rows: readonly (readonly string[])[], { strong }: Style): readonly string[] {
-  const all = [HEADER.map((title) => title.toUpperCase()), ...rows];
-  const lines = alignLines(all, (column) => column > 0);
-  return lines.map((line, i) => (i === 0 ? strong(line) : line));
-}
-
 /** `outcome` holds further JSON fields. */
 export function planReport(plan: Plan, replacement: Replacement, outcome: Fields): Listing {
   const rows = toRows(plan, replacement);
   return {
     kind: "listing",
-    lines: (style) => planLines(rows, style),
+    lines: (style) => tableLines({ header: HEADER, rows }, 1, style),
     table: () => ({ header: HEADER, rows }),
     json: () => ({
       before: plan.before,

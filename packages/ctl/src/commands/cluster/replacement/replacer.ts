@@ -3,6 +3,7 @@
  * survives the loss of a leader, and rerunning the command resumes where it stopped.
  */
 import { classifyError, EtcdError, EtcdErrors, sharesUrl } from "@kvorum/proto";
+import { commandError } from "../../../ctl-error.ts";
 import { pause, SLOW_POLL_MS } from "../../../io/pause.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import { summarizeError } from "../../../session/error-summary.ts";
@@ -16,7 +17,6 @@ import {
   findOldAndNew,
   nextStep,
   type Replacement,
-  replacementError,
   type Step,
 } from "./next-step.ts";
 import { describeMissingVoters, describeQuorumLoss } from "./plan.ts";
@@ -96,14 +96,14 @@ export class Replacer {
     let progressMs = performance.now();
     for (;;) {
       const outcome = await this.#advance();
-      if (outcome === "done") return this.#result(true);
+      if (outcome === "done") return this.#result({ isDone: true });
       if (outcome === undefined) {
         progressMs = performance.now();
         continue;
       }
-      if (!waits && outcome.isForNewMember === true) return this.#result(false);
+      if (!waits && outcome.isForNewMember === true) return this.#result({ isDone: false });
       if (!waits && performance.now() - progressMs > RETRY_MS_MAX) {
-        throw replacementError(`${outcome.reason}; rerun the command to resume`);
+        throw commandError(`${outcome.reason}; rerun the command to resume`);
       }
       if (outcome.reason !== this.#lastWaitReason) notify(`Waiting: ${outcome.reason}`);
       this.#lastWaitReason = outcome.reason;
@@ -111,7 +111,7 @@ export class Replacer {
     }
   }
 
-  #result(isDone: boolean): ReplacerResult {
+  #result({ isDone }: { isDone: boolean }): ReplacerResult {
     return { isDone, isChanged: this.#isChanged, startCommand: this.#startCommand };
   }
 
@@ -239,7 +239,8 @@ export class Replacer {
     const warn = (text: string): void => notify(`Warning: ${text}`);
     const options = { view, call: session.call, warn };
     const isRerun = !this.#announced.has("add");
-    const isInGrace = performance.now() - (this.#rerunSeenMs ??= performance.now()) < JOIN_GRACE_MS;
+    this.#rerunSeenMs ??= performance.now();
+    const isInGrace = performance.now() - this.#rerunSeenMs < JOIN_GRACE_MS;
     if (isRerun && isInGrace && (await hasPendingInvitation(options, this.#replacement))) {
       return { reason: "the new member may be starting with the earlier join line" };
     }
@@ -320,7 +321,7 @@ export class Replacer {
       notify(`Warning: ${text}`);
       return;
     }
-    throw replacementError(`${text}; rerun the command to retry, or use --force to go on without`);
+    throw commandError(`${text}; rerun the command to retry, or use --force to go on without`);
   }
 }
 

@@ -1,10 +1,11 @@
 /** Completes the arguments of `member replace` from the cluster's state, which may be that of an earlier run. */
 import { sharesUrl } from "@kvorum/proto";
+import { commandError } from "../../../ctl-error.ts";
 import { sanitize } from "../../../diagnosis/format-findings.ts";
 import { findMembers, MEMBER_ID } from "../../shared/find-members.ts";
 import { asHolder, findRemovedHolder, type FormerHolder } from "./ca-key.ts";
 import type { MemberInfo } from "./cluster-view.ts";
-import { displayName, findOldAndNew, type Replacement, replacementError } from "./next-step.ts";
+import { displayName, findOldAndNew, type Replacement } from "./next-step.ts";
 import { nameOf } from "../../../diagnosis/added-names.ts";
 
 /** Fills in defaults: the new member inherits the old member's name and peer URLs unless they were specified. */
@@ -18,7 +19,7 @@ export function resolveReplacement(
   const replacement = { old, name, peerUrls };
   const { old: oldMember, joiner } = findOldAndNew(members, replacement);
   if (requested.isReadReplica === true && oldMember?.isReadReplica === false) {
-    throw replacementError(`${displayName(oldMember)} is not a read replica: omit --read-replica`);
+    throw commandError(`${displayName(oldMember)} is not a read replica: omit --read-replica`);
   }
   const isReadReplica =
     requested.isReadReplica === true || (oldMember ?? joiner)?.isReadReplica === true;
@@ -59,7 +60,7 @@ function resolvePeerUrls(
     return peerUrls;
   }
   if (duplicate !== undefined) {
-    throw replacementError(
+    throw commandError(
       `several members are named ${sanitize(old)}: also specify the new member's --peer-urls`,
     );
   }
@@ -83,7 +84,7 @@ function defaultName(members: readonly MemberInfo[], old: string, urls: readonly
   if (!MEMBER_ID.test(old)) return oldMember?.name || old;
   const member = oldMember ?? findAt(members, urls);
   if (member !== undefined && nameOf(member) !== "") return nameOf(member);
-  throw replacementError(`the name of member ${old} is unknown: name the new member with --name`);
+  throw commandError(`the name of member ${old} is unknown: name the new member with --name`);
 }
 
 /**
@@ -99,7 +100,5 @@ function unknownMemberError(members: readonly MemberInfo[], old: string): Error 
   const hint = mayBeMissingVoter(members)
     ? "; to resume an interrupted replacement, pass the new member's address with --peer-urls"
     : "";
-  return replacementError(
-    `${sanitize(old)}: no member has this name; the members are ${names}${hint}`,
-  );
+  return commandError(`${sanitize(old)}: no member has this name; the members are ${names}${hint}`);
 }

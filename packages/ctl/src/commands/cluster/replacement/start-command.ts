@@ -1,12 +1,13 @@
 /** Builds the command that starts the new member: a join line, or else the flags that etcd also supports. */
 import { EtcdError, GrpcCode, type InvitationInfo, sharesUrl } from "@kvorum/proto";
 import { shellQuote } from "@kvorum/proto/text";
+import { commandError } from "../../../ctl-error.ts";
 import { summarizeError } from "../../../session/error-summary.ts";
 import type { Session } from "../../../session/session.ts";
 import { formatNeededFlag } from "../join/member-invite.ts";
 import { isManaged } from "./ca-key.ts";
 import type { ClusterView, MemberInfo } from "./cluster-view.ts";
-import { findOldAndNew, type Replacement, replacementError } from "./next-step.ts";
+import { findOldAndNew, type Replacement } from "./next-step.ts";
 
 export interface StartCommand {
   /** The lines of one shell command. */
@@ -111,7 +112,7 @@ export async function createStartCommand(
     if (!isUnsupported(error)) throw error;
     const problem = `cannot create an invitation: ${summarizeError(error)}`;
     // A member of such a cluster gets its certificate only by invitation.
-    if (isManaged(members)) throw replacementError(problem);
+    if (isManaged(members)) throw commandError(problem);
     if (error.code !== GrpcCode.Unimplemented) warn(problem);
     return withFlags();
   }

@@ -1,13 +1,12 @@
 /** `cluster exec`: runs a command once per member. */
 import type { Command } from "../../../command.ts";
-import { CtlError } from "../../../ctl-error.ts";
-import { openCollector } from "../../../diagnosis/collect.ts";
+import { commandError, CtlError } from "../../../ctl-error.ts";
 import { ExitCode } from "../../../exit-codes.ts";
 import { trapSignals } from "../../../io/signals.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import type { Listing } from "../../../report.ts";
 import { checkOutputFormat } from "../../shared/result.ts";
-import { requireMemberList } from "./cluster-observer.ts";
+import { observeListed } from "./cluster-observer.ts";
 import {
   expandForMembers,
   formatArgv,
@@ -63,8 +62,7 @@ export const clusterExec: Command = async (context) => {
   const template = readTemplate(context);
   await checkOutputFormat(context);
   const session = await context.session();
-  const state = await (await openCollector(session)).collect();
-  requireMemberList(state);
+  const state = await observeListed(session);
   const commands = expandForMembers(template, state, io);
   if (flags.bool("dry-run")) return reportPlan(commands);
   const trap = trapSignals(STOP_SIGNALS);
@@ -93,5 +91,5 @@ export const clusterExec: Command = async (context) => {
   await context.print(report);
   throw signal.aborted
     ? new CtlError(ExitCode.interrupted, `interrupted by ${String(signal.reason)}`)
-    : new CtlError(ExitCode.error, `the command failed for ${listNames(outcomes, "failed")}`);
+    : commandError(`the command failed for ${listNames(outcomes, "failed")}`);
 };

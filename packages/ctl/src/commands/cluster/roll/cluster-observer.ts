@@ -1,6 +1,6 @@
 /** Observes a cluster repeatedly while its members restart. */
 import { parseEndpoint } from "@kvorum/client";
-import { CtlError } from "../../../ctl-error.ts";
+import { commandError } from "../../../ctl-error.ts";
 import { type Collector, openCollector } from "../../../diagnosis/collect.ts";
 import { diagnose, type Diagnosis } from "../../../diagnosis/diagnose.ts";
 import type { Check } from "../../../diagnosis/finding.ts";
@@ -11,7 +11,6 @@ import {
   responsiveMembers,
 } from "../../../diagnosis/observations.ts";
 import { describeUnlisted, type Obstacle } from "../../../diagnosis/stop-safety.ts";
-import { ExitCode } from "../../../exit-codes.ts";
 import { pause, POLL_MS } from "../../../io/pause.ts";
 import type { Session } from "../../../session/session.ts";
 
@@ -27,7 +26,13 @@ export const formatObstacles = (obstacles: readonly Obstacle[]): string =>
 
 export function requireMemberList(state: ClusterState): void {
   if (state.memberListError === undefined) return;
-  throw new CtlError(ExitCode.error, describeUnlisted(state));
+  throw commandError(describeUnlisted(state));
+}
+
+export async function observeListed(session: Session): Promise<ClusterState> {
+  const state = await (await openCollector(session)).collect();
+  requireMemberList(state);
+  return state;
 }
 
 function isAdvertised({ endpoint, clientUrls }: MemberState): boolean {
@@ -59,7 +64,8 @@ export class ClusterObserver {
       endpoints,
       createExtraClient: (overrides) => session.createExtraClient({ endpoints, ...overrides }),
     };
-    return (this.#collector = openCollector(this.#session));
+    this.#collector = openCollector(this.#session);
+    return this.#collector;
   }
 
   /**
@@ -72,8 +78,7 @@ export class ClusterObserver {
     requireMemberList(state);
     const foreign = state.unknownEndpoints.find(({ responds }) => responds);
     if (foreign !== undefined) {
-      const text = `${foreign.endpoint} ${foreign.problem}; correct --endpoints`;
-      throw new CtlError(ExitCode.error, text);
+      throw commandError(`${foreign.endpoint} ${foreign.problem}; correct --endpoints`);
     }
     const found = responsiveMembers(state).map(([member]) => member);
     const voters = found.filter(({ isLearner }) => !isLearner);
@@ -91,7 +96,7 @@ export class ClusterObserver {
     return state;
   }
 
-  async sample(withRecords = false): Promise<Sample> {
+  async sample({ withRecords = false } = {}): Promise<Sample> {
     const collector = await this.#collector;
     const state = await (withRecords ? collector.collectWithRecords() : collector.collect());
     return { state, diagnosis: diagnose(state, this.#checks) };
@@ -100,6 +105,8 @@ export class ClusterObserver {
   /** During a migration, a sample that passes is taken again with the records, whose reads etcd logs. */
   async sampleFor(passes: (sample: Sample) => boolean): Promise<Sample> {
     const sample = await this.sample();
-    return isMigrating(sample.state) && passes(sample) ? this.sample(true) : sample;
+    return isMigrating(sample.state) && passes(sample)
+      ? this.sample({ withRecords: true })
+      : sample;
   }
 }

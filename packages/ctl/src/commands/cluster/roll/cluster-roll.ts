@@ -1,7 +1,7 @@
 /** `cluster roll`: restarts the members with the operator's command, one at a time or all at once. */
-import { formatDuration, MILLISECOND } from "@kvorum/proto/go";
+import { formatDurationMs } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../../command.ts";
-import { CtlError } from "../../../ctl-error.ts";
+import { badArguments, commandError, CtlError } from "../../../ctl-error.ts";
 import { QUICK_CHECKS } from "../../../diagnosis/diagnose.ts";
 import { type ClusterState, responsiveMembers } from "../../../diagnosis/observations.ts";
 import {
@@ -11,12 +11,11 @@ import {
   formatTolerance,
 } from "../../../diagnosis/stop-safety.ts";
 import { ExitCode } from "../../../exit-codes.ts";
-import { isInteractive, promptYesNo } from "../../../io/confirm.ts";
+import { confirmOrAbort, isInteractive } from "../../../io/confirm.ts";
 import { trapSignals } from "../../../io/signals.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import type { Listing } from "../../../report.ts";
 import { skipChecks } from "../../shared/skip-checks.ts";
-import { badArguments } from "../../shared/arguments.ts";
 import { checkOutputFormat } from "../../shared/result.ts";
 import { listNames, type Outcome, reportOutcomes, reportPlan } from "./cluster-exec.ts";
 import { ClusterObserver, formatObstacles, pausePolling, type Sample } from "./cluster-observer.ts";
@@ -51,7 +50,7 @@ async function requireEvidence(observer: ClusterObserver, first: ClusterState): 
       return missing === undefined ? [] : `${member.name}: ${missing}; nothing was run`;
     });
     if (problem === undefined) return;
-    if (performance.now() >= deadlineMs) throw new CtlError(ExitCode.error, problem);
+    if (performance.now() >= deadlineMs) throw commandError(problem);
     await pausePolling();
   }
 }
@@ -69,8 +68,7 @@ async function requireConsent({ flags, io }: CommandContext, downtime: string): 
     return;
   }
   if (!isInteractive(io)) throw badArguments(`${downtime}; to accept that, pass --allow-downtime`);
-  if (await promptYesNo(io, `Warning: ${downtime}. Continue?`)) return;
-  throw new CtlError(ExitCode.interrupted, "nothing was run");
+  await confirmOrAbort(io, `Warning: ${downtime}. Continue?`, "nothing was run");
 }
 
 /** Throws after printing the plan if its first step would have to wait. */
@@ -94,7 +92,7 @@ async function showPlan(
   const batch = isAllAtOnce ? pending : pending.slice(0, 1);
   const obstacles = listObstacles(sample, batch, downtime !== undefined);
   if (obstacles.length === 0 || migration?.endsSplit(sample.state) === true) return undefined;
-  throw new CtlError(ExitCode.error, `the roll could not begin now: ${formatObstacles(obstacles)}`);
+  throw commandError(`the roll could not begin now: ${formatObstacles(obstacles)}`);
 }
 
 function describeCluster({ state, diagnosis }: Sample): string[] {
@@ -128,10 +126,10 @@ interface Preparation {
 }
 
 function readTimes({ flags }: CommandContext) {
-  const timeoutMs = flags.number("timeout") / MILLISECOND || Infinity;
-  const settleMs = flags.number("settle") / MILLISECOND;
+  const timeoutMs = flags.milliseconds("timeout") || Infinity;
+  const settleMs = flags.milliseconds("settle");
   if (settleMs < 0 || timeoutMs <= settleMs) {
-    const settle = formatDuration(settleMs * MILLISECOND);
+    const settle = formatDurationMs(settleMs);
     throw badArguments(
       `--timeout must be longer than --settle (${settle}), and neither may be negative`,
     );
@@ -224,7 +222,8 @@ export const clusterRoll: Command = async (context) => {
   });
   if (flags.bool("dry-run")) {
     await journal.load(Date.now(), flags.bool("start-over"));
-    return showPlan(context, await observer.sample(true), { commands, journal, migration });
+    const sample = await observer.sample({ withRecords: true });
+    return showPlan(context, sample, { commands, journal, migration });
   }
   const allowsDowntime = await acceptDowntime(state);
   return rollUnderLock(context, { observer, commands, journal, migration, allowsDowntime });

@@ -4,14 +4,13 @@ import { parseEndpoint } from "@kvorum/client";
 import { canonicalHost, isLoopbackHost } from "@kvorum/proto";
 import { shellQuote } from "@kvorum/proto/text";
 import type { CommandContext } from "../../../command.ts";
-import { CtlError } from "../../../ctl-error.ts";
+import { badArguments, commandError } from "../../../ctl-error.ts";
 import type { ClusterState, MemberState } from "../../../diagnosis/observations.ts";
 import { ExitCode } from "../../../exit-codes.ts";
 import type { Io } from "../../../io/io.ts";
 import { type ProgramFailure, startProgram, waitForExit } from "../../../io/run-program.ts";
 import { runUntilAborted } from "../../../io/run-until-aborted.ts";
 import { hexId } from "../../../printers/table-data.ts";
-import { badArguments } from "../../shared/arguments.ts";
 
 export interface MemberCommand {
   readonly id: bigint;
@@ -62,8 +61,7 @@ export function expandCommand(template: readonly string[], member: MemberState):
   const values = { name: member.name, host: getHost(member), id: hexId(member.id) };
   for (const [key, value] of Object.entries(values)) {
     if (SAFE_VALUE.test(value)) continue;
-    throw new CtlError(
-      ExitCode.error,
+    throw commandError(
       `the ${key} of member ${values.id} is ${JSON.stringify(value)}, which ssh could read as an option or as shell ` +
         `syntax; change its ${key === "name" ? "--name" : "peer URL"}; nothing was run`,
     );
@@ -93,7 +91,7 @@ export function expandForMembers(
     const id = hexId(member.id);
     if (!member.isLearner) {
       const text = `the voter ${id} was added and has not started; start or remove it first; nothing was run`;
-      throw new CtlError(ExitCode.error, text);
+      throw commandError(text);
     }
     io.err(`Warning: leaving out the learner ${id}, which has not started or is a shadow member\n`);
     return [];

@@ -1,11 +1,10 @@
 /** Coordinates `migrate switch` or `migrate revert`: prepares every host, and only then commits any. */
-import { CtlError } from "../../../ctl-error.ts";
+import { badArguments, commandError } from "../../../ctl-error.ts";
 import { listEtcdMembers } from "../../../diagnosis/checks/migration.ts";
 import { type ClusterState, responsiveMembers } from "../../../diagnosis/observations.ts";
 import { ExitCode } from "../../../exit-codes.ts";
 import type { ProgramFailure } from "../../../io/run-program.ts";
 import { hexId } from "../../../printers/table-data.ts";
-import { badArguments } from "../../shared/arguments.ts";
 import { type MemberCommand, runMemberCommand, type RunOptions } from "./member-command.ts";
 import { tryPause } from "../../../io/pause.ts";
 
@@ -81,8 +80,7 @@ export class MigrationSteps {
   checkRoute(): void {
     const { direction, isAllAtOnce, isDryRun, isRepeatable } = this.#migration;
     if (isDryRun && isRepeatable) {
-      throw new CtlError(
-        ExitCode.error,
+      throw commandError(
         `migrate ${direction} --dry-run restarts no member: use cluster exec instead of cluster roll; nothing was run`,
       );
     }
@@ -130,7 +128,7 @@ export class MigrationSteps {
       options.signal.throwIfAborted();
       if (failure === undefined) continue;
       const text = `the command failed for ${command.name}: ${failure.message}; its host is not prepared, so no member was stopped`;
-      throw new CtlError(ExitCode.error, text);
+      throw commandError(text);
     }
   }
 

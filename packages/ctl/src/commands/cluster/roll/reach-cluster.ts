@@ -1,6 +1,6 @@
 /** Reaches the cluster of an interrupted roll, which may have left the given endpoint down, or the cluster without a leader. */
 import { kvorumctl } from "../../../advice/suggested-command.ts";
-import { CtlError } from "../../../ctl-error.ts";
+import { commandError, CtlError } from "../../../ctl-error.ts";
 import {
   type ClusterState,
   type MemberState,
@@ -29,8 +29,6 @@ export interface ReachOptions {
 
 /** A shorter time without a leader may be an election. */
 const ELECTION_WAIT_MS = 5_000;
-
-const fail = (text: string): CtlError => new CtlError(ExitCode.error, text);
 
 const hasLeader = (state: ClusterState): boolean =>
   state.memberListError === undefined &&
@@ -78,7 +76,7 @@ async function repeatUnfinished(
   });
   if (unfinished.length === 0) return;
   if (isOtherProcess(journal.previous?.pid)) {
-    throw fail("another roll is running on this cluster; wait until it has ended");
+    throw commandError("another roll is running on this cluster; wait until it has ended");
   }
   // Members that this host cannot reach may still form a quorum, which the command could end.
   const voters = state.members.filter(({ isLearner }) => !isLearner);
@@ -103,10 +101,10 @@ async function repeatUnfinished(
   const failures = (await Promise.all(runs).finally(() => trap.release())).flat();
   if (signal.aborted)
     throw new CtlError(ExitCode.interrupted, `interrupted by ${String(signal.reason)}`);
-  if (failures.length > 0) throw fail(failures.join("; "));
+  if (failures.length > 0) throw commandError(failures.join("; "));
   io.err("Waiting for a leader.\n");
   if (hasLeader(await awaitLeader(observer, timeoutMs))) return;
-  throw fail(
+  throw commandError(
     `the cluster still has no leader; see ${kvorumctl("status")}, and then run this command again`,
   );
 }
@@ -124,7 +122,7 @@ export async function reachCluster(options: ReachOptions): Promise<void> {
   const [foreign] =
     responsiveMembers(state).find(([, { header }]) => (header?.clusterId || id) !== id) ?? [];
   if (foreign !== undefined) {
-    throw fail(`${foreign.endpoint} now belongs to another cluster; correct --endpoints`);
+    throw commandError(`${foreign.endpoint} now belongs to another cluster; correct --endpoints`);
   }
   if (hasLeader(state) || !options.mayRunCommands) return;
   const journal = new RollJournal(io, id, template, cluster);

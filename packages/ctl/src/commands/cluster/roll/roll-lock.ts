@@ -5,8 +5,7 @@
 import type { Client } from "@kvorum/client";
 import { EtcdError, EtcdErrors, ROLL_LOCK_ID } from "@kvorum/proto";
 import { kvorumctl } from "../../../advice/suggested-command.ts";
-import { CtlError } from "../../../ctl-error.ts";
-import { ExitCode } from "../../../exit-codes.ts";
+import { commandError } from "../../../ctl-error.ts";
 import { summarizeError } from "../../../session/error-summary.ts";
 import type { Session } from "../../../session/session.ts";
 import { pausePolling } from "./cluster-observer.ts";
@@ -61,8 +60,7 @@ export class RollLock {
         this.#leases.timeToLive({ ID: LOCK_ID }, options),
       );
       if (TTL > previous) {
-        const text = "another roll is running on this cluster; wait until it has ended";
-        throw new CtlError(ExitCode.error, text);
+        throw commandError("another roll is running on this cluster; wait until it has ended");
       }
       if (previous === Infinity) onWait(Math.max(TTL, 0));
       previous = TTL;
@@ -75,7 +73,7 @@ export class RollLock {
     const problem = await this.#renew();
     if (!this.#isLost) return problem;
     const text = "the roll's lock has expired or was revoked, so another roll may be running";
-    throw new CtlError(ExitCode.error, text);
+    throw commandError(text);
   }
 
   /** Begins the turn of these members, and ends that of the others. Resolves to the reason for a failure. */
@@ -121,7 +119,7 @@ export class RollLock {
         ? `free up space first, or restart each member yourself after ${kvorumctl("member ok-to-stop", ["NAME"], { skip: "alarms" })}`
         : `see ${kvorumctl("status")}`;
       const text = `cannot take the roll's lock, which is a lease: ${summarizeError(error)}; ${remedy}`;
-      throw new CtlError(ExitCode.error, text);
+      throw commandError(text);
     }
   }
 

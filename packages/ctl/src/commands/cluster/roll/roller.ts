@@ -1,12 +1,11 @@
 /** Carries out a roll while its lock is held. */
-import { formatDuration, MILLISECOND } from "@kvorum/proto/go";
 import type { Client } from "@kvorum/client";
-import { CtlError } from "../../../ctl-error.ts";
+import { formatDurationMs } from "@kvorum/proto";
+import { commandError, CtlError } from "../../../ctl-error.ts";
 import { findCatchUp } from "../../../diagnosis/checks/catch-up.ts";
 import { withoutInheritedDifferences } from "../../../diagnosis/inherited-differences.ts";
 import type { MemberState } from "../../../diagnosis/observations.ts";
 import { findMemberProblem, getCommitIndex, judgeStop } from "../../../diagnosis/stop-safety.ts";
-import { ExitCode } from "../../../exit-codes.ts";
 import { openSpinner } from "../../../io/progress.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import { summarizeError } from "../../../session/error-summary.ts";
@@ -53,9 +52,6 @@ export interface RollOptions extends AttemptOptions {
 
 /** A command may return before the restart that it has requested, as with a kubelet's manifest. */
 const RESTART_DELAY_MS_MAX = 30_000;
-
-const fail = (text: string): CtlError => new CtlError(ExitCode.error, text);
-const formatMs = (ms: number): string => formatDuration(ms * MILLISECOND);
 
 export class Roller {
   readonly #options: RollOptions;
@@ -131,7 +127,7 @@ export class Roller {
       const shiftMs = Math.abs((findProcess(member) ?? after!).startMs - after!.startMs);
       if (shiftMs > START_ERROR_MS) {
         this.#mark(id, "failed", "restarted again");
-        throw fail(`${name} has restarted again since its turn; check its log`);
+        throw commandError(`${name} has restarted again since its turn; check its log`);
       }
       const problem = findMemberProblem(member, state, diagnosis);
       if (problem !== undefined) return `${name} has not stayed healthy: ${problem}`;
@@ -173,7 +169,7 @@ export class Roller {
         if (reason === undefined) return;
         const fromMs = isTimeoutExplicit ? startMs : Math.max(startMs, reporter.progressMs);
         if (performance.now() - fromMs < timeoutMs) continue;
-        throw fail(`gave up after ${formatMs(timeoutMs)}: ${reason}`);
+        throw commandError(`gave up after ${formatDurationMs(timeoutMs)}: ${reason}`);
       }
     } finally {
       spinner.end();
@@ -210,7 +206,7 @@ export class Roller {
     const isSameCluster =
       started.length === this.#outcomes.size && started.every(({ id }) => this.#outcomes.has(id));
     if (!isSameCluster && state.memberListError === undefined) {
-      throw fail("a member was added or removed during the roll");
+      throw commandError("a member was added or removed during the roll");
     }
     const pending = orderMembers(this.#listPending(sample), sample);
     const batch = isAllAtOnce ? pending : pending.slice(0, 1);
@@ -258,7 +254,7 @@ export class Roller {
       }),
     );
     signal.throwIfAborted();
-    if (failures.flat().length > 0) throw fail(failures.flat().join("; "));
+    if (failures.flat().length > 0) throw commandError(failures.flat().join("; "));
   }
 
   /** Waits until the members run new processes, which have all been healthy for `settleMs`. */
@@ -273,7 +269,7 @@ export class Roller {
     const title = `Waiting for ${batch.length === 1 ? batch[0]!.name : "the members"}`;
     const check = async (reporter: WaitReporter): Promise<string | undefined> => {
       const isFinal = hasSettled();
-      const sample = await observer.sample(isFinal);
+      const sample = await observer.sample({ withRecords: isFinal });
       const { state } = sample;
       // The current commit index would be out of reach under load, so the previous one is the target.
       const index = Math.min(targetIndex, getCommitIndex(state));
@@ -293,9 +289,9 @@ export class Roller {
       const isSame = healthy?.processes.every((old, i) => old.startMs === processes[i]!.startMs);
       if (isSame !== true) healthy = { processes, sinceMs: performance.now() };
       else if (isFinal) return undefined;
-      const reason = `checking that it stays healthy for ${formatMs(settleMs)}`;
+      const reason = `checking that it stays healthy for ${formatDurationMs(settleMs)}`;
       reporter.update(reason, undefined, performance.now());
-      return `${batch[0]!.name} has not stayed healthy for ${formatMs(settleMs)}`;
+      return `${batch[0]!.name} has not stayed healthy for ${formatDurationMs(settleMs)}`;
     };
     await this.#poll(title, check).catch((error: unknown) => {
       // An interruption says nothing about the members.
@@ -325,7 +321,7 @@ export class Roller {
     const { name } = this.#outcomes.get(id)!.command;
     if (sample.state.memberListError !== undefined) return sample.state.memberListError;
     const member = sample.state.members.find((candidate) => candidate.id === id);
-    if (member === undefined) throw fail(`${name} was removed from the cluster`);
+    if (member === undefined) throw commandError(`${name} was removed from the cluster`);
     const attempt = journal.get(id)!;
     const isRunning = findProcess(member) !== undefined;
     const isExcused =
@@ -334,8 +330,8 @@ export class Roller {
       const limitMs = isTimeoutExplicit ? timeoutMs : RESTART_DELAY_MS_MAX;
       if (waitedMs < limitMs) return "has not restarted yet";
       await journal.set(id, { ...attempt, hasSucceeded: false });
-      throw fail(
-        `the command exited with 0, but ${name} did not restart within ${formatMs(limitMs)}`,
+      throw commandError(
+        `the command exited with 0, but ${name} did not restart within ${formatDurationMs(limitMs)}`,
       );
     }
     const { state } = sample;

@@ -9,9 +9,9 @@ import {
   readContexts,
   writeContexts,
 } from "../../../contexts/context-file.ts";
+import { badArguments } from "../../../ctl-error.ts";
 import type { FlagValue } from "../../../grammar/command-spec.ts";
 import { writeFiles } from "../../../io/write-files.ts";
-import { badArguments } from "../../shared/arguments.ts";
 import { refusal } from "./mode-change.ts";
 
 export const ADMIN_USER = "root";

@@ -2,10 +2,10 @@
 import { win32 } from "node:path";
 import type { OwnCertificateFiles } from "@kvorum/server/offline";
 import type { Command, CommandContext } from "../../../command.ts";
+import { badArguments } from "../../../ctl-error.ts";
 import type { MemberState } from "../../../diagnosis/observations.ts";
 import { withOffline } from "../../../offline.ts";
 import { hexId } from "../../../printers/table-data.ts";
-import { badArguments } from "../../shared/arguments.ts";
 import { expandCommand } from "../roll/member-command.ts";
 import { ADMIN_USER, AdminContext } from "./admin-context.ts";
 import type { MemberHost } from "./member-host.ts";
@@ -99,14 +99,14 @@ async function issueCertificates(
 export const tlsAllow: Command = async (command) => {
   const getFiles = parseOwnFiles(command);
   const state = await beginChange(command);
-  const hasManaged = (isManaged: boolean): boolean =>
+  const hasCertificates = ({ isManaged }: { isManaged: boolean }): boolean =>
     state.members.some(({ about }) => about?.pki?.isManaged === isManaged);
-  if (getFiles !== undefined && hasManaged(true)) {
+  if (getFiles !== undefined && hasCertificates({ isManaged: true })) {
     throw refusal(`the members already use the cluster's CA: omit ${FILE_FLAGS_TEXT}`);
   }
   const hosts = await inspectHosts(command, state, getFiles);
   if (hosts.every(({ files }) => files !== undefined)) return recordMode(hosts, "allowed");
-  if (hasManaged(false) || hosts.some(({ files }) => files !== undefined)) {
+  if (hasCertificates({ isManaged: false }) || hosts.some(({ files }) => files !== undefined)) {
     throw refusal(`some members use your own certificates: give ${FILE_FLAGS_TEXT}`);
   }
   return recordMode(hosts, "allowed", await issueCertificates(command, hosts));

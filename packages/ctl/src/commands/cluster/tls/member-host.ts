@@ -3,13 +3,12 @@ import { spawn } from "node:child_process";
 import { text } from "node:stream/consumers";
 import type { TlsHost } from "@kvorum/server/offline";
 import type { Command } from "../../../command.ts";
-import { CtlError } from "../../../ctl-error.ts";
+import { badArguments, commandError } from "../../../ctl-error.ts";
 import type { MemberState } from "../../../diagnosis/observations.ts";
-import { ExitCode } from "../../../exit-codes.ts";
 import type { Io } from "../../../io/io.ts";
 import { waitForExit } from "../../../io/run-program.ts";
 import { withOffline } from "../../../offline.ts";
-import { badArguments } from "../../shared/arguments.ts";
+import { parseJson } from "../../../plain-json.ts";
 import { expandCommand } from "../roll/member-command.ts";
 
 type StepName = keyof TlsHost;
@@ -43,14 +42,6 @@ function execute({ dataDir, step, input }: Request): Promise<Response> {
   );
 }
 
-function parseJson(json: string): unknown {
-  try {
-    return JSON.parse(json);
-  } catch {
-    return undefined;
-  }
-}
-
 export const tlsHostStep: Command = async ({ io }) => {
   const request = parseJson(io.stdinIsTerminal ? "" : await text(io.stdin)) as Request | undefined;
   if (typeof request?.dataDir !== "string" || !STEPS.includes(request.step)) {
@@ -78,7 +69,7 @@ export class MemberHost {
     const { name, about } = this.member;
     const request = { dataDir: about?.dataDir ?? "", step, input };
     const response = await (this.#template.length === 0 ? execute(request) : this.#send(request));
-    if ("error" in response) throw new CtlError(ExitCode.error, `${name}: ${response.error}`);
+    if ("error" in response) throw commandError(`${name}: ${response.error}`);
     return response.result as Output<Name>;
   }
 

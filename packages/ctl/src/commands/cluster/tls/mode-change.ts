@@ -5,17 +5,14 @@ import type { TlsMode } from "@kvorum/proto";
 import type { HostReport, OwnCertificateFiles } from "@kvorum/server/offline";
 import type { CommandContext } from "../../../command.ts";
 import { tlsOptions } from "../../../connection/client-options.ts";
-import { CtlError } from "../../../ctl-error.ts";
-import { openCollector } from "../../../diagnosis/collect.ts";
+import { badArguments, commandError, CtlError } from "../../../ctl-error.ts";
 import { diagnose, listUnsafe, QUICK_CHECKS } from "../../../diagnosis/diagnose.ts";
 import type { ClusterState, MemberState } from "../../../diagnosis/observations.ts";
-import { ExitCode } from "../../../exit-codes.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import type { Listing } from "../../../report.ts";
 import type { Session } from "../../../session/session.ts";
-import { badArguments } from "../../shared/arguments.ts";
 import { checkOutputFormat, resultReport } from "../../shared/result.ts";
-import { requireMemberList } from "../roll/cluster-observer.ts";
+import { observeListed } from "../roll/cluster-observer.ts";
 import { MemberHost } from "./member-host.ts";
 import { findUnsupported, getMode, listNames, rollCommand } from "./route.ts";
 
@@ -26,13 +23,7 @@ export interface InspectedHost extends HostReport {
 }
 
 export const refusal = (reason: string): CtlError =>
-  new CtlError(ExitCode.error, `nothing was changed, because ${reason}`);
-
-export async function observe(session: Session): Promise<ClusterState> {
-  const state = await (await openCollector(session)).collect();
-  requireMemberList(state);
-  return state;
-}
+  commandError(`nothing was changed, because ${reason}`);
 
 /** Returns the session's endpoints that use TLS. */
 export async function listSecureEndpoints({ endpoints, flags }: Session): Promise<string[]> {
@@ -49,7 +40,7 @@ export async function beginChange(command: CommandContext): Promise<ClusterState
   await checkOutputFormat(command);
   const session = await command.session();
   await session.checkWritable();
-  const state = await observe(session);
+  const state = await observeListed(session);
   const [reason] = state.members.flatMap((member) => findUnsupported(member) ?? []);
   if (reason !== undefined) throw refusal(reason);
   return state;

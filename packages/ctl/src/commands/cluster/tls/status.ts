@@ -3,7 +3,7 @@ import { Auth } from "@kvorum/proto";
 import { type Step, step } from "../../../advice/step.ts";
 import { kvorumctl } from "../../../advice/suggested-command.ts";
 import type { Command } from "../../../command.ts";
-import { SilentExit } from "../../../ctl-error.ts";
+import { badArguments, SilentExit } from "../../../ctl-error.ts";
 import { peerPort } from "../../../diagnosis/checks/peer-port.ts";
 import { formatRelative } from "../../../diagnosis/cluster-pki.ts";
 import { diagnose } from "../../../diagnosis/diagnose.ts";
@@ -13,8 +13,8 @@ import { ExitCode } from "../../../exit-codes.ts";
 import { alignLines } from "../../../printers/columns.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import type { Session } from "../../../session/session.ts";
-import { badArguments } from "../../shared/arguments.ts";
-import { listSecureEndpoints, observe } from "./mode-change.ts";
+import { observeListed } from "../roll/cluster-observer.ts";
+import { listSecureEndpoints } from "./mode-change.ts";
 import { readPlaintextClients } from "./plaintext-clients.ts";
 import { findUnsupported, getMode, listUpdates, modeCommand, rollCommand } from "./route.ts";
 
@@ -56,7 +56,7 @@ async function listNextSteps(session: Session, members: readonly MemberState[]):
 export const tlsStatus: Command = async ({ args, session: openSession, print }) => {
   if (args.length > 0) throw badArguments("cluster tls status takes no arguments");
   const session = await openSession();
-  const state = await observe(session);
+  const state = await observeListed(session);
   const { members } = state;
   const byAddress = groupBy(await readPlaintextClients(session, members), ({ address }) => address);
   const clients = [...byAddress].map(([address, group]) => ({
@@ -71,7 +71,7 @@ export const tlsStatus: Command = async ({ args, session: openSession, print }) 
     address,
     connected ? "connected" : formatRelative(Date.parse(lastSeen), Date.now()),
   ]);
-  const align = (table: readonly string[][]): readonly string[] => alignLines(table, () => false);
+  const align = (table: readonly string[][]): readonly string[] => alignLines(table);
   await print({
     kind: "listing",
     lines: () => [

@@ -1,8 +1,9 @@
 /** The record of a host's commit, and the units through which systemd runs it. See docs/internals/switch.md. */
 import { mkdir, readFile, realpath, rm, rmdir, symlink } from "node:fs/promises";
 import { dirname } from "node:path";
+import { commandError } from "../../../ctl-error.ts";
 import { AtomicFile, syncDirectory } from "../../../io/atomic-file.ts";
-import { fail, type Identity } from "./host.ts";
+import type { Identity } from "./host.ts";
 import { ADMIN_UNITS, RUNTIME_UNITS, systemctl } from "./service.ts";
 
 export type Direction = "switch" | "revert";
@@ -88,7 +89,9 @@ export class CommitFiles {
       return value as Contents[K];
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-      throw fail(`cannot read ${this.path(kind)}: use the release that wrote it, or delete it`);
+      throw commandError(
+        `cannot read ${this.path(kind)}: use the release that wrote it, or delete it`,
+      );
     }
   }
 

@@ -7,11 +7,12 @@ import { existsSync } from "node:fs";
 import { connect } from "node:net";
 import { canonicalHost } from "@kvorum/proto";
 import { TCP_OPTIONS } from "@kvorum/proto/net";
+import { commandError } from "../../../ctl-error.ts";
 import { FAST_POLL_MS, FASTEST_POLL_MS, pause } from "../../../io/pause.ts";
 import { filterByAccess } from "./anonymous-access.ts";
 import type { CommitFiles, CommitRecord } from "./commit-files.ts";
 import { tryLock, type Unlock } from "./host-lock.ts";
-import { fail, type Host, inspect, logOf, openHost, REVERT_TOGETHER, StepError } from "./host.ts";
+import { type Host, inspect, logOf, openHost, REVERT_TOGETHER, StepError } from "./host.ts";
 import { type Service, systemctl } from "./service.ts";
 import { formatDropIn, isNotifyService, withKvorumFlags } from "./unit-file.ts";
 
@@ -62,14 +63,14 @@ async function recoverSwitch(commit: Commit, cause: string, mayRevert: boolean):
     if (await restartAsItIs(commit)) return;
     if (!mayRevert) {
       await service.stop();
-      throw fail(`${cause}; ${service.id} is stopped: ${RETRY}`);
+      throw commandError(`${cause}; ${service.id} is stopped: ${RETRY}`);
     }
     await revert(commit);
-    throw fail(`${cause}; the data was converted back, and etcd runs again`);
+    throw commandError(`${cause}; the data was converted back, and etcd runs again`);
   }
   await service.removeDropIns();
   const state = (await restartAsItIs(commit)) ? "runs again" : "does not start either";
-  throw fail(`${cause}; nothing was converted, and etcd ${state}`);
+  throw commandError(`${cause}; nothing was converted, and etcd ${state}`);
 }
 
 /** A dry run would compete with the starting member for etcd's lock. A sandbox may hide all of these files. */
@@ -103,7 +104,7 @@ async function switchToKvorum(commit: Commit, command: string): Promise<void> {
   const [exposed] = await filterByAccess(record.protectedUrls, "served");
   if (exposed === undefined) return;
   await revert(commit);
-  throw fail(
+  throw commandError(
     `Kvorum served ${exposed} without the certificate that etcd required, so etcd runs again: check the service's TLS settings`,
   );
 }
@@ -151,7 +152,7 @@ async function stopWithPeers(commit: Commit, urls: readonly string[]): Promise<v
     await service.writeDropIn(formatDropIn(service.settings, record.command!));
   }
   const state = (await restartAsItIs(commit)) ? "runs Kvorum again" : "is stopped";
-  throw fail(
+  throw commandError(
     `the other members have not stopped, so nothing was converted, and ${service.id} ${state}; ${REVERT_TOGETHER}`,
   );
 }
@@ -174,7 +175,7 @@ async function revert(commit: Commit): Promise<void> {
     }
     await service.removeDropIns();
   }
-  if (!(await restartAsItIs(commit))) throw fail(`etcd exited: see ${logOf(service.id)}`);
+  if (!(await restartAsItIs(commit))) throw commandError(`etcd exited: see ${logOf(service.id)}`);
 }
 
 /** Resolves to the units that are not running. */
@@ -202,7 +203,7 @@ async function apply(commit: Commit): Promise<void> {
   );
   const stopped = await startDependents(commit);
   if (stopped.length > 0) {
-    failure ??= fail(`the ${direction} is complete`);
+    failure ??= commandError(`the ${direction} is complete`);
     failure.message += `; units that depend on ${commit.service.id} are stopped: run systemctl start ${stopped.join(" ")}`;
   }
   if (failure !== undefined) throw failure;

@@ -1,6 +1,6 @@
 /** Reads the state of this host's member: the commands of its service, and the contents of its directory. */
 import { DRY_RUN_JSON_VARIABLE, type DryRunSummary } from "@kvorum/proto";
-import { CtlError } from "../../../ctl-error.ts";
+import { commandError, CtlError } from "../../../ctl-error.ts";
 import { ExitCode } from "../../../exit-codes.ts";
 import { readDryRun } from "./read-dry-run.ts";
 import { type Outcome, Service } from "./service.ts";
@@ -36,8 +36,8 @@ export class StepError extends CtlError {
 export const REVERT_TOGETHER =
   "all must go back together: use cluster roll --all-at-once --allow-downtime, or run migrate revert --all-at-once on every host";
 
-export const fail = (message: string): CtlError => new CtlError(ExitCode.error, message);
-export const refuse = (message: string): CtlError => fail(`${message}; nothing was changed`);
+export const refuse = (message: string): CtlError =>
+  commandError(`${message}; nothing was changed`);
 export const logOf = (unit: string): string => `journalctl -u ${unit}`;
 
 export async function openHost(unit: string): Promise<Host> {
@@ -46,12 +46,14 @@ export async function openHost(unit: string): Promise<Host> {
   const original = service.settings.filter((setting) => !isFromDropIn(setting));
   const isSwitched = effective !== undefined && isFromDropIn(effective);
   if (!isSwitched && service.settings.some(isFromDropIn)) {
-    throw fail(
+    throw commandError(
       `${effective?.file} overrides the ExecStart of Kvorum's drop-in: remove one of them`,
     );
   }
   if (isSwitched && !namesKvorum(effective.value)) {
-    throw fail(`the ExecStart in ${effective.file} does not name kvorum: correct or remove it`);
+    throw commandError(
+      `the ExecStart in ${effective.file} does not name kvorum: correct or remove it`,
+    );
   }
   const etcdCommand = findLast(original, "ExecStart")?.value ?? "";
   return { service, etcdCommand, kvorumCommand: isSwitched ? effective.value : undefined };

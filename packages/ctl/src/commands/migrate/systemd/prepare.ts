@@ -5,10 +5,10 @@ import {
   findEtcdConversionProblem,
   findEtcdVersionProblem,
 } from "@kvorum/proto";
+import { commandError } from "../../../ctl-error.ts";
 import { filterByAccess } from "./anonymous-access.ts";
 import type { CommitRecord, Direction } from "./commit-files.ts";
 import {
-  fail,
   type Host,
   type Identity,
   inspect,
@@ -85,7 +85,7 @@ function checkSameFlags({ etcdCommand, kvorumCommand = "" }: Host): void {
   const normalize = (command = ""): string =>
     command.replace(ALL_AT_ONCE, "").replaceAll(/\s+/g, " ");
   if (normalize(kvorumCommand) === normalize(replaceEtcd(etcdCommand, PROGRAM))) return;
-  throw fail(
+  throw commandError(
     "the ExecStart of Kvorum's drop-in has other flags than etcd's own: give both the same " +
       "(systemctl cat shows them), and run systemctl daemon-reload; nothing was changed",
   );
@@ -100,7 +100,7 @@ async function checkEtcdVersion(host: Host, needed: string | undefined): Promise
     );
   }
   if (installed?.startsWith(needed === undefined ? "" : `${needed}.`) === true) return installed;
-  throw fail(
+  throw commandError(
     `the service's own program is ${installed ? `etcd ${installed}` : "not etcd"}: ` +
       `install etcd${needed ? ` ${needed}` : ""} there; nothing was changed`,
   );
@@ -174,10 +174,12 @@ async function examineEtcd(
 async function requireRunningEtcd({ service }: Host): Promise<void> {
   const program = await service.getProgram();
   if (program === undefined) {
-    throw fail(`${service.id} is not running: start it, or name etcd's service with --unit`);
+    throw commandError(
+      `${service.id} is not running: start it, or name etcd's service with --unit`,
+    );
   }
   if (!program.startsWith("etcd")) {
-    throw fail(
+    throw commandError(
       `${service.id} runs ${program} and not etcd itself: name etcd's service with --unit, or change the program by hand`,
     );
   }
@@ -196,7 +198,9 @@ export async function prepare(
     kvorumCommand ?? replaceEtcd(etcdCommand, PROGRAM + (isAllAtOnce ? ALL_AT_ONCE : ""));
   if (command === undefined) {
     await requireRunningEtcd(host);
-    throw fail(`the ExecStart of ${service.id} does not name etcd: change the program by hand`);
+    throw commandError(
+      `the ExecStart of ${service.id} does not name etcd: change the program by hand`,
+    );
   }
   if (!isSwitch && kvorumCommand !== undefined) checkSameFlags(host);
   const found = await (isSwitch && isAllAtOnce

@@ -5,8 +5,7 @@ import { existsSync } from "node:fs";
 import { mkdir, readdir, readFile, readlink, rm, rmdir, writeFile } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { promisify } from "node:util";
-import { CtlError } from "../../../ctl-error.ts";
-import { ExitCode } from "../../../exit-codes.ts";
+import { badFeature, commandError } from "../../../ctl-error.ts";
 import { AtomicFile, syncDirectory } from "../../../io/atomic-file.ts";
 import { withOsError } from "../../../io/os-error.ts";
 import { DROP_IN, formatOneShot, isFromDropIn, parseSettings, type Setting } from "./unit-file.ts";
@@ -30,7 +29,7 @@ export async function systemctl(...args: string[]): Promise<string> {
   } catch (error) {
     const { stderr = "", message } = error as Error & { stderr?: string };
     const reason = stderr.split("\n")[0] || message;
-    throw new CtlError(ExitCode.error, `systemctl ${args.join(" ")}: ${reason}`);
+    throw commandError(`systemctl ${args.join(" ")}: ${reason}`);
   }
 }
 
@@ -53,10 +52,10 @@ export class Service {
   static async findId(unit: string): Promise<string> {
     if (!existsSync(RUNTIME_UNITS)) {
       const remedy = "start kvorum with etcd's flags and --adopt-etcd-data or --revert-to-etcd";
-      throw new CtlError(ExitCode.badFeature, `this host does not run systemd: ${remedy}`);
+      throw badFeature(`this host does not run systemd: ${remedy}`);
     }
     if (process.getuid?.() !== 0) {
-      throw new CtlError(ExitCode.error, "only root can change a service: run this with sudo");
+      throw commandError("only root can change a service: run this with sudo");
     }
     return (await show(unit, "Id"))["Id"] ?? unit;
   }
@@ -65,11 +64,11 @@ export class Service {
     const names = ["Id", "LoadState", "FragmentPath", "DropInPaths", "NeedDaemonReload"];
     const { Id: id = unit, ...found } = await show(unit, ...names);
     if (found["LoadState"] !== "loaded" || !id.endsWith(".service")) {
-      throw new CtlError(ExitCode.error, `${id} is not a loaded service: name etcd's with --unit`);
+      throw commandError(`${id} is not a loaded service: name etcd's with --unit`);
     }
     if (found["NeedDaemonReload"] === "yes") {
       const remedy = "review the change, and run systemctl daemon-reload";
-      throw new CtlError(ExitCode.error, `the files of ${id} have changed on disk: ${remedy}`);
+      throw commandError(`the files of ${id} have changed on disk: ${remedy}`);
     }
     const files = [found["FragmentPath"] ?? "", ...(found["DropInPaths"] ?? "").split(" ")];
     const read = async (file: string): Promise<Setting[]> =>

@@ -2,16 +2,15 @@
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { MILLISECOND } from "@kvorum/proto/go";
 import { kvorumctl } from "../../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../../command.ts";
+import { badArguments, commandError } from "../../../ctl-error.ts";
 import type { Listing } from "../../../report.ts";
-import { badArguments } from "../../shared/arguments.ts";
 import { checkFormat, resultListing } from "../../shared/result-listing.ts";
 import { CommitFiles, type CommitRecord, type Direction } from "./commit-files.ts";
 import { finishCommit } from "./commit.ts";
 import { tryLock, type Unlock } from "./host-lock.ts";
-import { fail, type Host, logOf, openHost, refuse, StepError } from "./host.ts";
+import { type Host, logOf, openHost, refuse, StepError } from "./host.ts";
 import { checkIdentity, prepare, type Prepared, type Request } from "./prepare.ts";
 import { Service } from "./service.ts";
 import { FAST_POLL_MS, pause } from "../../../io/pause.ts";
@@ -49,7 +48,7 @@ function readRequest({ flags }: CommandContext, direction: Direction): Request {
 }
 
 const getDeadline = ({ context }: Run): number =>
-  performance.now() + (context.flags.number("timeout") / MILLISECOND || Infinity);
+  performance.now() + (context.flags.milliseconds("timeout") || Infinity);
 
 function report({ unit }: Run, lines: readonly string[], program: string): Listing {
   return resultListing(lines, { unit, program, messages: lines });
@@ -85,7 +84,7 @@ async function awaitCommit(run: Run): Promise<void> {
   while ((await Promise.race([exit, pause(FAST_POLL_MS)])) === undefined) {
     if (performance.now() < deadlineMs) continue;
     child.kill();
-    throw fail(
+    throw commandError(
       `${unit} is still starting, perhaps without a quorum: see ${logOf(unit)} and ${kvorumctl("status")}`,
     );
   }

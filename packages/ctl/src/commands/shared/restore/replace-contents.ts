@@ -12,11 +12,11 @@ import {
 import type { SnapshotContents } from "@kvorum/server/offline";
 import { kvorumctl } from "../../../advice/suggested-command.ts";
 import type { CommandContext } from "../../../command.ts";
-import { CtlError } from "../../../ctl-error.ts";
+import { CtlError, exitCodeOf } from "../../../ctl-error.ts";
 import { ExitCode } from "../../../exit-codes.ts";
 import { formatError } from "../../../format-error.ts";
 import { humanizeBytes } from "../../../go/humanize.ts";
-import { promptYesNo, requireInteractive } from "../../../io/confirm.ts";
+import { confirmOrAbort, requireInteractive } from "../../../io/confirm.ts";
 import type { Io } from "../../../io/io.ts";
 import { logLine, logWarning } from "../../../io/log.ts";
 import { openSpinner } from "../../../io/progress.ts";
@@ -189,9 +189,7 @@ function describeEffects(live: LiveRestore, plan: LivePreview): string[] {
 async function confirm(io: Io, live: LiveRestore, plan: LivePlan): Promise<void> {
   const [first, ...rest] = describeEffects(live, plan);
   for (const line of [`This replaces ${first}`, ...rest]) io.err(`${line}\n`);
-  if (!(await promptYesNo(io, "Continue?"))) {
-    throw new CtlError(ExitCode.interrupted, "nothing was changed");
-  }
+  await confirmOrAbort(io, "Continue?");
 }
 
 interface Run {
@@ -271,7 +269,7 @@ function explainFailure(
     });
   }
   if (signal.aborted) return new CtlError(ExitCode.interrupted, "interrupted; nothing was changed");
-  const code = error instanceof CtlError ? error.exitCode : ExitCode.error;
+  const code = exitCodeOf(error);
   // A refusal by a member is a complete sentence, without gRPC's prefix.
   const isRefusal =
     error instanceof EtcdError &&

@@ -1,8 +1,9 @@
 /** Reads and validates the flags that `snapshot restore` and `backup restore` share. */
 import { STORAGE_ENGINES, type StorageEngine, RESTORE_BUMP_MIN } from "@kvorum/proto";
 import type { RestoreOptions } from "@kvorum/server/offline";
+import { badArguments } from "../../../ctl-error.ts";
 import type { FlagValues } from "../../../grammar/flag-values.ts";
-import { badArguments } from "../arguments.ts";
+import { rejectEmptyFlags } from "../arguments.ts";
 import { WRITE_BACK_FLAGS } from "../flags.ts";
 import { DATA_DIR_FLAGS } from "./restore-flags.ts";
 
@@ -48,12 +49,6 @@ export function readStorageEngine(flags: FlagValues): StorageEngine {
 export function rejectFlags(flags: FlagValues, names: readonly string[], reason: string): void {
   const given = names.find((name) => flags.isGiven(name));
   if (given !== undefined) throw badArguments(`--${given} ${reason}`);
-}
-
-/** An empty value is usually an unset variable, and must not select the default. */
-export function rejectEmptyFlags(flags: FlagValues, names: readonly string[]): void {
-  const empty = names.find((name) => flags.changed(name) && flags.string(name) === "");
-  if (empty !== undefined) throw badArguments(`--${empty} is empty; give it a value or omit it`);
 }
 
 /** Returns undefined if `--bump-revision` is not set. */

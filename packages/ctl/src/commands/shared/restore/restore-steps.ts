@@ -11,7 +11,7 @@ import {
   RestoreResponse_Phase as Phase,
 } from "@kvorum/proto";
 import { addConnectionFlags } from "../../../advice/member-advice.ts";
-import { CtlError } from "../../../ctl-error.ts";
+import { commandError, CtlError } from "../../../ctl-error.ts";
 import { ExitCode } from "../../../exit-codes.ts";
 import { formatError } from "../../../format-error.ts";
 import { FASTEST_POLL_MS, pause } from "../../../io/pause.ts";
@@ -86,10 +86,12 @@ export class RestoreSteps {
     let [number, sentBytes] = [0, 0];
     for await (const data of rechunk(chunks, chunkBytes)) {
       const startMs = performance.now();
-      const sending = this.#sendChunk({ number: number++, data }).then(() => {
+      const sending = this.#sendChunk({ number, data }).then(() => {
         window.onResponse(performance.now() - startMs);
-        onProgress((sentBytes += data.length));
+        sentBytes += data.length;
+        onProgress(sentBytes);
       });
+      number++;
       // A failure is thrown when its chunk is the oldest, unless an earlier one has ended the upload.
       sending.catch(() => undefined);
       inFlight.push(sending);
@@ -123,7 +125,7 @@ export class RestoreSteps {
       const failed = prepared.find(({ error }) => error !== "");
       if (failed !== undefined) {
         const text = `member ${nameOf(failed.memberId)} cannot prepare the restore: ${addConnectionFlags(failed.error)}`;
-        throw new CtlError(ExitCode.error, text);
+        throw commandError(text);
       }
       if (pendingMemberIds.length === 0 && prepared.length > 0) return;
       const elapsedMs = performance.now() - startMs;
@@ -145,7 +147,7 @@ export class RestoreSteps {
     try {
       const state = await this.#step({ commit }, Infinity);
       if (state.phase === Phase.COMMITTED) return state;
-      failure = new CtlError(ExitCode.error, "the cluster did not commit the restore");
+      failure = commandError("the cluster did not commit the restore");
     } catch (error) {
       failure = error;
     }
@@ -200,7 +202,7 @@ export class RestoreSteps {
       state.abortReason === ""
         ? "the cluster discarded the restore, because another one began, it was idle for too long, or a disk was nearly full"
         : `the cluster aborted the restore: ${state.abortReason}`;
-    throw new CtlError(ExitCode.error, text);
+    throw commandError(text);
   }
 
   #request(step: Partial<RestoreRequest>, limits: RetryLimits): Promise<RestoreResponse> {

@@ -2,14 +2,13 @@
 import { lstat } from "node:fs/promises";
 import { retryTransient } from "@kvorum/client";
 import { EtcdError, GrpcCode } from "@kvorum/proto";
-import { CtlError } from "../../../ctl-error.ts";
+import { badArguments, CtlError, exitCodeOf } from "../../../ctl-error.ts";
 import { ExitCode } from "../../../exit-codes.ts";
 import { formatError } from "../../../format-error.ts";
 import type { FlagValues } from "../../../grammar/flag-values.ts";
 import { AtomicFile } from "../../../io/atomic-file.ts";
 import { withOffline } from "../../../offline.ts";
 import type { Session } from "../../../session/session.ts";
-import { badArguments } from "../arguments.ts";
 import { downloadSnapshot, SourceError } from "../snapshot/download-snapshot.ts";
 import { STEP_LIMIT_MS } from "./restore-steps.ts";
 
@@ -26,8 +25,10 @@ async function requireNew(path: string): Promise<void> {
 }
 
 function saveError(error: unknown): CtlError {
-  const code = error instanceof CtlError ? error.exitCode : ExitCode.error;
-  return new CtlError(code, `cannot save the previous state: ${formatError(error)}; ${REMEDY}`);
+  return new CtlError(
+    exitCodeOf(error),
+    `cannot save the previous state: ${formatError(error)}; ${REMEDY}`,
+  );
 }
 
 async function defaultPath(): Promise<string> {

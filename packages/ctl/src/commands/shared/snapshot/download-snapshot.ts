@@ -122,51 +122,8 @@ async function* readSpool({ path }: SpoolFile): AsyncGenerator<Uint8Array> {
   yield* createReadStream(path, { highWaterMark: SPOOL_READ_BYTES });
 }
 
-interface ReceiveOptions {
-  readonly signal: AbortSignal;
-  /** Zero sets no limit. */
-  readonly timeoutMs: number;
-  readonly stallMs: number;
-  /** True if a proxy chooses a member for each call, so that only the client can repeat one that went to a silent member. */
-  readonly isBalanced: boolean;
-  readonly onSkipped: ((names: string) => void) | undefined;
-}
-
 /** A member may read its whole store before the first chunk, and is assumed to do so at least this fast. */
 const SCAN_BYTES_PER_MS = 10_000;
-
-/** Streams one Snapshot call, and fails if the member stalls. Time spent on a slow destination does not count. */
-async function* receiveSnapshot(
-  { client, endpoint, failsOver, status }: SnapshotSource,
-  { signal, timeoutMs, stallMs, isBalanced, onSkipped }: ReceiveOptions,
-): AsyncGenerator<SnapshotResponse, void, void> {
-  const stalled = new AbortController();
-  const startTimer = (ms: number): NodeJS.Timeout => setTimeout(() => stalled.abort(ms), ms);
-  let timer = startTimer(stallMs + status.storeBytes / SCAN_BYTES_PER_MS);
-  try {
-    for await (const part of client.maintenance.snapshot(
-      failsOver && isBalanced ? undefined : endpoint,
-      {
-        timeoutMs,
-        signal: AbortSignal.any([signal, stalled.signal]),
-        onSkipped,
-        defersBackupRecord: true,
-      },
-    )) {
-      clearTimeout(timer);
-      yield part;
-      timer = startTimer(stallMs);
-    }
-  } catch (error) {
-    if (!stalled.signal.aborted) throw error;
-    const seconds = Math.round(Number(stalled.signal.reason) / 1000);
-    throw new SourceError(
-      `the member sent no data for ${seconds}s; check it with ${kvorumctl("doctor")}, or wait longer with --command-timeout`,
-    );
-  } finally {
-    clearTimeout(timer);
-  }
-}
 
 class Download {
   readonly #session: DownloadSession;
@@ -354,13 +311,8 @@ class Download {
     const { memberIds, isBalanced } = expectation;
     let skipped = "";
     this.#scanned = undefined;
-    const parts = receiveSnapshot(source, {
-      signal: this.#signal,
-      timeoutMs: this.#deadline === Infinity ? 0 : this.#limit(Infinity),
-      stallMs: this.#stallMs,
-      isBalanced,
-      onSkipped: skipsCorrupt === true ? (names) => (skipped = names) : undefined,
-    });
+    const onSkipped = skipsCorrupt === true ? (names: string) => (skipped = names) : undefined;
+    const parts = this.#receive(source, expectation, onSkipped);
     try {
       const { done, value: first } = await parts.next();
       if (done === true) throw new SourceError("the member sent an empty snapshot");
@@ -380,6 +332,37 @@ class Download {
       return await this.#stage({ chunks, totalBytes, fields }, own === undefined && isBalanced);
     } finally {
       await parts.return();
+    }
+  }
+
+  /** Streams one Snapshot call, and fails if the member stalls. Time spent on a slow destination does not count. */
+  async *#receive(
+    { client, endpoint, failsOver, status }: SnapshotSource,
+    { isBalanced }: Expectation,
+    onSkipped: ((names: string) => void) | undefined,
+  ): AsyncGenerator<SnapshotResponse, void, void> {
+    const stalled = new AbortController();
+    const startTimer = (ms: number): NodeJS.Timeout => setTimeout(() => stalled.abort(ms), ms);
+    // Behind a proxy that chooses a member for each call, only the client can repeat one that went to a silent member.
+    const target = failsOver && isBalanced ? undefined : endpoint;
+    const timeoutMs = this.#deadline === Infinity ? 0 : this.#limit(Infinity);
+    const signal = AbortSignal.any([this.#signal, stalled.signal]);
+    const options = { timeoutMs, signal, onSkipped, defersBackupRecord: true };
+    let timer = startTimer(this.#stallMs + status.storeBytes / SCAN_BYTES_PER_MS);
+    try {
+      for await (const part of client.maintenance.snapshot(target, options)) {
+        clearTimeout(timer);
+        yield part;
+        timer = startTimer(this.#stallMs);
+      }
+    } catch (error) {
+      if (!stalled.signal.aborted) throw error;
+      const seconds = Math.round(Number(stalled.signal.reason) / 1000);
+      throw new SourceError(
+        `the member sent no data for ${seconds}s; check it with ${kvorumctl("doctor")}, or wait longer with --command-timeout`,
+      );
+    } finally {
+      clearTimeout(timer);
     }
   }
 

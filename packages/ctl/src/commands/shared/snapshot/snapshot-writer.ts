@@ -81,14 +81,14 @@ export class SnapshotWriter {
     for (const part of parts) this.#outputHash?.update(part);
     this.#batch.push(...parts);
     this.#totalBytes = totalBytes;
-    if (this.size - this.#flushedSize >= BATCH_BYTES) await this.#flush(false);
+    if (this.size - this.#flushedSize >= BATCH_BYTES) await this.#flush({ isLast: false });
   }
 
   /** Writes the digest only once the input is verified, so that a stream never carries a valid digest of corrupt data. */
   async finish(): Promise<void> {
     const digest = this.#verifier.verify();
     this.#batch.push(this.#outputHash?.digest() ?? digest);
-    await this.#flush(true);
+    await this.#flush({ isLast: true });
     await this.#writing;
   }
 
@@ -97,7 +97,7 @@ export class SnapshotWriter {
     this.#isAborted = true;
   }
 
-  async #flush(isLast: boolean): Promise<void> {
+  async #flush({ isLast }: { isLast: boolean }): Promise<void> {
     const parts = this.#batch.splice(0);
     this.#flushedSize = this.size;
     await this.#writing;
