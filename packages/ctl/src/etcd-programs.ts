@@ -1,6 +1,10 @@
 /** The command trees that the CLI has under the names of etcd's programs. */
 import { SECOND } from "@kvorum/proto/go";
-import type { CommandSpec } from "./grammar/command-spec.ts";
+import {
+  type CommandDeclaration,
+  type CommandSpec,
+  defineCommand,
+} from "./grammar/command-spec.ts";
 import { GLOBAL_FLAGS } from "./grammar/global-flags.ts";
 import { etcdVersion, migrate } from "./commands/drop-in/specs.ts";
 import { ROOT } from "./commands/root.ts";
@@ -16,12 +20,12 @@ const ETCDCTL: CommandSpec = {
   common: [],
   flags: [],
   commands: (ROOT.commands ?? []).map((command) =>
-    command === utility.version ? { ...command, ...etcdVersion } : command,
+    command.name === "version" ? defineCommand({ ...command, ...etcdVersion }) : command,
   ),
 };
 
 /** etcdutl's help has no groups, and these commands are not extensions of it. */
-function inEtcdutl(spec: CommandSpec, example: string): CommandSpec {
+function inEtcdutl(spec: CommandDeclaration, example: string): CommandDeclaration {
   const { group: _group, long, ...rest } = spec;
   const help = long === undefined ? {} : { long: long.replaceAll("kvorumctl", "etcdutl") };
   return { ...rest, ...help, extension: false, example: `  etcdutl ${example}` };
@@ -29,7 +33,7 @@ function inEtcdutl(spec: CommandSpec, example: string): CommandSpec {
 
 const restoreSummary = "Restore a snapshot into a data directory";
 
-const offlineRestore: CommandSpec = {
+const offlineRestore: CommandDeclaration = {
   ...snapshot.restore,
   short: restoreSummary,
   long: restoreSummary,
@@ -38,7 +42,7 @@ const offlineRestore: CommandSpec = {
     .map((flag) => ({ ...flag, usage: flag.usage.replace(/; with --live[^)]*/, "") })),
 };
 
-const offlineSnapshot: CommandSpec = {
+const offlineSnapshot: CommandDeclaration = {
   ...snapshot.snapshot,
   short: "Inspect and restore snapshots",
   commands: [
@@ -47,16 +51,14 @@ const offlineSnapshot: CommandSpec = {
   ],
 };
 
-const offlineDefrag: CommandSpec = {
-  name: "defrag",
+const offlineDefrag: CommandDeclaration = {
   use: "defrag",
   short: "Reclaim unused disk space in the data directory of a stopped member",
   flags: [{ name: "data-dir", kind: "string", usage: "the data directory (required)" }],
   load: async () => (await import("./commands/maintenance/defrag.ts")).defragOffline,
 };
 
-const ETCDUTL: CommandSpec = {
-  name: "etcdutl",
+const ETCDUTL: CommandSpec = defineCommand({
   use: "etcdutl",
   isDropIn: true,
   short: "Work on snapshots and Kvorum data directories, with the commands of etcdutl",
@@ -82,7 +84,7 @@ const ETCDUTL: CommandSpec = {
     migrate,
     inEtcdutl(utility.help, "help snapshot restore"),
   ],
-};
+});
 
 /** Returns the command tree of the program that was invoked as `name`. */
 export function selectProgram(name: string): CommandSpec {

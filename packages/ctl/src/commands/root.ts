@@ -1,4 +1,8 @@
-import type { CommandSpec } from "../grammar/command-spec.ts";
+import {
+  type CommandDeclaration,
+  type CommandSpec,
+  defineCommand,
+} from "../grammar/command-spec.ts";
 import { GLOBAL_FLAGS } from "../grammar/global-flags.ts";
 import * as auth from "./auth/specs.ts";
 import { backup } from "./backup/specs.ts";
@@ -26,8 +30,7 @@ import { watch } from "./watch/specs.ts";
 import { tls } from "./cluster/tls/specs.ts";
 import { migrate } from "./migrate/specs.ts";
 
-const clusterGroup: CommandSpec = {
-  name: "cluster",
+const clusterGroup: CommandDeclaration = {
   use: "cluster <subcommand>",
   short: "Restart or secure all members, or recover a lost quorum",
   example: `  kvorumctl cluster roll -- ssh {host} sudo systemctl restart kvorum
@@ -38,8 +41,7 @@ const clusterGroup: CommandSpec = {
 };
 
 /** All commands, in the order in which etcdctl suggests them for a typo. */
-export const ROOT: CommandSpec = {
-  name: "kvorumctl",
+export const ROOT: CommandSpec = defineCommand({
   use: "kvorumctl",
   short: "Read and write keys, and manage a Kvorum or etcd cluster",
   common: [
@@ -122,4 +124,4 @@ export const ROOT: CommandSpec = {
     utility.options,
     utility.help,
   ],
-};
+});

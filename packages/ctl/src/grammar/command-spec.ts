@@ -64,6 +64,17 @@ export interface CommandSpec {
   readonly load?: () => Promise<(context: never) => Promise<unknown>>;
 }
 
+export interface CommandDeclaration extends Omit<CommandSpec, "name" | "commands"> {
+  readonly commands?: readonly CommandDeclaration[];
+}
+
+/** As in cobra, a command is named by the first word of its usage line. An extension's subcommands are extensions. */
+export function defineCommand({ commands, ...own }: CommandDeclaration): CommandSpec {
+  const inherited = own.extension === true && { extension: true };
+  const specs = commands?.map((each) => defineCommand({ ...inherited, ...each }));
+  return { ...own, name: own.use.split(" ", 1)[0]!, ...(specs && { commands: specs }) };
+}
+
 /** A command and its ancestors, root first. */
 export type CommandPath = readonly [CommandSpec, ...CommandSpec[]];
 

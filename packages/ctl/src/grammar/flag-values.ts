@@ -1,7 +1,6 @@
 /** Parses flag values and provides typed access to them by flag name. */
 import {
   hideEndpointPasswords,
-  MILLISECOND,
   parseDuration,
   parseDurationMs,
   parseSizeWithUnit,
@@ -9,6 +8,7 @@ import {
 import {
   formatDuration,
   formatDurationError,
+  MILLISECOND,
   parseBool,
   type Parsed,
   parseInt64,

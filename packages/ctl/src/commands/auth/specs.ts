@@ -1,33 +1,35 @@
-import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
+import type { CommandDeclaration, FlagSpec } from "../../grammar/command-spec.ts";
 
 const group = "Authentication commands";
 
-export const auth: CommandSpec = {
-  name: "auth",
+const INTERACTIVE_FLAG: FlagSpec = {
+  name: "interactive",
+  kind: "bool",
+  default: true,
+  usage: "prompt for the password; if false, read it from stdin",
+};
+
+export const auth: CommandDeclaration = {
   use: "auth <enable or disable>",
   short: "Enable or disable authentication",
   group,
   commands: [
     {
-      name: "enable",
       use: "enable",
       short: "Require clients to authenticate, and enforce RBAC",
       load: async () => (await import("./auth.ts")).authEnable,
     },
     {
-      name: "disable",
       use: "disable",
       short: "Allow all clients full access without credentials",
       load: async () => (await import("./auth.ts")).authDisable,
     },
     {
-      name: "status",
       use: "status",
       short: "Show whether authentication is enabled",
       load: async () => (await import("./auth.ts")).authStatus,
     },
     {
-      name: "reset-root",
       use: "reset-root --data-dir <directory>",
       short: "Replace a lost root password, on a member's host",
       long: `Give the root user a new random password, and print it. The command needs no credentials. Instead, run it on the
@@ -43,23 +45,16 @@ serving clients. The member logs the reset.`,
   ],
 };
 
-export const user: CommandSpec = {
-  name: "user",
+export const user: CommandDeclaration = {
   use: "user <subcommand>",
   short: "Manage users and their roles",
   group,
   commands: [
     {
-      name: "add",
       use: "add <user name or user:password> [options]",
       short: "Create a user",
       flags: [
-        {
-          name: "interactive",
-          kind: "bool",
-          default: true,
-          usage: "prompt for the password; if false, read it from stdin",
-        },
+        INTERACTIVE_FLAG,
         {
           name: "new-user-password",
           kind: "string",
@@ -74,14 +69,12 @@ export const user: CommandSpec = {
       load: async () => (await import("./user.ts")).userAdd,
     },
     {
-      name: "delete",
       use: "delete <user name>",
       completes: ["user"],
       short: "Remove a user account",
       load: async () => (await import("./user.ts")).userDelete,
     },
     {
-      name: "get",
       use: "get <user name> [options]",
       completes: ["user"],
       short: "Show the roles of a user",
@@ -89,35 +82,24 @@ export const user: CommandSpec = {
       load: async () => (await import("./user.ts")).userGet,
     },
     {
-      name: "list",
       use: "list",
       short: "List user names",
       load: async () => (await import("./user.ts")).userList,
     },
     {
-      name: "passwd",
       use: "passwd <user name> [options]",
       completes: ["user"],
       short: "Set a new password for a user",
-      flags: [
-        {
-          name: "interactive",
-          kind: "bool",
-          default: true,
-          usage: "prompt for the password; if false, read it from stdin",
-        },
-      ],
+      flags: [INTERACTIVE_FLAG],
       load: async () => (await import("./user.ts")).userPasswd,
     },
     {
-      name: "grant-role",
       use: "grant-role <user name> <role name>",
       completes: ["user", "role"],
       short: "Assign a role to a user",
       load: async () => (await import("./user.ts")).userGrantRole,
     },
     {
-      name: "revoke-role",
       use: "revoke-role <user name> <role name>",
       completes: ["user", "role"],
       short: "Remove a role from a user",
@@ -139,40 +121,34 @@ const rangeFlags = (verb: string): FlagSpec[] => [
   },
 ];
 
-export const role: CommandSpec = {
-  name: "role",
+export const role: CommandDeclaration = {
   use: "role <subcommand>",
   short: "Manage RBAC roles and their permissions",
   group,
   commands: [
     {
-      name: "add",
       use: "add <role name>",
       short: "Create a role with no permissions",
       load: async () => (await import("./role.ts")).roleAdd,
     },
     {
-      name: "delete",
       use: "delete <role name>",
       completes: ["role"],
       short: "Remove a role and revoke it from all users",
       load: async () => (await import("./role.ts")).roleDelete,
     },
     {
-      name: "get",
       use: "get <role name>",
       completes: ["role"],
       short: "Show the permissions of a role",
       load: async () => (await import("./role.ts")).roleGet,
     },
     {
-      name: "list",
       use: "list",
       short: "List role names",
       load: async () => (await import("./role.ts")).roleList,
     },
     {
-      name: "grant-permission",
       use: "grant-permission [options] <role name> <permission type> <key> [endkey]",
       completes: ["role", "key", "key"],
       short: "Give a role read, write or readwrite access to a key or range",
@@ -188,7 +164,6 @@ export const role: CommandSpec = {
       load: async () => (await import("./role.ts")).roleGrantPermission,
     },
     {
-      name: "revoke-permission",
       use: "revoke-permission <role name> <key> [endkey]",
       completes: ["role", "key", "key"],
       short: "Remove a role's access to a key or range",

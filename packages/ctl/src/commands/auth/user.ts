@@ -2,10 +2,9 @@ import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { badArguments } from "../../ctl-error.ts";
 import { checkingUnread, sharedLines } from "../../io/shared-lines.ts";
-import { warnOfIgnored } from "../shared/warn-of-ignored.ts";
+import { singleArgument, warnOfIgnored } from "../shared/arguments.ts";
 import { logWarning } from "../../io/log.ts";
 import { promptPasswords } from "../../connection/password.ts";
-import { singleArgument } from "../shared/arguments.ts";
 
 function parseUserName(args: readonly string[], command: string): string {
   return singleArgument(args, `user ${command} command requires user name as its argument`);

@@ -1,7 +1,7 @@
 /** The commands of continuous backup. */
-import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
+import type { CommandDeclaration, FlagSpec } from "../../grammar/command-spec.ts";
 import { DATA_DIR_FLAGS, LIVE_FLAGS, LIVE_HELP } from "../shared/restore/restore-flags.ts";
-import { IDENTITY_FLAG } from "../shared/identity-flag.ts";
+import { IDENTITY_FLAG } from "../shared/flags.ts";
 
 const FROM: FlagSpec = {
   name: "from",
@@ -11,8 +11,7 @@ const FROM: FlagSpec = {
 const FROM_HELP =
   "With --from, no cluster is contacted. S3 credentials come from the usual AWS variables and profiles.";
 
-const status: CommandSpec = {
-  name: "status",
+const status: CommandDeclaration = {
   use: "status",
   short: "Show the state of the cluster's continuous backup",
   long: `Show the archiver, the newest restorable point, the lag, and the last snapshot and verification. Requires the
@@ -22,8 +21,7 @@ root role. The exit status is 7 if continuous backup is not enabled or needs att
   load: async () => (await import("./status.ts")).backupStatus,
 };
 
-const now: CommandSpec = {
-  name: "now",
+const now: CommandDeclaration = {
   use: "now",
   short: "Archive a full snapshot now",
   long: `Ask the archiver for a full snapshot, and wait until it is in the archive. Requires the root role. Fails if
@@ -32,8 +30,7 @@ the archiver keeps failing. Only an explicit --command-timeout limits the wait.`
   load: async () => (await import("./now.ts")).backupNow,
 };
 
-const list: CommandSpec = {
-  name: "list",
+const list: CommandDeclaration = {
   use: "list [options]",
   short: "List the time spans that can be restored",
   long: `List the restorable time spans and the gaps of each timeline. Every restore starts a new timeline.
@@ -45,8 +42,7 @@ ${FROM_HELP}`,
   load: async () => (await import("./list.ts")).backupList,
 };
 
-const verify: CommandSpec = {
-  name: "verify",
+const verify: CommandDeclaration = {
   use: "verify [options]",
   short: "Replay the archive and compare hashes",
   long: `Restore the archive into temporary files, replay its log, and compare the result with later snapshots and with
@@ -68,8 +64,7 @@ ${FROM_HELP}`,
   load: async () => (await import("./verify.ts")).backupVerify,
 };
 
-const prune: CommandSpec = {
-  name: "prune",
+const prune: CommandDeclaration = {
   use: "prune [options]",
   short: "Delete old backups from the archive",
   long: `Delete what is beyond a retention limit, or a whole timeline. The last verified chain is always kept. Requires
@@ -100,8 +95,7 @@ ${FROM_HELP}`,
   load: async () => (await import("./prune.ts")).backupPrune,
 };
 
-const restore: CommandSpec = {
-  name: "restore",
+const restore: CommandDeclaration = {
   use: "restore [options] --data-dir <dir> | --output <file> | --live",
   short: "Restore the state at any time or revision",
   long: `Restore the latest state, or the state at --to, into a member's data directory, a snapshot file or the running
@@ -157,8 +151,7 @@ ${LIVE_HELP}`,
   load: async () => (await import("./restore.ts")).backupRestore,
 };
 
-export const backup: CommandSpec = {
-  name: "backup",
+export const backup: CommandDeclaration = {
   use: "backup <subcommand>",
   short: "Inspect, verify and restore continuous backups",
   long: `Inspect, verify and restore continuous backups, which members write when they are started with --backup-to.

@@ -1,5 +1,5 @@
-import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
-import { IDENTITY_FLAG } from "../shared/identity-flag.ts";
+import type { CommandDeclaration, FlagSpec } from "../../grammar/command-spec.ts";
+import { IDENTITY_FLAG } from "../shared/flags.ts";
 
 const fileFlags = [
   {
@@ -26,8 +26,7 @@ const dataDirFlag = {
   usage: "sign with the CA key in this data directory of a signer, without connecting",
 } as const;
 
-const issue: CommandSpec = {
-  name: "issue",
+const issue: CommandDeclaration = {
   use: "issue <user> [options]",
   short: "Issue a client certificate for a user",
   long: `Issue a client certificate for a user, and write ca.pem, USER.pem and USER-key.pem. The key is generated on this
@@ -45,7 +44,6 @@ If your own certificate is lost or expired, run the command with --data-dir on a
 
   # Regain access on a signer's host
   kvorumctl cert issue root --data-dir /var/lib/kvorum/data`,
-  extension: true,
   completes: ["user"],
   flags: [
     ...fileFlags,
@@ -65,8 +63,7 @@ If your own certificate is lost or expired, run the command with --data-dir on a
   load: async () => (await import("./issue.ts")).certIssue,
 };
 
-const issueMember: CommandSpec = {
-  name: "issue-member",
+const issueMember: CommandDeclaration = {
   use: "issue-member <name> --hosts <host>,... [options]",
   short: "Issue a certificate with which a member can replace itself",
   long: `Issue a certificate for both ports of a member, and write ca.pem, NAME.pem and NAME-key.pem. Keep the files outside
@@ -75,7 +72,6 @@ only that name on those hosts, and is not a user. It is not renewed, and removin
 
 Requires the root role and a running signer of Kvorum 0.4.0, or --data-dir on a signer's host.`,
   example: `  kvorumctl cert issue-member m2 --hosts 10.0.0.2,m2.example.com --output-dir m2-tls`,
-  extension: true,
   completes: ["member"],
   flags: [
     {
@@ -91,8 +87,7 @@ Requires the root role and a running signer of Kvorum 0.4.0, or --data-dir on a 
   load: async () => (await import("./issue-member.ts")).certIssueMember,
 };
 
-const status: CommandSpec = {
-  name: "status",
+const status: CommandDeclaration = {
   use: "status",
   short: "Show certificates, their renewal, the signers and the CAs",
   long: `Show each member's certificates with their expiry and next renewal, the signers, the trusted CAs, your own
@@ -102,25 +97,21 @@ Exits with status 7 if a certificate has expired, a renewal is overdue, or a mem
 checked.`,
   example: `  kvorumctl cert status
   kvorumctl cert status -o json`,
-  extension: true,
   load: async () => (await import("./status.ts")).certStatus,
 };
 
-const addSigner: CommandSpec = {
-  name: "add-signer",
+const addSigner: CommandDeclaration = {
   use: "add-signer <member>",
   short: "Give the CA key to a member",
   long: `Give the CA key to a member, so that certificates are still issued and renewed while another signer is down. Does
 nothing if the member is already a signer. Anyone who can read a signer's disk can issue a certificate for any user, so
 rotate the CA after removing a signer.`,
   example: `  kvorumctl cert add-signer m2`,
-  extension: true,
   completes: ["member"],
   load: async () => (await import("./add-signer.ts")).certAddSigner,
 };
 
-const rotateCa: CommandSpec = {
-  name: "rotate-ca",
+const rotateCa: CommandDeclaration = {
   use: "rotate-ca [options]",
   short: "Replace the CA without downtime",
   long: `Replace the cluster's CA without downtime, in three steps:
@@ -136,7 +127,6 @@ If the command is interrupted, rerun it to resume. It also works if the old CA k
   kvorumctl cert rotate-ca --signers m2,m3
 
   kvorumctl cert rotate-ca --finish`,
-  extension: true,
   flags: [
     {
       name: "signers",
@@ -162,8 +152,7 @@ If the command is interrupted, rerun it to resume. It also works if the old CA k
   load: async () => (await import("./rotate-ca.ts")).certRotateCa,
 };
 
-const saveCa: CommandSpec = {
-  name: "save-ca",
+const saveCa: CommandDeclaration = {
   use: "save-ca <file> --recipients <key>,... [options]",
   short: "Save the CA in an encrypted file, for recovery",
   long: `Save the CA key, the trusted CAs and the CRLs in a file that a signer encrypts with age. Snapshots hold no private
@@ -174,7 +163,6 @@ Anyone who can decrypt the file can issue a certificate for any user. Save it ag
 root role and a running signer of Kvorum 0.6.0.`,
   example: `  # "age-keygen -o backup.key" prints the public key
   kvorumctl cert save-ca ca.age --recipients age1...`,
-  extension: true,
   flags: [
     {
       name: "recipients",
@@ -196,8 +184,7 @@ root role and a running signer of Kvorum 0.6.0.`,
   load: async () => (await import("./save-ca.ts")).certSaveCa,
 };
 
-const restoreCa: CommandSpec = {
-  name: "restore-ca",
+const restoreCa: CommandDeclaration = {
   use: "restore-ca <file> --data-dir <directory> [options]",
   short: "Make a member a signer with the saved CA",
   long: `Store the key from a file of "cert save-ca" in a member's data directory, after every signer was lost. The member
@@ -207,7 +194,6 @@ their certificates.
 Run it on the member's host, as the member's user or as root. It connects to nothing, and changes nothing unless the file
 holds the member's current CA. The file may also be the CA key in PEM, or - for stdin.`,
   example: `  kvorumctl cert restore-ca ca.age --identity backup.key --data-dir /var/lib/kvorum/data`,
-  extension: true,
   flags: [
     { ...dataDirFlag, usage: "data directory of the member, which may be running" },
     IDENTITY_FLAG,
@@ -223,50 +209,41 @@ const TIMEOUT_FLAG: FlagSpec = {
   usage: "how long to wait for the members' certificates; 0 waits indefinitely",
 };
 
-const sharedName: CommandSpec = {
-  name: "name",
+const sharedName: CommandDeclaration = {
   use: "name <subcommand>",
   short: "Manage the names that all members serve, such as a load balancer's",
   long: `Manage the cluster's shared names: host names and addresses that every member has in its certificate for the
 client port. "kvorum init --san" sets the first ones. A change requires a signer of Kvorum 0.7.0 or newer.`,
   example: `  kvorumctl cert name list`,
-  extension: true,
   commands: [
     {
-      name: "add",
       use: "add <name>... [options]",
       short: "Add names to every member's certificate",
       long: `Add host names or addresses to every member's certificate for the client port, and wait until all members serve
 them. If one does not in time, the command exits with status 1. The change stays, and reaches that member later.`,
       example: `  kvorumctl cert name add store.example.com 10.0.0.100`,
-      extension: true,
       flags: [TIMEOUT_FLAG],
       load: async () => (await import("./shared-names.ts")).certNameAdd,
     },
     {
-      name: "remove",
       use: "remove <name>... [options]",
       short: "Remove names from every member's certificate",
       long: `Remove shared names, and wait until no member serves them. A member keeps the hosts of its own advertised URLs.`,
       example: `  kvorumctl cert name remove 10.0.0.100`,
-      extension: true,
       flags: [TIMEOUT_FLAG],
       load: async () => (await import("./shared-names.ts")).certNameRemove,
     },
     {
-      name: "list",
       use: "list",
       short: "List the shared names",
       long: `List the shared names. Exits with status 7 if a member's certificate differs from them, or could not be checked.`,
       example: `  kvorumctl cert name list`,
-      extension: true,
       load: async () => (await import("./shared-names.ts")).certNameList,
     },
   ],
 };
 
-export const cert: CommandSpec = {
-  name: "cert",
+export const cert: CommandDeclaration = {
   use: "cert <subcommand>",
   short: "Issue certificates and rotate the CA",
   long: `Manage the certificates that the cluster issues. A signer is a member that holds the key of the certificate

@@ -1,4 +1,4 @@
-import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
+import type { CommandDeclaration, FlagSpec } from "../../grammar/command-spec.ts";
 
 const group = "Utility commands";
 const LOADS = ["small", "medium", "large", "xLarge"];
@@ -8,8 +8,7 @@ const CLEANUP_FLAGS: readonly FlagSpec[] = [
   { name: "auto-defrag", kind: "bool", usage: "defragment after the check" },
 ];
 
-const perf: CommandSpec = {
-  name: "perf",
+const perf: CommandDeclaration = {
   use: "perf [options]",
   short: "Measure write throughput and latency against pass/fail thresholds",
   flags: [
@@ -31,8 +30,7 @@ const perf: CommandSpec = {
   load: async () => (await import("./perf.ts")).checkPerf,
 };
 
-const datascale: CommandSpec = {
-  name: "datascale",
+const datascale: CommandDeclaration = {
   use: "datascale [options]",
   short: "Measure how much memory a member needs for a data set",
   long: `Write a test data set and measure how much a member's memory usage grows. Only the first of --endpoints is
@@ -56,8 +54,7 @@ measured.`,
   load: async () => (await import("./datascale.ts")).checkDatascale,
 };
 
-export const check: CommandSpec = {
-  name: "check",
+export const check: CommandDeclaration = {
   use: "check <subcommand>",
   short: "Run load tests against a cluster",
   group,

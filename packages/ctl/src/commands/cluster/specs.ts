@@ -1,4 +1,4 @@
-import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
+import type { CommandDeclaration, FlagSpec } from "../../grammar/command-spec.ts";
 import { CONSISTENCY_FLAG } from "../shared/flags.ts";
 import { invitation, invite } from "./join/specs.ts";
 import { okToStop } from "./roll/specs.ts";
@@ -19,8 +19,7 @@ const overrides = (name: string) =>
     usage: "new value of the local member's flag, if it does not follow from the address",
   }) as const;
 
-const move: CommandSpec = {
-  name: "move",
+const move: CommandDeclaration = {
   use: "move <member>=<address>... --data-dir <directory>",
   short: "Change the addresses of members, keeping their data",
   long: `Change the addresses of one member or all. An address is an IP address, a host name or a peer URL. Run the same
@@ -49,8 +48,7 @@ to correct or cancel a move, rerun it with the right address.`,
   load: async () => (await import("./member-move.ts")).memberMove,
 };
 
-export const moveLeader: CommandSpec = {
-  name: "move-leader",
+export const moveLeader: CommandDeclaration = {
   use: "move-leader <transferee-member-id>",
   completes: ["member"],
   short: "Transfer leadership to another voting member",
@@ -58,8 +56,7 @@ export const moveLeader: CommandSpec = {
   load: async () => (await import("./move-leader.ts")).moveLeader,
 };
 
-const replace: CommandSpec = {
-  name: "replace",
+const replace: CommandDeclaration = {
   use: "replace <member> [options]",
   completes: ["member"],
   short: "Replace a member with a new one",
@@ -113,8 +110,7 @@ Rerun the command to resume after an interruption or after --no-wait. A rerun re
   load: async () => (await import("./member-replace.ts")).memberReplace,
 };
 
-const wait: CommandSpec = {
-  name: "wait",
+const wait: CommandDeclaration = {
   use: "wait <member> [options]",
   completes: ["member"],
   short: "Wait until a member is a running voter or read replica that has caught up",
@@ -139,8 +135,7 @@ the leader. An explicit --timeout does not.`,
   load: async () => (await import("./member-wait.ts")).memberWait,
 };
 
-const prune: CommandSpec = {
-  name: "prune",
+const prune: CommandDeclaration = {
   use: "prune --from <members> --to <members> [options]",
   short: "Remove the members that a new member list no longer has",
   long: `Scale a cluster down: remove the members that are in --from but not in --to, one at a time and the leader last.
@@ -166,14 +161,12 @@ If --to has every name in --from, the command succeeds without contacting the cl
   load: async () => (await import("./member-prune.ts")).memberPrune,
 };
 
-export const member: CommandSpec = {
-  name: "member",
+export const member: CommandDeclaration = {
   use: "member <subcommand>",
   short: "Manage cluster membership",
   group,
   commands: [
     {
-      name: "add",
       use: "add <memberName> [options]",
       short: "Register a new voter or learner",
       flags: [
@@ -208,7 +201,6 @@ export const member: CommandSpec = {
     invite,
     invitation,
     {
-      name: "remove",
       use: "remove <memberID>",
       completes: ["member"],
       short: "Remove a member permanently",
@@ -230,7 +222,6 @@ export const member: CommandSpec = {
       load: async () => (await import("./member-remove.ts")).memberRemove,
     },
     {
-      name: "update",
       use: "update <memberID> [options]",
       completes: ["member"],
       short: "Change the peer URLs of a member",
@@ -244,7 +235,6 @@ export const member: CommandSpec = {
       load: async () => (await import("./member.ts")).memberUpdate,
     },
     {
-      name: "list",
       use: "list",
       short: "List members with their IDs and URLs",
       long: `List members with their IDs and URLs.
@@ -255,7 +245,6 @@ whether the member is a learner. A read replica counts as a learner; -o json and
       load: async () => (await import("./member-list.ts")).memberList,
     },
     {
-      name: "promote",
       use: "promote <memberID>",
       completes: ["member"],
       short: "Promote a learner to voter",

@@ -1,4 +1,4 @@
-import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
+import type { CommandDeclaration, FlagSpec } from "../../grammar/command-spec.ts";
 
 const group = "Concurrency commands";
 const TTL_SECONDS = 10;
@@ -21,8 +21,7 @@ const GRACE_FLAG: FlagSpec = {
     "seconds between SIGTERM and SIGKILL for the program; the lease TTL is increased to cover this period",
 };
 
-export const elect: CommandSpec = {
-  name: "elect",
+export const elect: CommandDeclaration = {
   use: "elect <election-name> [proposal]",
   short: "Campaign in an election, or follow its leader",
   group,
@@ -37,19 +36,12 @@ export const elect: CommandSpec = {
   load: async () => (await import("./elect.ts")).elect,
 };
 
-export const lock: CommandSpec = {
-  name: "lock",
+export const lock: CommandDeclaration = {
   use: "lock <lockname> [exec-command arg1 arg2 ...]",
   short: "Hold a distributed mutex, optionally while a program runs",
   group,
   flags: [
-    {
-      name: "ttl",
-      kind: "int",
-      unit: "seconds",
-      default: TTL_SECONDS,
-      usage: "lease TTL in seconds: how long others wait if this process dies",
-    },
+    TTL_FLAG,
     {
       name: "grace",
       kind: "int",
@@ -62,32 +54,27 @@ export const lock: CommandSpec = {
   load: async () => (await import("./lock.ts")).lock,
 };
 
-const read: CommandSpec = {
-  name: "read",
+const read: CommandDeclaration = {
   use: "read <lockname> [exec-command arg1 arg2 ...]",
   short: "Hold a shared (read) lock",
   long: `Acquire a shared lock and hold it while the program runs, or until Ctrl-C if there is no program. Readers wait
 for writers, but not for each other.`,
   example: `  kvorumctl rwlock read config -- ./backup.sh`,
-  extension: true,
   flags: [TTL_FLAG, GRACE_FLAG],
   load: async () => (await import("./lock.ts")).rwlockRead,
 };
 
-const write: CommandSpec = {
-  name: "write",
+const write: CommandDeclaration = {
   use: "write <lockname> [exec-command arg1 arg2 ...]",
   short: "Hold an exclusive (write) lock",
   long: `Acquire an exclusive lock and hold it while the program runs, or until Ctrl-C if there is no program. A writer
 waits for both readers and writers.`,
   example: `  kvorumctl rwlock write config -- ./migrate.sh`,
-  extension: true,
   flags: [TTL_FLAG, GRACE_FLAG],
   load: async () => (await import("./lock.ts")).rwlockWrite,
 };
 
-export const rwlock: CommandSpec = {
-  name: "rwlock",
+export const rwlock: CommandDeclaration = {
   use: "rwlock <subcommand>",
   short: "Hold a distributed read-write lock",
   long: `Hold a distributed lock that admits many readers or one writer, in FIFO order. Interoperates with
@@ -99,8 +86,7 @@ recipe.RWMutex of the etcd Go client.`,
   commands: [read, write],
 };
 
-export const semaphore: CommandSpec = {
-  name: "semaphore",
+export const semaphore: CommandDeclaration = {
   use: "semaphore <name> <limit> [program arg1 arg2 ...]",
   short: "Hold a permit of a distributed semaphore",
   long: `Acquire one of <limit> permits, in FIFO order, and hold it while the program runs, or until Ctrl-C. If the
@@ -115,40 +101,33 @@ The program receives the lock key in $ETCD_LOCK_KEY and the revision of the acqu
   load: async () => (await import("./lock.ts")).semaphore,
 };
 
-const hold: CommandSpec = {
-  name: "hold",
+const hold: CommandDeclaration = {
   use: "hold <name>",
   completes: ["key"],
   short: "Hold a barrier, so that waiters block",
   long: "Hold a barrier, so that waiters block until it is released. The barrier stays held after this command exits.",
   example: `  kvorumctl barrier hold maintenance`,
-  extension: true,
   load: async () => (await import("./barrier.ts")).barrierHold,
 };
 
-const release: CommandSpec = {
-  name: "release",
+const release: CommandDeclaration = {
   use: "release <name>",
   completes: ["key"],
   short: "Release a barrier and unblock its waiters",
   example: `  kvorumctl barrier release maintenance`,
-  extension: true,
   load: async () => (await import("./barrier.ts")).barrierRelease,
 };
 
-const wait: CommandSpec = {
-  name: "wait",
+const wait: CommandDeclaration = {
   use: "wait <name>",
   completes: ["key"],
   short: "Wait until a barrier is released",
   long: "Wait until a barrier is released. Returns immediately if the barrier is not held.",
   example: `  kvorumctl barrier wait maintenance && ./start.sh`,
-  extension: true,
   load: async () => (await import("./barrier.ts")).barrierWait,
 };
 
-const enter: CommandSpec = {
-  name: "enter",
+const enter: CommandDeclaration = {
   use: "enter <name> <count> [exec-command arg1 arg2 ...]",
   short: "Start and finish together with other processes (double barrier)",
   long: `Wait until <count> participants have entered, run the program, and wait until all participants have finished.
@@ -156,13 +135,11 @@ Without a program, the command is only a rendezvous. A participant that dies del
 --ttl. A participant that is partitioned from the cluster terminates its program before the others continue.`,
   example: `  # Run on three hosts, which start and finish together
   kvorumctl barrier enter load-test 3 -- ./load.sh`,
-  extension: true,
   flags: [TTL_FLAG, GRACE_FLAG],
   load: async () => (await import("./barrier.ts")).barrierEnter,
 };
 
-export const barrier: CommandSpec = {
-  name: "barrier",
+export const barrier: CommandDeclaration = {
   use: "barrier <subcommand>",
   short: "Synchronize processes with barriers",
   long: `Block processes until a barrier is released (hold, wait, release) or until all participants arrive (enter).
@@ -175,8 +152,7 @@ Interoperates with recipe.Barrier and recipe.DoubleBarrier of the etcd Go client
   commands: [hold, release, wait, enter],
 };
 
-const add: CommandSpec = {
-  name: "add",
+const add: CommandDeclaration = {
   use: "add [options] <name> [value] (the value can also be given from stdin)",
   short: "Enqueue an item",
   long: "Enqueue an item at the tail of a queue, or by priority. Do not mix items with and without a priority in one queue.",
@@ -184,7 +160,6 @@ const add: CommandSpec = {
 
   # Enqueue the contents of a file with priority 10
   kvorumctl queue add jobs --priority 10 < job.json`,
-  extension: true,
   flags: [
     {
       name: "priority",
@@ -195,8 +170,7 @@ const add: CommandSpec = {
   load: async () => (await import("./queue.ts")).queueAdd,
 };
 
-const take: CommandSpec = {
-  name: "take",
+const take: CommandDeclaration = {
   use: "take [options] <name> [exec-command arg1 arg2 ...]",
   short: "Dequeue the next item",
   long: `Wait for an item, dequeue it and print its value. Each item is delivered to one consumer.
@@ -211,7 +185,6 @@ cluster terminates its program before the item is redelivered.`,
 
   # Process items until the queue is empty
   while kvorumctl queue take jobs --no-wait -- ./work.sh; do :; done`,
-  extension: true,
   flags: [
     { name: "no-wait", kind: "bool", usage: "fail instead of waiting if the queue is empty" },
     TTL_FLAG,
@@ -220,8 +193,7 @@ cluster terminates its program before the item is redelivered.`,
   load: async () => (await import("./queue.ts")).queueTake,
 };
 
-export const queue: CommandSpec = {
-  name: "queue",
+export const queue: CommandDeclaration = {
   use: "queue <subcommand>",
   short: "Enqueue and dequeue items in a distributed queue",
   long: `Enqueue and dequeue items in a distributed queue with any number of producers and consumers. Interoperates
@@ -233,8 +205,7 @@ with recipe.Queue and recipe.PriorityQueue of the etcd Go client.`,
   commands: [add, take],
 };
 
-const members: CommandSpec = {
-  name: "members",
+const members: CommandDeclaration = {
   use: "members [options] <group>",
   completes: ["key"],
   short: "List the members of a group",
@@ -253,8 +224,7 @@ const members: CommandSpec = {
   load: async () => (await import("./group-members.ts")).groupMembers,
 };
 
-const join: CommandSpec = {
-  name: "join",
+const join: CommandDeclaration = {
   use: "join [options] <group>/<member> [value] [-- program arg1 arg2 ...]",
   short: "Join a group while a program runs",
   long: `Join a group while a program runs, or until Ctrl-C. If the connection is down for longer than the TTL, the
@@ -281,8 +251,7 @@ The program receives the member's name in $ETCD_MEMBER_NAME and its key in $ETCD
   load: async () => (await import("./group-join.ts")).groupJoin,
 };
 
-export const groupMembership: CommandSpec = {
-  name: "group",
+export const groupMembership: CommandDeclaration = {
   use: "group <subcommand>",
   short: "Register and discover processes in a group",
   example: `  kvorumctl group join web/host-a 10.0.0.1:8080 -- ./server
@@ -292,8 +261,7 @@ export const groupMembership: CommandSpec = {
   commands: [join, members],
 };
 
-export const lead: CommandSpec = {
-  name: "lead",
+export const lead: CommandDeclaration = {
   use: "lead [options] <election-name> -- <program> [arg1 arg2 ...]",
   short: "Run a program only while elected leader",
   long: `Campaign in an election and run the program once elected. If leadership is lost, the program and its child

@@ -1,7 +1,6 @@
-import type { CommandSpec } from "../../grammar/command-spec.ts";
+import type { CommandDeclaration } from "../../grammar/command-spec.ts";
 
-const set: CommandSpec = {
-  name: "set",
+const set: CommandDeclaration = {
   use: "set <name> <value> [<name> <value> ...]",
   short: "Set cluster-wide settings atomically",
   long: `Set one or more cluster-wide settings atomically, without a restart. The values override each member's own
@@ -21,34 +20,28 @@ it is set. Each member uses its own credentials, and a restored cluster does not
   # Turn continuous backup on, and off
   kvorumctl config set backup-to s3://backups/prod backup-retention 7d
   kvorumctl config set backup-to none`,
-  extension: true,
   completes: ["setting"],
   load: async () => (await import("./config.ts")).configSet,
 };
 
-const unset: CommandSpec = {
-  name: "unset",
+const unset: CommandDeclaration = {
   use: "unset <name> [<name> ...]",
   short: "Remove cluster-wide settings, so that each member's own flags apply",
   example: `  kvorumctl config unset quota-backend-bytes`,
-  extension: true,
   completes: ["setting"],
   load: async () => (await import("./config.ts")).configUnset,
 };
 
-const list: CommandSpec = {
-  name: "list",
+const list: CommandDeclaration = {
   use: "list",
   short: "List effective settings and their sources",
   long: `List the effective value of each setting and its source: the cluster or the members' flags. Members whose
 flags differ are named.`,
   example: `  kvorumctl config list`,
-  extension: true,
   load: async () => (await import("./list.ts")).configList,
 };
 
-export const config: CommandSpec = {
-  name: "config",
+export const config: CommandDeclaration = {
   use: "config <subcommand>",
   short: "Manage cluster-wide settings",
   long: "Manage cluster-wide settings, which override the members' own flags. Not supported by etcd servers.",

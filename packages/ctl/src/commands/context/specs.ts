@@ -1,7 +1,6 @@
-import type { CommandSpec } from "../../grammar/command-spec.ts";
+import type { CommandDeclaration } from "../../grammar/command-spec.ts";
 
-const add: CommandSpec = {
-  name: "add",
+const add: CommandDeclaration = {
   use: "add [options] <name>",
   short: "Save endpoints, certificates and a user as a named context",
   long: `Save the connection flags and ETCDCTL_* variables of this invocation as a named context. An existing context
@@ -12,61 +11,51 @@ A password is saved only if you supply one, in a file that only you can read. Ot
 
   # Require --allow-changes for writes to this cluster
   kvorumctl context add prod --read-only --endpoints=https://10.0.0.1:2379,https://10.0.0.2:2379 --cacert=ca.pem --user=ops`,
-  extension: true,
   flags: [
     { name: "read-only", kind: "bool", usage: "reject writes unless --allow-changes is passed" },
   ],
   load: async () => (await import("./context.ts")).contextAdd,
 };
 
-const use: CommandSpec = {
-  name: "use",
+const use: CommandDeclaration = {
   use: "use <name>",
   short: "Set the current context",
   example: `  kvorumctl context use prod
 
   # Unset the current context
   kvorumctl context use --none`,
-  extension: true,
   completes: ["context"],
   flags: [{ name: "none", kind: "bool", usage: "unset the current context" }],
   load: async () => (await import("./context.ts")).contextUse,
 };
 
-const list: CommandSpec = {
-  name: "list",
+const list: CommandDeclaration = {
   use: "list",
   short: "List contexts, marking the current one with *",
   example: `  kvorumctl context list`,
-  extension: true,
   load: async () => (await import("./context.ts")).contextList,
 };
 
-const show: CommandSpec = {
-  name: "show",
+const show: CommandDeclaration = {
   use: "show [name]",
   short: "Show the settings of a context, with passwords hidden",
   example: `  # Show the current context
   kvorumctl context show
 
   kvorumctl context show prod`,
-  extension: true,
   completes: ["context"],
   load: async () => (await import("./context.ts")).contextShow,
 };
 
-const remove: CommandSpec = {
-  name: "remove",
+const remove: CommandDeclaration = {
   use: "remove <name>",
   short: "Delete a context",
   example: `  kvorumctl context remove test`,
-  extension: true,
   completes: ["context"],
   load: async () => (await import("./context.ts")).contextRemove,
 };
 
-export const context: CommandSpec = {
-  name: "context",
+export const context: CommandDeclaration = {
   use: "context <subcommand>",
   short: "Manage saved cluster endpoints and credentials",
   long: `Manage saved cluster endpoints and credentials.

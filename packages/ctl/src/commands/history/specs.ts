@@ -1,9 +1,9 @@
-import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
-import { IDENTITY_FLAG } from "../shared/identity-flag.ts";
+import type { CommandDeclaration, FlagSpec } from "../../grammar/command-spec.ts";
 import {
-  NOOP_PREFIX_FLAG,
   BULK_CHANGE_FLAGS,
   DECODE_FLAGS,
+  IDENTITY_FLAG,
+  NOOP_PREFIX_FLAG,
   WRITE_BACK_FLAGS,
 } from "../shared/flags.ts";
 
@@ -14,8 +14,7 @@ etcd servers record no timestamps and keep no history from before the last compa
 
 const PREFIX: FlagSpec = { name: "prefix", kind: "bool", usage: "treat the argument as a prefix" };
 
-const purge: CommandSpec = {
-  name: "purge",
+const purge: CommandDeclaration = {
   use: "purge [options] <key or prefix>",
   completes: ["key"],
   short: "Permanently remove the history of a key or prefix",
@@ -35,7 +34,6 @@ archive of continuous backup are never modified.`,
 
   # Preview a purge
   kvorumctl history purge --prefix /app/secrets/ --dry-run`,
-  extension: true,
   flags: [
     { name: "exact", kind: "bool", usage: "treat the argument as a single key" },
     { name: "prefix", kind: "bool", usage: "treat the argument as a prefix" },
@@ -54,8 +52,7 @@ archive of continuous backup are never modified.`,
   load: async () => (await import("./purge.ts")).historyPurge,
 };
 
-export const history: CommandSpec = {
-  name: "history",
+export const history: CommandDeclaration = {
   use: "history [options] <key or prefix>",
   completes: ["key"],
   short: "Show the change history of a key or prefix",
@@ -91,8 +88,7 @@ ${TIME_SYNTAX_HELP}`,
   load: async () => (await import("./history.ts")).history,
 };
 
-export const diff: CommandSpec = {
-  name: "diff",
+export const diff: CommandDeclaration = {
   use: "diff [options] <prefix> | <snapshot file> <snapshot file>",
   completes: ["key"],
   short: "Compare keys between two points in time, clusters or snapshots",
@@ -132,8 +128,7 @@ ${TIME_SYNTAX_HELP}`,
   load: async () => (await import("./diff.ts")).diff,
 };
 
-export const undo: CommandSpec = {
-  name: "undo",
+export const undo: CommandDeclaration = {
   use: "undo [options] <key or prefix>",
   completes: ["key"],
   short: "Revert keys to an earlier state",

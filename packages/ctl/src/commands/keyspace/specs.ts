@@ -1,4 +1,4 @@
-import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
+import type { CommandDeclaration, FlagSpec } from "../../grammar/command-spec.ts";
 import { INPUT_FORMATS } from "../../keyspace/files/formats.ts";
 import { NOOP_PREFIX_FLAG, BULK_CHANGE_FLAGS, SEPARATOR_FLAG } from "../shared/flags.ts";
 
@@ -7,8 +7,7 @@ const DIRECTORIES_HELP = `A directory is a key prefix that ends with the separat
 with the separator to select the contents of a directory. If your RBAC permissions cover only part of the
 keyspace, pass a prefix within that part.`;
 
-export const ls: CommandSpec = {
-  name: "ls",
+export const ls: CommandDeclaration = {
   use: "ls [prefix]",
   completes: ["key"],
   short: "List the keys and directories under a prefix",
@@ -33,8 +32,7 @@ ${DIRECTORIES_HELP}`,
   load: async () => (await import("./ls.ts")).ls,
 };
 
-export const tree: CommandSpec = {
-  name: "tree",
+export const tree: CommandDeclaration = {
   use: "tree [prefix]",
   completes: ["key"],
   short: "Show the keys under a prefix as a tree",
@@ -56,8 +54,7 @@ ${DIRECTORIES_HELP}`,
   load: async () => (await import("./tree.ts")).tree,
 };
 
-export const count: CommandSpec = {
-  name: "count",
+export const count: CommandDeclaration = {
   use: "count [prefix]",
   completes: ["key"],
   short: "Count the keys under a prefix",
@@ -69,8 +66,7 @@ export const count: CommandSpec = {
   load: async () => (await import("./count.ts")).count,
 };
 
-export const du: CommandSpec = {
-  name: "du",
+export const du: CommandDeclaration = {
   use: "du [options] [prefix]",
   completes: ["key"],
   short: "Show space usage by directory and key",
@@ -105,8 +101,7 @@ ${DIRECTORIES_HELP}`,
   load: async () => (await import("./du.ts")).du,
 };
 
-export const edit: CommandSpec = {
-  name: "edit",
+export const edit: CommandDeclaration = {
   use: "edit <key>",
   completes: ["key"],
   short: "Edit a value in your editor",
@@ -128,8 +123,7 @@ const COPY_FLAGS: readonly FlagSpec[] = [
   ...BULK_CHANGE_FLAGS,
 ];
 
-export const cp: CommandSpec = {
-  name: "cp",
+export const cp: CommandDeclaration = {
   use: "cp [options] <source> <destination>",
   completes: ["key", "key"],
   short: "Copy a key or a prefix",
@@ -147,8 +141,7 @@ Overwriting a different value requires --force. An interrupted copy is safe to r
   load: async () => (await import("./copy.ts")).cp,
 };
 
-export const mv: CommandSpec = {
-  name: "mv",
+export const mv: CommandDeclaration = {
   use: "mv [options] <source> <destination>",
   completes: ["key", "key"],
   short: "Move or rename a key or a prefix",
@@ -168,8 +161,7 @@ Each key moves atomically, so readers always find it under one of the two names.
   load: async () => (await import("./copy.ts")).mv,
 };
 
-export const exportKeys: CommandSpec = {
-  name: "export",
+export const exportKeys: CommandDeclaration = {
   use: "export [options] [prefix]",
   completes: ["key"],
   short: "Export keys as JSON Lines or YAML",
@@ -232,8 +224,7 @@ The format is detected automatically, or set with --format:
   map                 a nested JSON or YAML map (requires --prefix)
   env                 a .env file (requires --prefix)`;
 
-export const importKeys: CommandSpec = {
-  name: "import",
+export const importKeys: CommandDeclaration = {
   use: "import [options] <file>",
   short: "Import keys from a file",
   long: `Import keys from a file.
@@ -267,8 +258,7 @@ Overwriting a different value requires --force. An interrupted import is safe to
   load: async () => (await import("./import.ts")).importKeys,
 };
 
-export const apply: CommandSpec = {
-  name: "apply",
+export const apply: CommandDeclaration = {
   use: "apply [options] <file>",
   short: "Sync keys to match a file",
   long: `Sync keys to match a file, and print each change: + created, ~ updated, - deleted.

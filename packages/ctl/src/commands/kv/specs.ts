@@ -1,11 +1,14 @@
-import type { CommandSpec } from "../../grammar/command-spec.ts";
-import { IDENTITY_FLAG } from "../shared/identity-flag.ts";
-import { BULK_CHANGE_FLAGS, CONSISTENCY_FLAG, DECODE_FLAGS } from "../shared/flags.ts";
+import type { CommandDeclaration } from "../../grammar/command-spec.ts";
+import {
+  BULK_CHANGE_FLAGS,
+  CONSISTENCY_FLAG,
+  DECODE_FLAGS,
+  IDENTITY_FLAG,
+} from "../shared/flags.ts";
 
 const group = "Key-value commands";
 
-export const put: CommandSpec = {
-  name: "put",
+export const put: CommandDeclaration = {
   use: "put [options] <key> <value> (<value> can also be given from stdin)",
   completes: ["key"],
   short: "Write the value of a key",
@@ -38,8 +41,7 @@ put '--' before it so that it is not parsed as a flag:
   load: async () => (await import("./put.ts")).put,
 };
 
-export const get: CommandSpec = {
-  name: "get",
+export const get: CommandDeclaration = {
   use: "get [options] <key> [range_end]",
   completes: ["key", "key"],
   short: "Read a key or a range of keys",
@@ -102,8 +104,7 @@ export const get: CommandSpec = {
   load: async () => (await import("./get.ts")).get,
 };
 
-export const del: CommandSpec = {
-  name: "del",
+export const del: CommandDeclaration = {
   use: "del [options] <key> [range_end]",
   completes: ["key", "key"],
   short: "Delete a key or a range of keys",
@@ -128,8 +129,7 @@ export const del: CommandSpec = {
   load: async () => (await import("./del.ts")).del,
 };
 
-export const txn: CommandSpec = {
-  name: "txn",
+export const txn: CommandDeclaration = {
   use: "txn [options]",
   short: "Run a transaction read from stdin",
   long: `Run an atomic transaction read from stdin.
@@ -151,8 +151,7 @@ This input increments a counter only if it is still 41, and reads it otherwise:
   load: async () => (await import("./txn.ts")).txn,
 };
 
-export const compaction: CommandSpec = {
-  name: "compaction",
+export const compaction: CommandDeclaration = {
   use: "compaction [options] <revision>",
   short: "Discard key versions superseded before a revision",
   group,

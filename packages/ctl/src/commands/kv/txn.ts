@@ -1,7 +1,12 @@
 import { type Compare, RequestOp, TxnRequest } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { badArguments } from "../../ctl-error.ts";
-import { type CommandSpec, leafCommand, localFlags } from "../../grammar/command-spec.ts";
+import {
+  type CommandSpec,
+  defineCommand,
+  leafCommand,
+  localFlags,
+} from "../../grammar/command-spec.ts";
 import { countExtraArguments } from "../../grammar/extra-arguments.ts";
 import { findCommand } from "../../grammar/find-command.ts";
 import { toFlagValues, scanArguments } from "../../grammar/scan-arguments.ts";
@@ -12,7 +17,7 @@ import type { StdinLines } from "../../io/stdin-lines.ts";
 import { argify } from "../../input/argify.ts";
 import { checkUnquotedRange } from "../../input/range-mistake.ts";
 import { checkingUnread, sharedLines } from "../../io/shared-lines.ts";
-import { type Warn, warnOfIgnored } from "../shared/warn-of-ignored.ts";
+import { type Warn, warnOfIgnored } from "../shared/arguments.ts";
 import { parseCompare, invalidInput } from "./txn-parser.ts";
 import { buildDeleteRequest } from "./del.ts";
 import { buildRangeRequest } from "./get.ts";
@@ -34,7 +39,7 @@ function txnCommandSpec({ commands = [], isDropIn = false }: CommandSpec): Comma
         ({ name, extension }) => UNSUPPORTED_FLAGS.has(name) || extension !== true,
       ),
     }));
-  return { name: "", use: "", short: "", isDropIn, commands: operations };
+  return defineCommand({ use: "", short: "", isDropIn, commands: operations });
 }
 
 /** `missing` names the empty lines that are still due. `mayEnd` decides whether EOF can replace this block's. */

@@ -1,4 +1,4 @@
-import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
+import type { CommandDeclaration, FlagSpec } from "../../grammar/command-spec.ts";
 
 const group = "Cluster maintenance commands";
 
@@ -8,8 +8,7 @@ const SKIP_FLAG: FlagSpec = {
   usage: "checks to skip, by name (an unknown name prints the valid ones)",
 };
 
-export const status: CommandSpec = {
-  name: "status",
+export const status: CommandDeclaration = {
   use: "status [options]",
   short: "Show the state of every member and any problems",
   long: `Show one line per member, including unreachable members, followed by any problems and the commands that fix
@@ -32,8 +31,7 @@ The exit status is 0 if the cluster is healthy, and 7 if a problem was found or 
   load: async () => (await import("./status.ts")).status,
 };
 
-export const doctor: CommandSpec = {
-  name: "doctor",
+export const doctor: CommandDeclaration = {
   use: "doctor [options]",
   short: "Diagnose current and impending cluster problems",
   long: `Run deeper checks than status on every member, and report each problem with its location, severity and
@@ -67,20 +65,17 @@ const CLUSTER_FLAG: FlagSpec = {
   usage: "target every member of the cluster, not only --endpoints",
 };
 
-export const alarm: CommandSpec = {
-  name: "alarm",
+export const alarm: CommandDeclaration = {
   use: "alarm <subcommand>",
   short: "List and clear alarms",
   group,
   commands: [
     {
-      name: "disarm",
       use: "disarm",
       short: "Clear all active alarms",
       load: async () => (await import("./alarm.ts")).alarmDisarm,
     },
     {
-      name: "list",
       use: "list",
       short: "List active alarms",
       load: async () => (await import("./alarm.ts")).alarmList,
@@ -88,8 +83,7 @@ export const alarm: CommandSpec = {
   ],
 };
 
-export const defrag: CommandSpec = {
-  name: "defrag",
+export const defrag: CommandDeclaration = {
   use: "defrag",
   short: "Reclaim unused disk space on the members at --endpoints",
   group,
@@ -105,21 +99,18 @@ export const defrag: CommandSpec = {
   load: async () => (await import("./defrag.ts")).defrag,
 };
 
-export const endpoint: CommandSpec = {
-  name: "endpoint",
+export const endpoint: CommandDeclaration = {
   use: "endpoint <subcommand>",
   short: "Show the health, status or KV hash of endpoints",
   group,
   persistentFlags: [CLUSTER_FLAG],
   commands: [
     {
-      name: "health",
       use: "health",
       short: "Check that each endpoint can serve requests",
       load: async () => (await import("./endpoint.ts")).endpointHealth,
     },
     {
-      name: "status",
       use: "status",
       short: "Show the version, database size and Raft state of each endpoint",
       long: `Show the version, database size and Raft state of each endpoint.
@@ -128,7 +119,6 @@ The default output is one comma-separated line per endpoint. Use -w table to see
       load: async () => (await import("./endpoint.ts")).endpointStatus,
     },
     {
-      name: "hashkv",
       use: "hashkv",
       short: "Hash the MVCC history of each endpoint, to compare members",
       long: `Hash the MVCC history of each endpoint, to compare members.
@@ -147,8 +137,7 @@ kvorumctl doctor makes this comparison for you.`,
   ],
 };
 
-export const downgrade: CommandSpec = {
-  name: "downgrade",
+export const downgrade: CommandDeclaration = {
   use: "downgrade <TARGET_VERSION>",
   short: "Manage the downgrade of an etcd cluster",
   long: `Manage the downgrade of an etcd cluster to an older minor version. Kvorum needs no such preparation, and
@@ -156,19 +145,16 @@ rejects "downgrade validate" and "downgrade enable".`,
   group,
   commands: [
     {
-      name: "validate",
       use: "validate <TARGET_VERSION>",
       short: "Check whether the cluster can be downgraded to a version",
       load: async () => (await import("./downgrade.ts")).downgradeValidate,
     },
     {
-      name: "enable",
       use: "enable <TARGET_VERSION>",
       short: "Prepare the cluster for a downgrade to a version",
       load: async () => (await import("./downgrade.ts")).downgradeEnable,
     },
     {
-      name: "cancel",
       use: "cancel",
       short: "Abort a downgrade in progress",
       load: async () => (await import("./downgrade.ts")).downgradeCancel,

@@ -1,5 +1,5 @@
 /** The commands that take over an etcd cluster. */
-import type { ArgumentRule, CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
+import type { ArgumentRule, CommandDeclaration, FlagSpec } from "../../grammar/command-spec.ts";
 
 const SHADOW_HELP =
   "A shadow member publishes no address, so its client URL must be in --endpoints.";
@@ -11,8 +11,7 @@ const YES = {
   usage: "do not ask for confirmation; required without a terminal",
 } as const;
 
-const check: CommandSpec = {
-  name: "check",
+const check: CommandDeclaration = {
   use: "check",
   short: "Report whether Kvorum can take over an etcd cluster",
   long: `Run doctor's checks, check etcd's versions and flags, and print the commands that follow. It changes nothing.
@@ -21,8 +20,7 @@ The exit status is 7 if something must be fixed first.`,
   load: async () => (await import("./check.ts")).migrateCheck,
 };
 
-const status: CommandSpec = {
-  name: "status",
+const status: CommandDeclaration = {
   use: "status",
   short: "Show which members run Kvorum, their lag, and what they have verified",
   long: `Show each member's product, how many log entries it lags, and the revision up to which its hash equals etcd's.
@@ -33,8 +31,7 @@ The exit status is 7 if the migration needs attention.`,
   load: async () => (await import("./status.ts")).migrateStatus,
 };
 
-const promote: CommandSpec = {
-  name: "promote",
+const promote: CommandDeclaration = {
   use: "promote",
   short: "Make the shadow member a voter",
   long: `Promote the shadow member, once it has verified its data and its flags match etcd's. Requires the root role.
@@ -43,8 +40,7 @@ ${SHADOW_HELP}`,
   load: async () => (await import("./shadow.ts")).migratePromote,
 };
 
-const removeShadow: CommandSpec = {
-  name: "remove-shadow",
+const removeShadow: CommandDeclaration = {
   use: "remove-shadow",
   short: "Remove the shadow member from the etcd cluster",
   long: `Remove the shadow member, which then exits. Requires the root role.
@@ -90,8 +86,7 @@ const HOST_FLAGS: readonly FlagSpec[] = [
   },
 ];
 
-const switchUnit: CommandSpec = {
-  name: "switch",
+const switchUnit: CommandDeclaration = {
   use: "switch [options]",
   short: "Replace etcd with Kvorum in this host's systemd service",
   long: `Test the conversion with the service's own flags, variables, user and sandbox. Then add a drop-in that runs Kvorum,
@@ -112,8 +107,7 @@ It requires root, and does not check the quorum: run it through cluster roll, wh
   load: async () => (await import("./systemd/switch.ts")).migrateSwitch,
 };
 
-const revert: CommandSpec = {
-  name: "revert",
+const revert: CommandDeclaration = {
   use: "revert [options]",
   short: "Put etcd back in this host's systemd service",
   long: `Stop the member, convert its data back, remove Kvorum's drop-in, and start etcd as the same member. The migration
@@ -131,8 +125,7 @@ must not be finalized. It requires root, and does not check the quorum: run it t
   load: async () => (await import("./systemd/switch.ts")).migrateRevert,
 };
 
-const finalize: CommandSpec = {
-  name: "finalize",
+const finalize: CommandDeclaration = {
   use: "finalize [options]",
   short: "End the migration, and enable the features that etcd lacks",
   long: `End the migration once all members run Kvorum and have the same data. Afterward no etcd member can join, and the
@@ -142,8 +135,7 @@ only way back is a snapshot. Requires the root role.`,
   load: async () => (await import("./finalize.ts")).migrateFinalize,
 };
 
-const cleanup: CommandSpec = {
-  name: "cleanup",
+const cleanup: CommandDeclaration = {
   use: "cleanup [options]",
   short: "Delete the files that the members have kept from etcd",
   long: `Delete etcd's database and log on every converted member, once the migration is finalized. They hold all values
@@ -153,8 +145,7 @@ from the time of the conversion, so history purge --erase fails while they exist
   load: async () => (await import("./cleanup.ts")).migrateCleanup,
 };
 
-export const migrate: CommandSpec = {
-  name: "migrate",
+export const migrate: CommandDeclaration = {
   use: "migrate <subcommand>",
   short: "Take over a running etcd cluster",
   long: `Take over an etcd cluster of release 3.4 or later in place. Until the migration is finalized, its members can go

@@ -1,9 +1,8 @@
-import type { CommandSpec } from "../../grammar/command-spec.ts";
+import type { CommandDeclaration } from "../../grammar/command-spec.ts";
 
 const DEFAULT_MAX_TXN_OPS = 128n;
 
-export const makeMirror: CommandSpec = {
-  name: "make-mirror",
+export const makeMirror: CommandDeclaration = {
   use: "make-mirror [options] <destination>",
   short: "Replicate keys continuously to another cluster",
   group: "Utility commands",

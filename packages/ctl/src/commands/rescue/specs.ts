@@ -1,8 +1,7 @@
-import type { CommandSpec } from "../../grammar/command-spec.ts";
-import { IDENTITY_FLAG } from "../shared/identity-flag.ts";
+import type { CommandDeclaration } from "../../grammar/command-spec.ts";
+import { IDENTITY_FLAG } from "../shared/flags.ts";
 
-export const rescue: CommandSpec = {
-  name: "rescue",
+export const rescue: CommandDeclaration = {
   use: "rescue [options] <data directory>... | <endpoint>...",
   short: "Recover from permanent quorum loss",
   long: `Recover a cluster that has permanently lost its quorum. The command compares the surviving members and turns

@@ -1,4 +1,5 @@
 import { type Parsed, quote } from "@kvorum/proto/go";
+import type { CommandContext } from "../../command.ts";
 import { FlagValues } from "../../grammar/flag-values.ts";
 import { badArguments, badFeature } from "../../ctl-error.ts";
 import { parseAnyLeaseId } from "../../input/ids.ts";
@@ -44,4 +45,13 @@ export function singleArgument(args: readonly string[], message: string): string
 export function rejectEmptyFlags(flags: FlagValues, names: readonly string[]): void {
   const empty = names.find((name) => flags.changed(name) && flags.string(name) === "");
   if (empty !== undefined) throw badArguments(`--${empty} is empty; give it a value or omit it`);
+}
+
+export type Warn = (text: string) => void;
+
+/** Returns a function that warns of input that is ignored as in etcdctl. Under etcdctl's name it prints nothing. */
+export function warnOfIgnored({ io, path }: Pick<CommandContext, "io" | "path">): Warn {
+  return (text) => {
+    if (path[0].isDropIn !== true) io.err(`Warning: ${text}\n`);
+  };
 }

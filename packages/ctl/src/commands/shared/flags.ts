@@ -72,3 +72,11 @@ export const SEPARATOR_FLAG: FlagSpec = {
   default: "/",
   usage: "delimiter between the directory levels of a key",
 };
+
+export const IDENTITY_FLAG: FlagSpec = {
+  name: "identity",
+  kind: "strings",
+  isUnsplit: true,
+  usage:
+    "age or SSH key file that decrypts the input, or - for stdin; may be repeated (default: $KVORUMCTL_IDENTITY)",
+};

@@ -1,7 +1,6 @@
-import type { CommandSpec } from "../../grammar/command-spec.ts";
+import type { CommandDeclaration } from "../../grammar/command-spec.ts";
 
-export const shell: CommandSpec = {
-  name: "shell",
+export const shell: CommandDeclaration = {
   use: "shell [file]",
   short: "Run many commands over one connection",
   long: `Run many commands over one connection and one login. Global flags apply to all of them.

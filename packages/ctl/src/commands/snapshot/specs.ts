@@ -1,6 +1,6 @@
 /** The snapshot commands. `save` comes from etcdctl. `status` and `restore` come from etcdutl and need no server. */
-import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
-import { IDENTITY_FLAG } from "../shared/identity-flag.ts";
+import type { CommandDeclaration, FlagSpec } from "../../grammar/command-spec.ts";
+import { IDENTITY_FLAG } from "../shared/flags.ts";
 import { DATA_DIR_FLAGS, LIVE_FLAGS, LIVE_HELP } from "../shared/restore/restore-flags.ts";
 
 const SOURCE_HELP = `The snapshot is a file, an s3://BUCKET/KEY URL, or - for stdin. It may be compressed with gzip, and then encrypted with age.`;
@@ -15,8 +15,7 @@ const QUIET: FlagSpec = {
   usage: "print only errors and warnings",
 };
 
-export const status: CommandSpec = {
-  name: "status",
+export const status: CommandDeclaration = {
   use: "status <filename>",
   short: "Verify a snapshot, and show its origin and contents",
   long: `Verify a snapshot, and show when and where it was taken and what it holds.
@@ -28,8 +27,7 @@ In a pipe, the output is one comma-separated line: hash, revision, keys, size an
   load: async () => (await import("./status.ts")).snapshotStatus,
 };
 
-export const restore: CommandSpec = {
-  name: "restore",
+export const restore: CommandDeclaration = {
   use: "restore <filename> --data-dir {output dir} [options]",
   short: "Restore a snapshot into a data directory or a running cluster",
   long: `Create a member's data directory from a snapshot or, with --live, restore it into a running cluster.
@@ -70,8 +68,7 @@ ${LIVE_HELP}`,
 };
 
 /** etcdutl's `hashkv`. */
-export const hashKv: CommandSpec = {
-  name: "hashkv",
+export const hashKv: CommandDeclaration = {
   use: "hashkv <filename>",
   short: "Hash the MVCC history in a snapshot file",
   group: "Cluster maintenance commands",
@@ -85,14 +82,12 @@ export const hashKv: CommandSpec = {
   load: async () => (await import("./status.ts")).hashKv,
 };
 
-export const snapshot: CommandSpec = {
-  name: "snapshot",
+export const snapshot: CommandDeclaration = {
   use: "snapshot <subcommand>",
   short: "Save, inspect and restore snapshots",
   group: "Cluster maintenance commands",
   commands: [
     {
-      name: "save",
       use: "save <filename>",
       short: "Download a snapshot from a member to a file",
       long: `Download a snapshot to a file, to an s3://BUCKET/KEY URL, or to stdout (-). In a directory or

@@ -1,12 +1,6 @@
 /** Selects the members for `client` commands, and formats their connections and blocks. */
-import {
-  type ClientBlock,
-  type ClientFilter,
-  type ConnectionInfo,
-  formatDurationMs,
-  type WatchedRange,
-} from "@kvorum/proto";
-import { quote } from "@kvorum/proto/go";
+import type { ClientBlock, ClientFilter, ConnectionInfo, WatchedRange } from "@kvorum/proto";
+import { formatDurationMs, quote } from "@kvorum/proto/go";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { CommandContext } from "../../command.ts";
 import { commandError } from "../../ctl-error.ts";

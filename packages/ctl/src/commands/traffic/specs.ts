@@ -1,10 +1,9 @@
 import { SECOND } from "@kvorum/proto/go";
-import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
+import type { CommandDeclaration, FlagSpec } from "../../grammar/command-spec.ts";
 
 const group = "Cluster maintenance commands";
 
-export const top: CommandSpec = {
-  name: "top",
+export const top: CommandDeclaration = {
   use: "top",
   short: "Show the heaviest clients, prefixes and keys",
   long: `Show the heaviest clients, prefixes and keys of the last few seconds, summed over all members.
@@ -44,18 +43,15 @@ const YES: FlagSpec = {
   usage: "skip the confirmation prompt",
 };
 
-const blockUnset: CommandSpec = {
-  name: "unset",
+const blockUnset: CommandDeclaration = {
   use: "unset [user <name>] [address <ip>]",
   short: "End a block before it expires",
   example: `  kvorumctl block unset user batch`,
-  extension: true,
   selectors: { user: "user", address: undefined },
   load: async () => (await import("./client-kill.ts")).blockUnset,
 };
 
-export const block: CommandSpec = {
-  name: "block",
+export const block: CommandDeclaration = {
   use: "block <subcommand>",
   short: "Keep a client out for a while",
   long: "Keep a client out for a while. Changes need the root role. Not supported by etcd servers.",
@@ -65,7 +61,6 @@ export const block: CommandSpec = {
   extension: true,
   commands: [
     {
-      name: "set",
       use: "set [user <name>] [address <ip[:port]>] [connection <member/id>]",
       short: "Close a client's connections and reject its requests",
       long: `Close a client's connections on all members, and reject its requests, including lease renewals. A connection
@@ -74,7 +69,6 @@ stands for all connections of its user at its address. A member forgets its bloc
 Fails if a member could not be asked. On a terminal, asks for confirmation if more than one client matches.`,
       example: `  # Keep one host of a user out for half an hour
   kvorumctl block set user batch address 10.0.0.7 --for 30m`,
-      extension: true,
       selectors: CLIENT_SELECTORS,
       flags: [
         {
@@ -89,19 +83,16 @@ Fails if a member could not be asked. On a terminal, asks for confirmation if mo
     },
     blockUnset,
     {
-      name: "list",
       use: "list",
       short: "List the blocked clients",
       long: "List the blocked clients. If a member cannot be asked, the exit code is 7.",
       example: `  kvorumctl block list`,
-      extension: true,
       load: async () => (await import("./block-list.ts")).blockList,
     },
   ],
 };
 
-export const client: CommandSpec = {
-  name: "client",
+export const client: CommandDeclaration = {
   use: "client <subcommand>",
   short: "List and close client connections",
   long: `List and close the client connections of all members. Not supported by etcd servers.
@@ -114,7 +105,6 @@ all must match. The --user flag is the user that you log in as, and selects noth
   extension: true,
   commands: [
     {
-      name: "list",
       use: "list [user <name>] [address <ip[:port]>] [connection <member/id>]",
       short: "List the connections of all members, and the blocked clients",
       long: `List the connections of all members, those with the most requests first, and the blocked clients.
@@ -123,7 +113,6 @@ A member that cannot be asked is named, and the exit code is then 7. Without the
 connections are listed.`,
       example: `  kvorumctl client list
   kvorumctl client list user batch --watches`,
-      extension: true,
       selectors: CLIENT_SELECTORS,
       flags: [
         {
@@ -136,7 +125,6 @@ connections are listed.`,
       load: async () => (await import("./client-list.ts")).clientList,
     },
     {
-      name: "kill",
       use: "kill [user <name>] [address <ip[:port]>] [connection <member/id>]",
       short: "Close connections, with their watches and open calls",
       long: `Close the matching connections on all members, with their watches and open calls. Needs the root role.
@@ -148,7 +136,6 @@ Fails if nothing was closed or blocked, or if a member could not be asked. On a 
 if more than one client matches.`,
       example: `  kvorumctl client kill connection m1/42
   kvorumctl client kill user batch address 10.0.0.7`,
-      extension: true,
       selectors: CLIENT_SELECTORS,
       flags: [
         {
@@ -162,7 +149,6 @@ if more than one client matches.`,
     },
     {
       ...blockUnset,
-      name: "unblock",
       use: "unblock [user <name>] [address <ip>]",
       short: 'Alias of "block unset"',
       example: `  kvorumctl client unblock user batch`,
@@ -172,8 +158,7 @@ if more than one client matches.`,
 
 const LIMIT_SELECTORS = { user: "user", prefix: "key" } as const;
 
-export const limit: CommandSpec = {
-  name: "limit",
+export const limit: CommandDeclaration = {
   use: "limit <subcommand>",
   short: "Manage rate limits for users and prefixes",
   long: "Manage rate limits for users and prefixes. Needs the root role. Not supported by etcd servers.",
@@ -183,7 +168,6 @@ export const limit: CommandSpec = {
   extension: true,
   commands: [
     {
-      name: "set",
       use: "set (user <name> | prefix <prefix>)",
       short: "Limit the requests and bytes per second of a user or a prefix",
       long: `Limit the requests and bytes per second of a user or a prefix, replacing its previous limit. Limits are
@@ -198,7 +182,6 @@ client, block, limit and protect are never limited.`,
 
   # Never limit leader election
   kvorumctl limit set prefix /registry/leases/ --exempt`,
-      extension: true,
       selectors: LIMIT_SELECTORS,
       flags: [
         { name: "requests", kind: "string", usage: "requests per second, such as 500 or 2k" },
@@ -217,29 +200,24 @@ client, block, limit and protect are never limited.`,
       load: async () => (await import("./limit.ts")).limitSet,
     },
     {
-      name: "unset",
       use: "unset (user <name> | prefix <prefix>)",
       short: "Remove a limit or an exemption",
       example: `  kvorumctl limit unset user batch`,
-      extension: true,
       selectors: LIMIT_SELECTORS,
       load: async () => (await import("./limit.ts")).limitUnset,
     },
     {
-      name: "list",
       use: "list",
       short: "List the limits, and the requests that each has affected",
       long: `List the limits, and the requests that each has delayed, rejected or reported on all members. A member
 counts from its start or the limit's last change. If a member cannot be asked, the exit code is 7.`,
       example: `  kvorumctl limit list`,
-      extension: true,
       load: async () => (await import("./limit-list.ts")).limitList,
     },
   ],
 };
 
-const protectSet: CommandSpec = {
-  name: "set",
+const protectSet: CommandDeclaration = {
   use: "set <prefix>",
   short: "Protect a prefix from mass deletion",
   long: `Make the members reject any request that would delete more than --max-deletes keys under a prefix, whoever
@@ -263,8 +241,7 @@ kvorumctl's bulk commands count all their deletions together, and refuse before 
   load: async () => (await import("./protect.ts")).protectSet,
 };
 
-const protectUnset: CommandSpec = {
-  name: "unset",
+const protectUnset: CommandDeclaration = {
   use: "unset <prefix>",
   short: "Remove the protection of a prefix",
   example: `  kvorumctl protect unset /registry/`,
@@ -273,9 +250,8 @@ const protectUnset: CommandSpec = {
   load: async () => (await import("./protect.ts")).protectUnset,
 };
 
-export const protect: CommandSpec = {
+export const protect: CommandDeclaration = {
   ...protectSet,
-  name: "protect",
   use: "protect <prefix>",
   long: `Protect prefixes from mass deletion. Changes need the root role. Not supported by etcd servers.
 
@@ -286,7 +262,6 @@ export const protect: CommandSpec = {
     protectSet,
     protectUnset,
     {
-      name: "list",
       use: "list",
       short: "List the protected prefixes",
       example: `  kvorumctl protect list`,
@@ -295,7 +270,6 @@ export const protect: CommandSpec = {
     },
     {
       ...protectUnset,
-      name: "remove",
       use: "remove <prefix>",
       short: 'Alias of "protect unset"',
       example: `  kvorumctl protect remove /registry/`,

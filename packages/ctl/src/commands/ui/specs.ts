@@ -1,8 +1,7 @@
-import type { CommandSpec } from "../../grammar/command-spec.ts";
+import type { CommandDeclaration } from "../../grammar/command-spec.ts";
 import { DECODE_FLAGS, NOOP_PREFIX_FLAG, SEPARATOR_FLAG } from "../shared/flags.ts";
 
-export const ui: CommandSpec = {
-  name: "ui",
+export const ui: CommandDeclaration = {
   use: "ui [prefix]",
   completes: ["key"],
   short: "Browse keys and members in a terminal UI",

@@ -1,19 +1,17 @@
 import { quote } from "@kvorum/proto/go";
-import type { CommandSpec } from "../../grammar/command-spec.ts";
+import type { CommandDeclaration } from "../../grammar/command-spec.ts";
 
 const group = "Utility commands";
 const SHELLS = ["bash", "zsh", "fish", "powershell"];
 
-export const version: CommandSpec = {
-  name: "version",
+export const version: CommandDeclaration = {
   use: "version",
   short: "Show the kvorumctl and API versions",
   group,
   load: async () => (await import("./version.ts")).version,
 };
 
-export const completion: CommandSpec = {
-  name: "completion",
+export const completion: CommandDeclaration = {
   use: "completion [bash|zsh|fish|powershell]",
   short: "Print a shell completion script",
   long: `Print a shell completion script.
@@ -38,16 +36,14 @@ _kvorumctl in a directory of zsh's $fpath, or ~/.config/fish/completions/kvorumc
   load: async () => (await import("./completion.ts")).completion,
 };
 
-export const options: CommandSpec = {
-  name: "options",
+export const options: CommandDeclaration = {
   use: "options",
   short: "List the flags that every command accepts",
   group,
   load: async () => (await import("./help.ts")).options,
 };
 
-export const help: CommandSpec = {
-  name: "help",
+export const help: CommandDeclaration = {
   use: "help [command]",
   short: "Show the usage, flags and examples of a command",
   group,

@@ -6,7 +6,7 @@ import { ExitCode } from "../../exit-codes.ts";
 import { scanArguments, toFlagValues } from "../../grammar/scan-arguments.ts";
 import { argify } from "../../input/argify.ts";
 import { sharedLines } from "../../io/shared-lines.ts";
-import { warnOfIgnored } from "../shared/warn-of-ignored.ts";
+import { warnOfIgnored } from "../shared/arguments.ts";
 import { buildWatchOptions, type WatchTarget, parseGlob, parseWatchTarget } from "./arguments.ts";
 import { filterEvents } from "./filter-events.ts";
 import type { KeyGlob } from "../../input/key-glob.ts";

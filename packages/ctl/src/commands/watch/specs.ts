@@ -1,8 +1,7 @@
-import type { CommandSpec } from "../../grammar/command-spec.ts";
+import type { CommandDeclaration } from "../../grammar/command-spec.ts";
 import { DECODE_FLAGS } from "../shared/flags.ts";
 
-export const watch: CommandSpec = {
-  name: "watch",
+export const watch: CommandDeclaration = {
   use: "watch [options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]",
   completes: ["key", "key"],
   short: "Stream changes to a key, range or prefix",

@@ -1,5 +1,5 @@
 /** `cluster roll`: restarts the members with the operator's command, one at a time or all at once. */
-import { formatDurationMs } from "@kvorum/proto";
+import { formatDurationMs } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../../command.ts";
 import { badArguments, commandError, CtlError } from "../../../ctl-error.ts";
 import { QUICK_CHECKS } from "../../../diagnosis/diagnose.ts";

@@ -1,6 +1,6 @@
 /** Carries out a roll while its lock is held. */
 import type { Client } from "@kvorum/client";
-import { formatDurationMs } from "@kvorum/proto";
+import { formatDurationMs } from "@kvorum/proto/go";
 import { commandError, CtlError } from "../../../ctl-error.ts";
 import { findCatchUp } from "../../../diagnosis/checks/catch-up.ts";
 import { withoutInheritedDifferences } from "../../../diagnosis/inherited-differences.ts";

@@ -1,4 +1,4 @@
-import type { CommandSpec, FlagSpec } from "../../../grammar/command-spec.ts";
+import type { CommandDeclaration, FlagSpec } from "../../../grammar/command-spec.ts";
 
 const TIMEOUT_FLAG: FlagSpec = {
   name: "timeout",
@@ -19,8 +19,7 @@ KVORUM_MEMBER_ID. {host} is the host of the member's first peer URL, or of its e
 An IPv6 address has no brackets. A value that could be read as an option or as shell syntax is refused. The command runs
 on this host, without a shell and without stdin.`;
 
-export const okToStop: CommandSpec = {
-  name: "ok-to-stop",
+export const okToStop: CommandDeclaration = {
   use: "ok-to-stop <member>... [options]",
   completes: ["member"],
   short: "Check that the cluster keeps its quorum without these members",
@@ -46,8 +45,7 @@ or every running voter waits to stop.`,
   load: async () => (await import("../member-ok-to-stop.ts")).memberOkToStop,
 };
 
-export const roll: CommandSpec = {
-  name: "roll",
+export const roll: CommandDeclaration = {
   use: "roll [options] -- <command> [args...]",
   short: "Restart the members one at a time with your command",
   long: `Run a command that restarts a member, once for each member of a Kvorum or etcd cluster. Members that are down come
@@ -94,8 +92,7 @@ ${PLACEHOLDERS}`,
   load: async () => (await import("./cluster-roll.ts")).clusterRoll,
 };
 
-export const exec: CommandSpec = {
-  name: "exec",
+export const exec: CommandDeclaration = {
   use: "exec [options] -- <command> [args...]",
   short: "Run your command once for each member",
   long: `Run a command once for each member, one after another, and continue after a failure. Exit with 0 only if it succeeded

@@ -1,11 +1,10 @@
-import type { CommandSpec } from "../../../grammar/command-spec.ts";
+import type { CommandDeclaration } from "../../../grammar/command-spec.ts";
 
 const ON_HOSTS = `The command after -- must start kvorumctl on a member's host, with access to its data directory, and pass on stdin.
 {name}, {host} and {id} are replaced as in "cluster roll". Omit it if all members run on this host. Every member must be
 running. The mode takes effect when a member restarts. If the command is interrupted, run it again.`;
 
-const allow: CommandSpec = {
-  name: "allow",
+const allow: CommandDeclaration = {
   use: "allow [options] [-- <command> [args...]]",
   short: "Give the members certificates, and accept TLS beside plaintext",
   long: `Make the members accept both mTLS and plaintext on their client and peer ports. By default, create a CA on one
@@ -14,7 +13,6 @@ generated it. After "cluster tls require", this command reopens the plaintext po
 
 ${ON_HOSTS}`,
   example: `  kvorumctl cluster tls allow -- ssh {host} sudo kvorumctl`,
-  extension: true,
   flags: [
     {
       name: "admin-context",
@@ -37,8 +35,7 @@ ${ON_HOSTS}`,
   load: async () => (await import("./allow.ts")).tlsAllow,
 };
 
-const requireTls: CommandSpec = {
-  name: "require",
+const requireTls: CommandDeclaration = {
   use: "require [options] [-- <command> [args...]]",
   short: "Close the plaintext ports",
   long: `Make the members accept only mTLS. The command refuses while a member or a client still uses plaintext, and must
@@ -46,7 +43,6 @@ itself connect with TLS.
 
 ${ON_HOSTS}`,
   example: `  kvorumctl cluster tls require -- ssh {host} sudo kvorumctl`,
-  extension: true,
   flags: [
     {
       name: "observe",
@@ -60,8 +56,7 @@ ${ON_HOSTS}`,
   load: async () => (await import("./require.ts")).tlsRequire,
 };
 
-const off: CommandSpec = {
-  name: "off",
+const off: CommandDeclaration = {
   use: "off [-- <command> [args...]]",
   short: "Go back to plaintext only",
   long: `Undo "cluster tls allow". The command refuses while a peer URL uses TLS, and must itself connect without TLS. The CA
@@ -69,34 +64,28 @@ stays in the data directories, so client certificates are valid again after the 
 
 ${ON_HOSTS}`,
   example: `  kvorumctl cluster tls off -- ssh {host} sudo kvorumctl`,
-  extension: true,
   load: async () => (await import("./off.ts")).tlsOff,
 };
 
-const status: CommandSpec = {
-  name: "status",
+const status: CommandDeclaration = {
   use: "status",
   short: "Show each member's TLS mode, the plaintext clients and the next step",
   long: `Show the TLS mode in which each member runs, the hosts that have connected without TLS since it started, and the
 next step. Exits with status 7 if a member could not be checked.`,
   example: `  kvorumctl cluster tls status`,
-  extension: true,
   load: async () => (await import("./status.ts")).tlsStatus,
 };
 
-const hostStep: CommandSpec = {
-  name: "host-step",
+const hostStep: CommandDeclaration = {
   use: "host-step",
   short: "Carry out a step that another kvorumctl sends on stdin",
   long: `The other "cluster tls" commands run this one on each member's host, so a rule for sudo or ssh must permit it. Whoever
 may run it on a signer's host can obtain any certificate. Its input and output are internal.`,
   example: `  kvorumctl cluster tls host-step <request.json`,
-  extension: true,
   load: async () => (await import("./member-host.ts")).tlsHostStep,
 };
 
-export const tls: CommandSpec = {
-  name: "tls",
+export const tls: CommandDeclaration = {
   use: "tls <subcommand>",
   short: "Move a running cluster from plaintext to mTLS",
   long: `Move a running cluster from plaintext to mTLS without downtime:
