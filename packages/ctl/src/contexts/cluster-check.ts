@@ -184,7 +184,8 @@ export class ClusterCheck {
         .readClusterId({ ...options, expectsEtcd: this.record.checksClusterId === false })
         .then(({ clusterId }) => void this.#reported.set(endpoint, clusterId))
         .finally(() => pending.delete(endpoint));
-    this.#pending.set(client, pending.set(endpoint, result));
+    pending.set(endpoint, result);
+    this.#pending.set(client, pending);
     return result;
   }
 

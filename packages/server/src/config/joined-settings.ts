@@ -110,3 +110,11 @@ function isJoinedSettings(value: unknown): value is JoinedSettings {
   const hasFiles = Array.isArray(files) && files.every(isString);
   return isString(invitation) && isId(memberId) && isId(clusterId) && hasFlags && hasFiles;
 }
+
+/** The flags in which `kvorum init` saves a member's addresses. */
+export const URL_FLAGS = [
+  "listen-client-urls",
+  "advertise-client-urls",
+  "listen-peer-urls",
+  "initial-advertise-peer-urls",
+] as const;

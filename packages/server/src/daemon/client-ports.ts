@@ -70,10 +70,11 @@ export class ClientPorts {
   }
 
   #serveWaiting(): void {
-    let left = RELEASED_PER_ITERATION;
+    let released = 0;
     for (const [socket, stopWaiting] of this.#waiting) {
       if (this.#serve === undefined) return;
-      if (left-- === 0) return nodeClock.defer(() => this.#serveWaiting());
+      if (released === RELEASED_PER_ITERATION) return nodeClock.defer(() => this.#serveWaiting());
+      released++;
       this.#waiting.delete(socket);
       stopWaiting?.();
       if (!socket.destroyed) this.#serve(socket);

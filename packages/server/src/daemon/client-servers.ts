@@ -27,17 +27,13 @@ interface PortGroup {
   readonly ports: ClientPorts;
 }
 
-function createPortGroups({ flags }: Config, createPorts: () => ClientPorts) {
+function createPortGroups({ flags }: Config, createPorts: () => ClientPorts): PortGroup[] {
   const { "listen-client-urls": urls, "listen-client-http-urls": httpUrls } = flags;
-  const createGroup = (
-    traffic: PortGroup["traffic"],
-    groupUrls: readonly MemberUrl[],
-  ): PortGroup => {
-    return { traffic, urls: groupUrls, ports: createPorts() };
-  };
-  return httpUrls.length === 0
-    ? [createGroup("grpc+http", urls)]
-    : [createGroup("grpc", urls), createGroup("http", httpUrls)];
+  if (httpUrls.length === 0) return [{ traffic: "grpc+http", urls, ports: createPorts() }];
+  return [
+    { traffic: "grpc", urls, ports: createPorts() },
+    { traffic: "http", urls: httpUrls, ports: createPorts() },
+  ];
 }
 
 export class ClientServers {
@@ -60,10 +56,11 @@ export class ClientServers {
     this.#config = config;
     this.#env = env;
     let standby: Server | undefined;
-    const getStandby = (): Server | undefined =>
-      getWaitReason() === undefined
-        ? undefined
-        : (standby ??= createHttp1Server(reportWaiting(getWaitReason), env));
+    const getStandby = (): Server | undefined => {
+      if (getWaitReason() === undefined) return undefined;
+      standby ??= createHttp1Server(reportWaiting(getWaitReason), env);
+      return standby;
+    };
     this.#portGroups = createPortGroups(config, () => new ClientPorts(isDiskFull, getStandby));
   }
 

@@ -370,23 +370,15 @@ export class Daemon {
   async #listen({ clients, peers }: TlsConfigs): Promise<void> {
     const { config, env } = this.#options;
     const { fs } = env;
-    const limits = this.#limits;
-    const http1 = { fs, protocols: ["http/1.1"] };
-    const peerAddresses = listenAddresses(config.flags["listen-peer-urls"], {
-      ...http1,
-      secure: peers,
-    });
-    for (const address of peerAddresses) {
-      await this.#peers.listen(limits.withConnectionLimit("peer", address));
-    }
+    const addresses = (port: "peer" | "metrics", secure: TlsConfigs["peers"]) =>
+      listenAddresses(config.flags[`listen-${port}-urls`], {
+        fs,
+        protocols: ["http/1.1"],
+        secure,
+      }).map((address) => this.#limits.withConnectionLimit(port, address));
+    for (const address of addresses("peer", peers)) await this.#peers.listen(address);
     await this.#clients.listen({ fs, secure: clients });
-    const metricsAddresses = listenAddresses(config.flags["listen-metrics-urls"], {
-      ...http1,
-      secure: clients,
-    });
-    for (const address of metricsAddresses) {
-      await this.#metricsPorts.listen(limits.withConnectionLimit("metrics", address));
-    }
+    for (const address of addresses("metrics", clients)) await this.#metricsPorts.listen(address);
   }
 
   async #openAudit({ clients, peers }: TlsConfigs): Promise<void> {

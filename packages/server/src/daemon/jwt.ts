@@ -3,7 +3,7 @@
  * revision) and `exp`.
  */
 import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
-import { EtcdError } from "@kvorum/proto";
+import { EtcdError, GrpcCode } from "@kvorum/proto";
 import { pemToUtf8 } from "@kvorum/proto/text";
 import type * as Jose from "jose";
 import { quote } from "@kvorum/proto/go";
@@ -13,8 +13,6 @@ import type { AuthTokenSettings, JwtSettings } from "../config/auth-token.ts";
 import type { Env } from "../base/env/env.ts";
 import { readFile } from "../base/env/file-io.ts";
 import { ValueError } from "../base/lib/value-error.ts";
-
-const GRPC_UNKNOWN = 2;
 
 interface Keys {
   /** Undefined for a verify-only member. */
@@ -102,7 +100,7 @@ class JwtSigner implements TokenSigner {
   async sign({ user, authRevision }: Caller): Promise<string> {
     const { signing } = this.#keys;
     if (signing === undefined) {
-      throw new EtcdError(GRPC_UNKNOWN, "auth: token signing attempted with verify-only key");
+      throw new EtcdError(GrpcCode.Unknown, "auth: token signing attempted with verify-only key");
     }
     const { signMethod: alg, ttlMs } = this.#settings;
     const expirySeconds = Math.floor((this.#env.clock.wallMs() + ttlMs) / 1000);

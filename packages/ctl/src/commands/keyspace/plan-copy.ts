@@ -78,7 +78,10 @@ async function planKey(
   const isCopied =
     existing?.lease === from.lease && Buffer.compare(existing.value, from.value) === 0;
   if (existing !== undefined && !isCopied && !force) throw overwriteError(target);
-  if (isCopied && !isMove) return void plan.unchanged++;
+  if (isCopied && !isMove) {
+    plan.unchanged++;
+    return;
+  }
   const { key, modRevision, value: previous } = from;
   await plan.add(
     isCopied

@@ -17,7 +17,10 @@ export class CommandStdin {
   }
 
   readonly open = (): Readable => {
-    if (this.#io.stdinIsTerminal) return (this.#stream = new ReadStream(STDIN));
+    if (this.#io.stdinIsTerminal) {
+      this.#stream = new ReadStream(STDIN);
+      return this.#stream;
+    }
     if (!this.#isPipeTaken) {
       this.#isPipeTaken = true;
       return this.#io.stdin;

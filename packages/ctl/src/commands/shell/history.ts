@@ -62,7 +62,8 @@ export class History {
     if (words.length === 0 || line.startsWith(" ") || line === this.lines[0]) return;
     const kind = classifyLine(this.#root, words);
     if (kind === "secret") return;
-    if (this.lines.unshift(line) > HISTORY_LINES) this.lines.pop();
+    this.lines.unshift(line);
+    if (this.lines.length > HISTORY_LINES) this.lines.pop();
     if (kind === "private") return;
     this.#withFile((path) => {
       mkdirSync(dirname(path), { recursive: true, mode: 0o700 });

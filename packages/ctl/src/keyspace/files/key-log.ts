@@ -72,6 +72,7 @@ export class KeyLog {
     const page = Buffer.allocUnsafeSlow(Math.max(PAGE_BYTES, bytes));
     this.bytes += page.length;
     this.#pageLengths.push(0);
-    return this.#pages.push(page) - 1;
+    this.#pages.push(page);
+    return this.#pages.length - 1;
   }
 }

@@ -64,7 +64,7 @@ export function defineSection(
   table: Readonly<Record<string, FlagDeclaration>>,
 ): FlagSection {
   const flags = Object.entries(table).map(([name, flag]) => ({
-    ...supported(name, flag.kind, ZERO_VALUES[flag.kind] ?? "", flag.help),
+    ...supported(name, flag.kind, flag.help),
     ...flag,
   }));
   return { title, flags };
@@ -74,8 +74,8 @@ export function defineSection(
 export function supported(
   name: string,
   kind: FlagKind,
-  defaultValue: string,
   help: string,
+  defaultValue: string = ZERO_VALUES[kind] ?? "",
 ): FlagDefinition {
   return { name, kind, default: defaultValue, scope: "run", support: "supported", help };
 }

@@ -90,7 +90,7 @@ const IGNORED_NAMES = [
 ] as const;
 
 const DECLARED = FLAG_SECTIONS.flatMap((section) => section.flags);
-const IGNORED = IGNORED_NAMES.map((name) => supported(name, "ignored", "", ""));
+const IGNORED = IGNORED_NAMES.map((name) => supported(name, "ignored", ""));
 
 function deprecation(name: string, successor: string): string {
   return `--${name} is deprecated. Use '--${successor}' instead.`;
@@ -104,7 +104,7 @@ function defineRenamed([name, successor]: readonly [string, string]): FlagDefini
 
 function defineGateFlag([name, gate]: readonly [string, string]): FlagDefinition {
   const successor = `feature-gates=${gate}=true|false`;
-  const flag = supported(name, "bool", "false", `Same as --${successor}.`);
+  const flag = supported(name, "bool", `Same as --${successor}.`);
   return { ...flag, deprecation: deprecation(name, successor) };
 }
 

@@ -18,18 +18,8 @@ const PORT_STEP = 10_000;
 
 /** These flags need `--restore`. A rehearsal keeps the backup's revisions, so it takes no bump. */
 const REHEARSAL_FLAGS: Subcommand["flags"] = [
-  supported(
-    "verify",
-    "bool",
-    "false",
-    "Compare the restored data with the backup, report, and exit.",
-  ),
-  supported(
-    "ca-backup",
-    "string",
-    "",
-    "File from `kvorumctl cert save-ca` to check against the data.",
-  ),
+  supported("verify", "bool", "Compare the restored data with the backup, report, and exit."),
+  supported("ca-backup", "string", "File from `kvorumctl cert save-ca` to check against the data."),
   ...RESTORE_FLAGS.filter(({ name }) =>
     ["identity", "allow-other-ca", "timeline", "to", "skip-hash-check"].includes(name),
   ),
@@ -37,8 +27,8 @@ const REHEARSAL_FLAGS: Subcommand["flags"] = [
     ...supported(
       "write-out",
       "choice",
-      "simple",
       "Output format of --restore, also as -w: simple or json.",
+      "simple",
     ),
     valid: ["simple", "json"],
   },
@@ -52,20 +42,19 @@ export const COMMAND: Subcommand = {
     "With --restore, it rehearses `kvorum init --restore`: it serves a private copy of a backup from $TMPDIR,\n" +
     "contacts no member of the original cluster, and writes to no archive.",
   flags: [
-    supported("members", "uint", "1", "Number of members."),
+    supported("members", "uint", "Number of members.", "1"),
     supported(
       "port",
       "uint",
-      "2379",
       "Client port of the first member. Without it, --restore takes a free port.",
+      "2379",
     ),
-    supported("data-dir", "string", "", "Keep the data in this directory across restarts."),
+    supported("data-dir", "string", "Keep the data in this directory across restarts."),
     { ...FLAGS.get("storage-engine")!, help: "Storage engine for new data: leveldb or rocksdb." },
-    supported("verbose", "bool", "false", "Show the members' logs."),
+    supported("verbose", "bool", "Show the members' logs."),
     supported(
       "restore",
       "string",
-      "",
       "Snapshot, directory of snapshots or continuous backup: a path, a URL, or - for stdin.",
     ),
     ...REHEARSAL_FLAGS,

@@ -2,10 +2,11 @@
 import { readFile } from "node:fs/promises";
 import { type StorageEngine, Traffic } from "@kvorum/proto";
 import type { FreeSpaceGuard } from "@kvorum/proto/disk";
+import { readDecryptor } from "../../base/age/age-identities.ts";
 import { formatTime } from "../../store/archive/branches.ts";
 import type { Env } from "../../base/env/env.ts";
 import { createNodeEnv } from "../../base/env/node-env.ts";
-import { readCaBackup, readIdentity } from "../init/init-ca.ts";
+import { readCaBackup } from "../init/init-ca.ts";
 import type { RestoreRequest } from "../init/init-options.ts";
 import { restoreData, type RestoredData } from "../init/restore-data.ts";
 import { toError } from "../../base/lib/error-code.ts";
@@ -48,7 +49,7 @@ export async function restoreCopy(
   const env = createNodeEnv({ logLevel: "error", writeLog: () => undefined });
   const beganMs = env.clock.monotonicMs();
   const deps = guardFreeSpace(env, options.engine);
-  const decryptor = await readIdentity(request);
+  const decryptor = await readDecryptor(request.identity);
   const saved = await readCaBackup({ ca: undefined, restore: request }, decryptor, env);
   const source: { contents?: Contents; readMs: number } = { readMs: 0 };
   const alarms = new Set<string>();

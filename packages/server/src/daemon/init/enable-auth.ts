@@ -7,13 +7,13 @@ import {
   canonicalHost,
   Certificates,
   EtcdError,
-  EtcdErrors,
   GrpcCode,
   isError,
   isUnspecifiedHost,
   type Setting,
   Settings,
 } from "@kvorum/proto";
+import { ignoreExistingAccount } from "../../base/lib/status-errors.ts";
 import type { Config } from "../../config/config.ts";
 import { requireConfig } from "../../config/parse-config.ts";
 import { MemberRunner } from "../startup/member-runner.ts";
@@ -143,15 +143,9 @@ async function shareNames(
 
 /** Restored data may have the user, the role and auth already. The certificate then authenticates that user. */
 async function addAdmin(client: Client): Promise<void> {
-  const ignoreExisting = (error: unknown): void => {
-    const { userAlreadyExists, roleAlreadyExists } = EtcdErrors;
-    const exists =
-      error instanceof EtcdError && (error.is(userAlreadyExists) || error.is(roleAlreadyExists));
-    if (!exists) throw error;
-  };
   const user = { name: ADMIN_USER, options: { noPassword: true } };
-  await client.call(Auth.userAdd, user).catch(ignoreExisting);
-  await client.call(Auth.roleAdd, { name: ROOT_ROLE }).catch(ignoreExisting);
+  await client.call(Auth.userAdd, user).catch(ignoreExistingAccount);
+  await client.call(Auth.roleAdd, { name: ROOT_ROLE }).catch(ignoreExistingAccount);
   await client.call(Auth.userGrantRole, { user: ADMIN_USER, role: ROOT_ROLE });
   await client.call(Auth.authEnable, {});
 }

@@ -15,7 +15,7 @@ import { restoreCa } from "../../features/pki/restored-ca.ts";
 import { bySide, type SideLists } from "../../features/pki/trust-record.ts";
 import { parseRevokedSerials, readConfiguredFile } from "../../transport/tls/certificate-files.ts";
 import { readText } from "./init-files.ts";
-import type { InitOptions, RestoreRequest } from "./init-options.ts";
+import type { InitOptions } from "./init-options.ts";
 
 interface CaFiles {
   readonly certificate: string;
@@ -85,10 +85,6 @@ export async function readCaFiles(
   throw new ValueError(
     `${ca.keyFile} was saved during a CA rotation, which only --restore can resume: add that flag, or use a later file`,
   );
-}
-
-export function readIdentity({ identity }: RestoreRequest): Promise<Decryptor | undefined> {
-  return readDecryptor(identity);
 }
 
 /** Returns undefined if the cluster gets a new CA. `--ca-file` counts as a backup that is older than any data. */

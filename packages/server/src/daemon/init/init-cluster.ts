@@ -6,6 +6,7 @@ import { hostname, networkInterfaces } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { EARLY_COMPACTION_REVISIONS, type Setting } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
+import { readDecryptor } from "../../base/age/age-identities.ts";
 import { getStorageEngine } from "../../config/data-dir.ts";
 import {
   INIT_INVITATION,
@@ -45,13 +46,7 @@ import {
   readInitialized,
   readMember,
 } from "./existing-data.ts";
-import {
-  checkConfiguredCrls,
-  classifyCa,
-  readCaBackup,
-  readCaFiles,
-  readIdentity,
-} from "./init-ca.ts";
+import { checkConfiguredCrls, classifyCa, readCaBackup, readCaFiles } from "./init-ca.ts";
 import {
   checkCompatible,
   formatConfigFile,
@@ -224,7 +219,7 @@ class Initializer {
     const { flags, dataDir } = this.#config;
     const location = { dataDir, walDir: this.#walDir };
     const deps = { env, engines: createEngines(env, getStorageEngine(flags)), tryLock };
-    const decryptor = await readIdentity(request);
+    const decryptor = await readDecryptor(request.identity);
     const saved = await readCaBackup(this.#options, decryptor, env);
     const tls = { kind: "issued", ca: classifyCa(saved?.backup) } as const;
     const walDir = flags.get("wal-dir", "string");
@@ -235,7 +230,7 @@ class Initializer {
       destination: { name: member.name, dataDir, walDir, initialAdvertisePeerUrls: [] },
       warn: saved === undefined ? this.#warn : (text: string) => void deferred.push(text),
     };
-    const journal = this.#createJournal(false, "");
+    const journal = this.#createJournal();
     const { plan, restored, source } = await this.#undoOnFailure(journal, async () => {
       await writeJournal(env.fs, dataDir, journal);
       const data = await restoreData(
@@ -347,15 +342,15 @@ class Initializer {
       sampleValues: this.#config.sampleValues,
       files: [...files.keys()],
     };
-    const journal = this.#createJournal(restored !== undefined, admin.certificate);
+    const journal = this.#createJournal(restored, admin.certificate);
     const pkiState = ca?.rotation && { rotation: ca.rotation, holders: [] };
     return { settings, files, admin, journal, pkiState };
   }
 
-  #createJournal(hasData: boolean, adminCertificate: string): InitJournal {
+  #createJournal(existing?: Survivor, adminCertificate = ""): InitJournal {
     const { context, contextsFile, restore } = this.#options;
     const needsRestore = restore !== undefined;
-    const isRestored = hasData && !needsRestore;
+    const isRestored = existing !== undefined && !needsRestore;
     return {
       isRestored,
       needsRestore,

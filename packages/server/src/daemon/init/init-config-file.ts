@@ -4,6 +4,7 @@ import { applyConfigFile } from "../../config/config-file.ts";
 import { flagValuesEqual } from "../../config/flags/flag-kinds.ts";
 import { FlagSet } from "../../config/flags/flag-set.ts";
 import { FLAGS } from "../../config/flags/flags.ts";
+import { URL_FLAGS } from "../../config/joined-settings.ts";
 import { findSampleValues } from "../../features/join/config/join-settings.ts";
 import { decodeFile } from "../../config/text-file.ts";
 import { DEFAULT_RETENTION, formatSetting } from "../../config/sample-file.ts";
@@ -12,7 +13,7 @@ import { readFile, tryStat } from "../../base/env/file-io.ts";
 import type { FileSystem } from "../../base/env/file-system.ts";
 import { isSecureUrl } from "../../base/lib/member-url.ts";
 import { ValueError } from "../../base/lib/value-error.ts";
-import { type InitOptions, MEMBER_FLAGS, URL_FLAGS } from "./init-options.ts";
+import { type InitOptions, MEMBER_FLAGS } from "./init-options.ts";
 
 export interface InitConfig {
   /** False if init has to create the file. */

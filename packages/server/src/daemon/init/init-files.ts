@@ -52,13 +52,8 @@ export async function listDirectory(fs: FileSystem, path: string): Promise<strin
 export async function checkFreeSpace(fs: FileSystem, path: string): Promise<void> {
   if ((await tryStat(fs, path)) === undefined) return checkFreeSpace(fs, dirname(path));
   const space = await fs.space?.(path).catch(() => undefined);
-  if (
-    space === undefined ||
-    space.totalBytes === 0 ||
-    space.freeBytes >= FREE_MIB_MIN * 1024 ** 2
-  ) {
-    return;
-  }
+  if (space === undefined || space.totalBytes === 0) return;
+  if (space.freeBytes >= FREE_MIB_MIN * 1024 ** 2) return;
   throw new ValueError(
     `${path} has less than ${FREE_MIB_MIN} MiB free: free up space, or choose another directory`,
   );

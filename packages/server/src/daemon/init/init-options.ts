@@ -12,6 +12,7 @@ import type { FlagSet } from "../../config/flags/flag-set.ts";
 import { FLAGS } from "../../config/flags/flags.ts";
 import { expandPaths } from "../../config/expand-paths.ts";
 import { parseSubcommand, type Subcommand } from "../../config/flags/subcommand.ts";
+import { URL_FLAGS } from "../../config/joined-settings.ts";
 import { SERVICE_DATA_DIR } from "../../config/sample-file.ts";
 import { withAbsolutePaths } from "../../base/env/absolute-paths.ts";
 import { ValueError } from "../../base/lib/value-error.ts";
@@ -24,13 +25,6 @@ const USER_DATA_DIR = "kvorum-data";
 const PORT_MAX = 65_535;
 const HOST_NAME = /^(?:\*\.)?(?:\w[\w-]*\.)*(?![0-9]+$)\w[\w-]*$/;
 
-export const URL_FLAGS = [
-  "listen-client-urls",
-  "advertise-client-urls",
-  "listen-peer-urls",
-  "initial-advertise-peer-urls",
-] as const;
-
 /** The daemon flags that init accepts, on its command line or in an existing configuration file. */
 export const MEMBER_FLAGS: readonly string[] = [
   "name",
@@ -41,7 +35,7 @@ export const MEMBER_FLAGS: readonly string[] = [
   ...URL_FLAGS,
 ];
 
-const text = (name: string, help: string) => supported(name, "string", "", help);
+const text = (name: string, help: string) => supported(name, "string", help);
 
 /** These flags need `--restore`. */
 export const RESTORE_FLAGS: Subcommand["flags"] = [
@@ -53,19 +47,14 @@ export const RESTORE_FLAGS: Subcommand["flags"] = [
     ),
     isRepeatable: true,
   },
-  supported(
-    "allow-other-ca",
-    "bool",
-    "false",
-    "Use the CA even if the restored data names another.",
-  ),
+  supported("allow-other-ca", "bool", "Use the CA even if the restored data names another."),
   text("timeline", "Timeline of the continuous backup. Default: the current one."),
   text("to", "Revision or time of the continuous backup, such as '2h ago'. Default: the latest."),
   text(
     "bump-revision",
     "Amount to raise the restored revision by. Default: derived from the clock.",
   ),
-  supported("skip-hash-check", "bool", "false", "Accept a snapshot file without a valid digest."),
+  supported("skip-hash-check", "bool", "Accept a snapshot file without a valid digest."),
 ];
 
 export const COMMAND: Subcommand = {
@@ -82,16 +71,15 @@ export const COMMAND: Subcommand = {
     supported(
       "san",
       "strings",
-      "",
       "Host names and addresses that every member serves to clients, such as a load balancer's.",
     ),
-    supported("client-port", "uint", "2379", "Port for clients."),
-    supported("peer-port", "uint", "2380", "Port for other members."),
-    ...URL_FLAGS.map((name) => supported(name, "urls", "", "Overrides the address and port.")),
+    supported("client-port", "uint", "Port for clients.", "2379"),
+    supported("peer-port", "uint", "Port for other members.", "2380"),
+    ...URL_FLAGS.map((name) => supported(name, "urls", "Overrides the address and port.")),
     text("data-dir", `Default: ${SERVICE_DATA_DIR} for root, else ./${USER_DATA_DIR}.`),
     { ...FLAGS.get("storage-engine")!, help: "Storage engine: leveldb or rocksdb." },
     text("config-file", `Default: ${SERVICE_CONFIG_FILE} for root, else ./${USER_CONFIG_FILE}.`),
-    supported("context", "string", "kvorum", "Name of the kvorumctl context to create."),
+    supported("context", "string", "Name of the kvorumctl context to create.", "kvorum"),
     text("contexts-file", "File to add the context to. Default: the one that kvorumctl reads."),
     { ...FLAGS.get("member-cert-ttl")!, help: "Lifetime of member certificates." },
     text("audit-log", "File or named pipe for the audit log, or 'stdout' or 'stderr'."),
@@ -105,9 +93,9 @@ export const COMMAND: Subcommand = {
       "Snapshot file or continuous backup to restore: a path, a file:// or s3:// URL, or - for stdin.",
     ),
     ...RESTORE_FLAGS,
-    supported("start", "bool", "false", "Run the member afterward, instead of exiting."),
+    supported("start", "bool", "Run the member afterward, instead of exiting."),
     {
-      ...supported("write-out", "choice", "simple", "Output format, also as -w: simple or json."),
+      ...supported("write-out", "choice", "Output format, also as -w: simple or json.", "simple"),
       valid: ["simple", "json"],
     },
   ],

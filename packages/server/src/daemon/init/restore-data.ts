@@ -174,7 +174,11 @@ async function replayArchive(job: Job, url: string): Promise<Loaded> {
     await rehearsal?.space.reserve(plan.snapshot.bytes);
     let replay: InspectedReplay | undefined;
     const inspect =
-      rehearsal?.inspect && ((state: InspectedReplay) => inspectReplay(job, (replay = state)));
+      rehearsal?.inspect &&
+      ((state: InspectedReplay) => {
+        replay = state;
+        return inspectReplay(job, state);
+      });
     const source = archive.restoreSource(plan, { workDirectory, warn, inspect, advance: () => {} });
     const { point: restored, newRevision } = await restoreMember(source, member);
     const { revision, timeMs, timeline, backupSettings } = restored;

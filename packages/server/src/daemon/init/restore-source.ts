@@ -48,15 +48,11 @@ export function openRestoreSource(
 }
 
 async function openPath(path: string, options: SourceOptions): Promise<RestoreSource> {
-  const stats = await stat(path).catch((error: unknown) => {
-    throw unreadableError("restore", path, error);
-  });
+  const stats = await stat(path).catch(rejectUnreadable(path));
   if (stats.isDirectory()) return openDirectory(path, options);
   const stream = createReadStream(path, { highWaterMark: CHUNK_BYTES });
   try {
-    const input = await peekStream(stream).catch((error: unknown) => {
-      throw unreadableError("restore", path, error);
-    });
+    const input = await peekStream(stream).catch(rejectUnreadable(path));
     if (!isEncoded(input.head) && stats.isFile()) return { kind: "snapshot", name: path, path };
     return await spool(path, input, options);
   } finally {
@@ -65,9 +61,7 @@ async function openPath(path: string, options: SourceOptions): Promise<RestoreSo
 }
 
 async function openDirectory(path: string, options: SourceOptions): Promise<RestoreSource> {
-  const names = await readdir(path).catch((error: unknown) => {
-    throw unreadableError("restore", path, error);
-  });
+  const names = await readdir(path).catch(rejectUnreadable(path));
   const read = (name: string): AsyncIterable<Uint8Array> => createReadStream(join(path, name));
   if (names.some((name) => `${name}/` === TIMELINES)) {
     return { kind: "archive", url: pathToFileURL(path).href };
@@ -142,10 +136,12 @@ async function spool(
   return { kind: "snapshot", name, path };
 }
 
-export function unreadableError(flag: string, path: string, error: unknown): ValueError {
-  const code = errorCode(error);
-  const problem = code === "ENOENT" ? "does not exist" : `cannot be read (${code})`;
-  return new ValueError(`--${flag} ${path} ${problem}: check the path`);
+function rejectUnreadable(path: string): (error: unknown) => never {
+  return (error) => {
+    const code = errorCode(error);
+    const problem = code === "ENOENT" ? "does not exist" : `cannot be read (${code})`;
+    throw new ValueError(`--restore ${path} ${problem}: check the path`);
+  };
 }
 
 /** Adds the file's name and a remedy to an error of gzip. */

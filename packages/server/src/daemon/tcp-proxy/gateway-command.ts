@@ -15,18 +15,17 @@ import { ValueError } from "../../base/lib/value-error.ts";
 import { formatAddress, TcpProxy } from "./tcp-proxy.ts";
 
 const FLAGS = [
-  supported("listen-addr", "string", "127.0.0.1:23790", "Address to listen on."),
-  supported("endpoints", "string", "127.0.0.1:2379", "Comma-separated member endpoints."),
-  supported("retry-delay", "duration", "1m0s", "Delay before retrying an unreachable member."),
-  supported("discovery-srv", "string", "", "DNS domain whose SRV records list the members."),
-  supported("discovery-srv-name", "string", "", "Suffix of the SRV service name to look up."),
+  supported("listen-addr", "string", "Address to listen on.", "127.0.0.1:23790"),
+  supported("endpoints", "string", "Comma-separated member endpoints.", "127.0.0.1:2379"),
+  supported("retry-delay", "duration", "Delay before retrying an unreachable member.", "1m0s"),
+  supported("discovery-srv", "string", "DNS domain whose SRV records list the members."),
+  supported("discovery-srv-name", "string", "Suffix of the SRV service name to look up."),
   supported(
     "insecure-discovery",
     "bool",
-    "false",
     "Accept discovered members without verifying a certificate.",
   ),
-  supported("trusted-ca-file", "string", "", "CA file for verifying discovered members."),
+  supported("trusted-ca-file", "string", "CA file for verifying discovered members."),
 ];
 
 export const COMMAND: Subcommand = { words: "gateway start", flags: FLAGS };
@@ -38,8 +37,7 @@ export async function startGateway(
 ): Promise<TcpProxy> {
   const flags = parseSubcommand(COMMAND, argv);
   log.info("Running: ", { args: ["kvorum", ...argv] });
-  const domain = flags.get("discovery-srv", "string");
-  const discovered = domain === "" ? [] : await discoverEndpoints(domainOptions(flags), log);
+  const discovered = await discoverEndpoints(flags, log);
   const configured = flags.get("endpoints", "string").split(",");
   const endpoints = discovered.length > 0 ? discovered : configured.map(parseAddress);
   const retryDelayMs = flags.get("retry-delay", "duration");
@@ -47,15 +45,6 @@ export async function startGateway(
   await proxy.listen(parseAddress(flags.get("listen-addr", "string")));
   log.info("ready to proxy client requests", { endpoints: endpoints.map(formatAddress) });
   return proxy;
-}
-
-function domainOptions(flags: FlagSet) {
-  return {
-    domain: flags.get("discovery-srv", "string"),
-    serviceName: flags.get("discovery-srv-name", "string"),
-    isInsecure: flags.get("insecure-discovery", "bool"),
-    trustedCaFile: flags.get("trusted-ca-file", "string"),
-  };
 }
 
 /** Parses `host:port`, with or without a scheme. Throws ValueError. */
@@ -69,37 +58,31 @@ function parseAddress(text: string): ServiceAddress {
   return { host: host === "" ? "0.0.0.0" : host, port: Number(port) };
 }
 
-interface DomainOptions {
-  readonly domain: string;
-  /** Suffix of the SRV service names; may be empty. */
-  readonly serviceName: string;
-  /** True if endpoints without a valid certificate are accepted. */
-  readonly isInsecure: boolean;
-  /** CA bundle for verifying the endpoints' certificates; empty for the system CAs. */
-  readonly trustedCaFile: string;
-}
-
 const HANDSHAKE_TIMEOUT_MS = 5_000;
 
 /**
  * Discovers client endpoints from a domain's SRV records, ignoring their priorities and weights. Returns an
  * empty list if there are none.
  */
-async function discoverEndpoints(options: DomainOptions, log: Log): Promise<ServiceAddress[]> {
+async function discoverEndpoints(flags: FlagSet, log: Log): Promise<ServiceAddress[]> {
+  const domain = flags.get("discovery-srv", "string");
+  if (domain === "") return [];
   const { lookUpService } = await import("@kvorum/client");
-  const suffix = options.serviceName === "" ? "" : `-${options.serviceName}`;
-  const services = ["etcd-client-ssl", ...(options.isInsecure ? ["etcd-client"] : [])];
+  const serviceName = flags.get("discovery-srv-name", "string");
+  const suffix = serviceName === "" ? "" : `-${serviceName}`;
+  const isInsecure = flags.get("insecure-discovery", "bool");
+  const services = ["etcd-client-ssl", ...(isInsecure ? ["etcd-client"] : [])];
   const found: ServiceAddress[] = [];
   for (const service of services) {
     try {
-      found.push(...(await lookUpService(`${service}${suffix}`, options.domain)));
+      found.push(...(await lookUpService(`${service}${suffix}`, domain)));
     } catch (error) {
       log.warn("no endpoints in DNS", { service, error });
     }
   }
-  if (options.isInsecure) return found;
-  const ca =
-    options.trustedCaFile === "" ? undefined : pemToUtf8(readFileSync(options.trustedCaFile));
+  if (isInsecure) return found;
+  const caFile = flags.get("trusted-ca-file", "string");
+  const ca = caFile === "" ? undefined : pemToUtf8(readFileSync(caFile));
   const isVerified = await Promise.all(found.map((endpoint) => verifyEndpoint(endpoint, ca, log)));
   return found.filter((_endpoint, index) => isVerified[index]);
 }

@@ -26,14 +26,14 @@ export interface TcpProxyOptions {
 
 export class TcpProxy {
   readonly #options: TcpProxyOptions;
-  readonly #endpoints: EndpointPicker;
+  readonly #unreachable = new Set<ServiceAddress>();
   readonly #server: Server;
   readonly #clients = new Set<Socket>();
   #isStopped = false;
+  #cursor = 0;
 
   constructor(options: TcpProxyOptions) {
     this.#options = options;
-    this.#endpoints = new EndpointPicker(options.endpoints);
     this.#server = createServer(SOCKET_OPTIONS, (client) => {
       this.#clients.add(client);
       client.on("error", () => client.destroy());
@@ -67,16 +67,27 @@ export class TcpProxy {
   /** Tries the endpoints in round-robin order, and closes the client's connection if none is reachable. */
   async #serve(client: Socket): Promise<void> {
     for (;;) {
-      const endpoint = this.#endpoints.next();
+      const endpoint = this.#nextEndpoint();
       if (endpoint === undefined || client.destroyed) return void client.destroy();
       try {
         return splice(client, await dial(endpoint));
       } catch (error) {
-        this.#endpoints.exclude(endpoint);
+        this.#unreachable.add(endpoint);
         const { retryDelayMs, log } = this.#options;
         log.warn("deactivated endpoint", { address: formatAddress(endpoint), retryDelayMs, error });
       }
     }
+  }
+
+  /** Returns undefined when no endpoint is reachable. */
+  #nextEndpoint(): ServiceAddress | undefined {
+    const { endpoints } = this.#options;
+    for (let tried = 0; tried < endpoints.length; tried++) {
+      const endpoint = endpoints[this.#cursor % endpoints.length]!;
+      this.#cursor++;
+      if (!this.#unreachable.has(endpoint)) return endpoint;
+    }
+    return undefined;
   }
 
   #scheduleRetry(): void {
@@ -89,13 +100,13 @@ export class TcpProxy {
   async #retry(): Promise<void> {
     const { log } = this.#options;
     await Promise.all(
-      this.#endpoints.unreachable.map(async (endpoint) => {
+      [...this.#unreachable].map(async (endpoint) => {
         try {
           (await dial(endpoint)).destroy();
         } catch {
           return; // Logged when the endpoint was excluded.
         }
-        this.#endpoints.include(endpoint);
+        this.#unreachable.delete(endpoint);
         log.info("activated", { address: formatAddress(endpoint) });
       }),
     );
@@ -131,36 +142,4 @@ export function splice(client: Duplex, member: Duplex): void {
   if (client.destroyed) member.destroy();
   client.pipe(member);
   member.pipe(client);
-}
-
-/** Picks the endpoint for the next connection in round-robin order, skipping unreachable ones. */
-class EndpointPicker {
-  readonly #all: readonly ServiceAddress[];
-  readonly #unreachable = new Set<ServiceAddress>();
-  #cursor = 0;
-
-  constructor(all: readonly ServiceAddress[]) {
-    this.#all = all;
-  }
-
-  /** Returns undefined when no endpoint is reachable. */
-  next(): ServiceAddress | undefined {
-    for (let tried = 0; tried < this.#all.length; tried++) {
-      const endpoint = this.#all[this.#cursor++ % this.#all.length]!;
-      if (!this.#unreachable.has(endpoint)) return endpoint;
-    }
-    return undefined;
-  }
-
-  get unreachable(): readonly ServiceAddress[] {
-    return [...this.#unreachable];
-  }
-
-  exclude(endpoint: ServiceAddress): void {
-    this.#unreachable.add(endpoint);
-  }
-
-  include(endpoint: ServiceAddress): void {
-    this.#unreachable.delete(endpoint);
-  }
 }

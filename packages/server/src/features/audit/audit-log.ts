@@ -141,7 +141,8 @@ export class AuditLog {
     this.#gapTimer?.cancel();
     this.#enqueueGap();
     this.#enqueue("lifecycle", { category: "audit", action: "audit.stop" });
-    return (this.#closed = createDeferred());
+    this.#closed = createDeferred();
+    return this.#closed;
   }
 
   #admitDenial(source: string): boolean {

@@ -3,10 +3,11 @@
  * (`applicant.ts`). A running member admits others while it leads (`admission.ts`). A voter is removed only at the
  * request of its successor.
  */
-import { AuthUserAddRequest, EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
+import { AuthUserAddRequest, EtcdError, GrpcCode } from "@kvorum/proto";
 import type { Env } from "../../base/env/env.ts";
 import { sleep } from "../../base/env/sleep.ts";
 import { toError } from "../../base/lib/error-code.ts";
+import { ignoreExistingAccount } from "../../base/lib/status-errors.ts";
 import { type BootstrapState, newClusterState } from "../../member/bootstrap/bootstrap.ts";
 import type { Transport } from "../../member/interfaces.ts";
 import { MemberApi } from "../../member/member-api.ts";
@@ -120,15 +121,10 @@ function explainNoLeader(
 async function enableAuth(member: Member): Promise<void> {
   const api = MemberApi.internal(member);
   if (api.isAuthEnabled) return;
-  const ignoreExisting = (error: unknown): void => {
-    const { userAlreadyExists, roleAlreadyExists } = EtcdErrors;
-    const exists =
-      error instanceof EtcdError && (error.is(userAlreadyExists) || error.is(roleAlreadyExists));
-    if (!exists) throw error;
-  };
+
   const user = AuthUserAddRequest.create({ name: ROOT, options: { noPassword: true } });
-  await api.changeAuth("authUserAdd", user).catch(ignoreExisting);
-  await api.changeAuth("authRoleAdd", { name: ROOT }).catch(ignoreExisting);
+  await api.changeAuth("authUserAdd", user).catch(ignoreExistingAccount);
+  await api.changeAuth("authRoleAdd", { name: ROOT }).catch(ignoreExistingAccount);
   await api.changeAuth("authUserGrantRole", { user: ROOT, role: ROOT });
   await api.changeAuth("authEnable", {});
 }

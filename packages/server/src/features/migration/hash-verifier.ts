@@ -68,7 +68,8 @@ export class HashVerifier {
           (endMs - nowMs) / LOCAL_TIME_FRACTION,
           this.#etcdMs / ETCD_TIME_FRACTION,
         );
-        this.#nextMs = endMs + Math.max(INTERVAL_MS_MIN, --this.#eagerAttempts > 0 ? 0 : pauseMs);
+        this.#eagerAttempts--;
+        this.#nextMs = endMs + Math.max(INTERVAL_MS_MIN, this.#eagerAttempts > 0 ? 0 : pauseMs);
         this.#isRunning = false;
       });
   }
@@ -81,10 +82,8 @@ export class HashVerifier {
     let local: Promise<Hash> | undefined;
     for (const peer of peers()) {
       // Both start at once, because a compaction in between would make them incomparable.
-      const [own, remote] = await Promise.all([
-        (local ??= hashLocally(revision)),
-        this.#ask(peer, revision),
-      ]);
+      local ??= hashLocally(revision);
+      const [own, remote] = await Promise.all([local, this.#ask(peer, revision)]);
       if (remote === undefined) continue;
       this.#wasIncomparable =
         remote.compactRevision !== own.compactRevision ||
@@ -101,7 +100,8 @@ export class HashVerifier {
       return;
     }
     if (differing.length === 0) return;
-    if (++this.#mismatches === 1) this.#eagerAttempts = MISMATCHES_MIN;
+    this.#mismatches++;
+    if (this.#mismatches === 1) this.#eagerAttempts = MISMATCHES_MIN;
     if (this.#mismatches < MISMATCHES_MIN) return;
     this.mismatchRevision = chosen;
     onMismatch(chosen, differing);

@@ -18,7 +18,8 @@ export class KeptFiles {
   async refresh(): Promise<readonly string[]> {
     const found: string[] = [];
     for (const path of this.#candidates) if (await this.#isKept(path)) found.push(path);
-    return (this.paths = found);
+    this.paths = found;
+    return found;
   }
 
   /** Resolves to the removed directories. The guard that keeps etcd from starting stays in the WAL directory. */

@@ -23,7 +23,7 @@ import {
   toOldMember,
 } from "./identify.ts";
 import type { ProbeResult } from "./probe-peer.ts";
-import { RecentMap } from "./recent-map.ts";
+import { RecentMap } from "../../base/env/recent-map.ts";
 
 export const PROBE_INTERVAL_MS = 2_000;
 /** The list is sent in a response header. */
@@ -93,7 +93,8 @@ export class OldMemberMonitor {
     if (from === undefined || to === undefined || url === undefined || source === undefined) return;
     if (!this.#isEarlierOrigin(parseHex(headers[HEADERS.originId]))) return;
     const key = [parseHex(headers[HEADERS.clusterId]), from, to].join();
-    if (this.#examined.get(key) ?? !this.#examined.set(key, true)) return;
+    const isNew = this.#examined.get(key) === undefined && this.#examined.set(key, true);
+    if (!isNew) return;
     const name = await this.#identifySender(contact, { from, to, url }, source);
     if (name === undefined) return;
     const isEtcd = HEADERS.etcdVersion in headers && !(HEADERS.version in headers);
@@ -107,7 +108,8 @@ export class OldMemberMonitor {
     const member = this.#identifyByCertificate(certificate, source, host);
     if (member !== undefined) return this.#add(member);
     const failures = this.#failures.get(host) ?? { count: 0 };
-    if (failures.count++ === 0) this.#failures.set(host, failures);
+    if (failures.count === 0) this.#failures.set(host, failures);
+    failures.count++;
     if (failures.count >= FAILED_HANDSHAKES_MIN) await this.#search(source);
   }
 
@@ -200,7 +202,8 @@ export class OldMemberMonitor {
   #add(member: OldMember): void {
     const known = this.#heard.get(member.id);
     const isLessExact = member.peerURL === undefined && known?.peerURL !== undefined;
-    if (!this.#heard.set(member.id, isLessExact ? known : member) || known !== undefined) return;
+    const isStored = this.#heard.set(member.id, isLessExact ? known : member);
+    if (!isStored || known !== undefined) return;
     this.#options.log.warn("a member from before the restore is still running", {
       "remote-peer-id": member.id,
       "remote-peer-name": member.name,

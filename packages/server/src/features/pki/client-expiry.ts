@@ -43,7 +43,8 @@ export class ClientExpiry {
       isReplaced: false,
       closedAtMs: 0,
     };
-    this.#uses.set(use.name, uses.set(key, use));
+    uses.set(key, use);
+    this.#uses.set(use.name, uses);
     this.#closed.delete(use);
     use.connections++;
     use.isReplaced = false;

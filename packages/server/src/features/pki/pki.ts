@@ -24,7 +24,12 @@ import {
 } from "../../base/lib/certificate-purpose.ts";
 import { toError } from "../../base/lib/error-code.ts";
 import type { MetricFamily } from "../../base/metrics/metric-family.ts";
-import { INIT_INVITATION, JOINED_FILE, type JoinedSettings } from "../../config/joined-settings.ts";
+import {
+  INIT_INVITATION,
+  JOINED_FILE,
+  type JoinedSettings,
+  URL_FLAGS,
+} from "../../config/joined-settings.ts";
 import { CertificateError } from "../../transport/tls/certificate-error.ts";
 import { toCertificateHost } from "../../transport/tls/certificate-names.ts";
 import type { CertificatePolicy, TlsConfig } from "../../transport/tls/tls-config.ts";
@@ -44,13 +49,6 @@ import { TrustRecorder, type TrustStore } from "./trust-recorder.ts";
 
 /** Bounds how long a member with an expired certificate waits for a running signer. */
 const CHECK_INTERVAL_MS_MAX = 5_000;
-
-const URL_FLAGS = [
-  "listen-client-urls",
-  "advertise-client-urls",
-  "listen-peer-urls",
-  "initial-advertise-peer-urls",
-] as const;
 
 interface InitMember {
   readonly flags: Pick<Config["flags"], (typeof URL_FLAGS)[number]>;

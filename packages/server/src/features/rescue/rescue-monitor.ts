@@ -3,8 +3,9 @@
  * that it excluded, and every member polls its disconnected peers, so one reachable address on either side is enough.
  * A member that finds itself left behind consults its peers (see `verdict.ts`), fences itself, and informs them.
  */
-import { type RescueDetails, type RivalMember, sharesUrl } from "@kvorum/proto";
+import { type RescueDetails, type RescueSummary, type RivalMember, sharesUrl } from "@kvorum/proto";
 import type { Env } from "../../base/env/env.ts";
+import { RecentMap } from "../../base/env/recent-map.ts";
 import { sleep } from "../../base/env/sleep.ts";
 import type { Cluster } from "../../store/membership/cluster.ts";
 import { formatId, type ClusterMember } from "../../store/membership/member.ts";
@@ -19,7 +20,7 @@ import { describeRescue, fenceMember, fenceRemedy } from "../../member/bootstrap
 import { type RescueRecord, writeRescueRecord } from "./rescue-record.ts";
 import type { Transport } from "../../member/interfaces.ts";
 import { LinkHistory } from "./link-history.ts";
-import { Rivals, summarize } from "./rivals.ts";
+
 import {
   descendsFrom,
   describeOriginal,
@@ -54,12 +55,21 @@ export interface RescueMonitorOptions {
   readonly env: Pick<Env, "clock" | "fs" | "log">;
 }
 
+/** Covers a few polls, so that one failed exchange does not hide a rival. */
+const RIVAL_RETENTION_MS = 10_000;
+const RIVALS_MAX = 32;
+
+function summarize({ id, memberId, name, timeMs }: RescueSummary): RescueSummary {
+  return { id, memberId, name, timeMs };
+}
+
 export class RescueMonitor {
   readonly #options: RescueMonitorOptions;
   readonly #id: string;
   readonly #startMs: number;
   readonly #links: LinkHistory;
-  readonly #rivals: Rivals;
+  /** The members on another side of a rescue that were recently in contact, for `kvorumctl status`. */
+  readonly #rivals: RecentMap<RivalMember>;
   /** The peers that have received a report since it last changed, with the start of their stream at that time. */
   readonly #informed = new Map<bigint, number | undefined>();
   #record: RescueRecord;
@@ -76,7 +86,7 @@ export class RescueMonitor {
     this.#record = options.record;
     this.#startMs = clock.monotonicMs();
     this.#links = new LinkHistory(clock);
-    this.#rivals = new Rivals(clock);
+    this.#rivals = new RecentMap(clock, RIVAL_RETENTION_MS, RIVALS_MAX);
   }
 
   get isEnabled(): boolean {
@@ -91,7 +101,7 @@ export class RescueMonitor {
   get details(): RescueDetails | undefined {
     const { rescues } = this.#record;
     const own = rescues.at(-1);
-    const rivals = this.#rivals.list();
+    const rivals = this.#rivals.values();
     if (own === undefined && !this.isFenced && rivals.length === 0) return undefined;
     return {
       ...(own && { own: summarize(own) }),
@@ -149,7 +159,8 @@ export class RescueMonitor {
     if (typeof reply !== "object") return reply !== undefined;
     const local = this.#report();
     const isExplained = reply.rescues.some(
-      (rescue) => reply.originId === local.originId && isLeftBehind(local, rescue, true),
+      (rescue) =>
+        reply.originId === local.originId && isLeftBehind(local, rescue, { isCaughtUp: true }),
     );
     return !isExplained;
   }
@@ -207,11 +218,11 @@ export class RescueMonitor {
       urls.map(async (url) => this.#options.exchange?.(url, report)),
     );
     const reply = replies.find((item) => item !== undefined);
-    if (typeof reply === "object") this.#receive(reply, false);
+    if (typeof reply === "object") this.#receive(reply);
     return reply;
   }
 
-  #receive(report: RescueReport, isRemoved: boolean): void {
+  #receive(report: RescueReport, isRemoved = false): void {
     if (this.#isStopped) return;
     const senderId = BigInt(`0x${report.id}`);
     const isExcluded = this.isExcluded(senderId);
@@ -228,9 +239,9 @@ export class RescueMonitor {
     const local = this.#report();
     if (isExcluded && report.originId === local.originId) this.#withdrawIfRemoved(report);
     if (!isTrusted || this.isFenced || report.originId !== local.originId) return;
+    const progress = { isCaughtUp: this.#options.isCaughtUp() };
     const rescue = [...foreign, ...(report.fencedBy ? [report.fencedBy] : [])].find(
-      (item) =>
-        !local.dismissed.includes(item.id) && isLeftBehind(local, item, this.#options.isCaughtUp()),
+      (item) => !local.dismissed.includes(item.id) && isLeftBehind(local, item, progress),
     );
     if (rescue === undefined) return;
     this.#deciding ??= this.#decide(rescue, report).finally(() => {
@@ -343,7 +354,9 @@ export class RescueMonitor {
   }
 
   #recordRival(rival: RivalMember): void {
-    if (!this.#rivals.record(rival)) return;
+    const known = this.#rivals.get(rival.id);
+    const isStored = this.#rivals.set(rival.id, rival);
+    if (!isStored || known?.isFenced === rival.isFenced) return;
     this.#options.env.log.warn("a member on the other side of a rescue is running", {
       "remote-peer-id": rival.id,
       "remote-peer-name": rival.name,

@@ -20,7 +20,11 @@ export function descendsFrom({ rescues }: Pick<RescueReport, "rescues">, rescue:
  * A member that the rescue does not name may have joined either side. Its membership shows which, but only once it has
  * caught up, because it replays the membership from before the rescue.
  */
-export function isLeftBehind(local: RescueReport, rescue: Rescue, isCaughtUp: boolean): boolean {
+export function isLeftBehind(
+  local: RescueReport,
+  rescue: Rescue,
+  { isCaughtUp }: { isCaughtUp: boolean },
+): boolean {
   if (local.id === rescue.memberId || descendsFrom(local, rescue)) return false;
   if (!local.members.includes(rescue.memberId)) return false;
   if (excludes(rescue, local.id)) return true;

@@ -89,7 +89,8 @@ export class UsageSums {
     if (this.#rankedBytes > RANKED_BYTES_MAX) return true;
     const { topKeys } = this.#request;
     this.#rankedBytes += SUM_BYTES + candidate[0].length;
-    if (this.#ranked.push(candidate) < 2 * topKeys) return true;
+    this.#ranked.push(candidate);
+    if (this.#ranked.length < 2 * topKeys) return true;
     this.#ranked.sort(bySize);
     for (const [key] of this.#ranked.splice(topKeys)) this.#rankedBytes -= SUM_BYTES + key.length;
     this.#cutoff = this.#ranked.at(-1);

@@ -177,7 +177,10 @@ export class Archiver {
       timeline.snapshots.findLast(({ isEarly }) => !isEarly)?.runningMs ?? 0;
     // An archive stays marked as encrypted, so that a member without recipients cannot add plaintext to it.
     progress.encrypted = encryptor !== undefined || (progress.encrypted && isSame);
-    if (isSame) return void (progress.url = store.url);
+    if (isSame) {
+      progress.url = store.url;
+      return;
+    }
     const end = findSpans(timeline).at(-1)?.end;
     if (end !== undefined) {
       await this.#writeGap(timeline.id, end.index + 1);

@@ -94,7 +94,10 @@ function totalBytes(objects: readonly { readonly bytes: number }[]): number {
 
 function countProgress({ advance }: ArchiveProgress, total: number): (bytes: number) => void {
   let done = 0;
-  return (bytes) => advance(Math.min((done += bytes), total), total);
+  return (bytes) => {
+    done += bytes;
+    advance(Math.min(done, total), total);
+  };
 }
 
 export class ArchiveReader implements BackupArchive {

@@ -47,9 +47,10 @@ function append(log: EtcdLog, entry: Entry, appliedIndex: number): void {
 
 function dropOldest(log: EtcdLog, appliedIndex: number): void {
   let bytes = 0;
-  const last = log.entries.findLastIndex(
-    ({ index, data }) => index < appliedIndex && (bytes += data.length) > KEPT_BYTES_MAX,
-  );
+  const last = log.entries.findLastIndex(({ index, data }) => {
+    if (index < appliedIndex) bytes += data.length;
+    return bytes > KEPT_BYTES_MAX;
+  });
   log.entries = log.entries.slice(last + 1);
 }
 

@@ -230,7 +230,8 @@ async function readMissing(
     if (data.length > 0 && peekRequestKind(data) === undefined) {
       throw new ArchiveError("its log was written by a later release; upgrade kvorumctl");
     }
-    if ((bytes += data.length) > RECOVERED_BYTES_MAX) {
+    bytes += data.length;
+    if (bytes > RECOVERED_BYTES_MAX) {
       throw new ArchiveError(`they exceed ${RECOVERED_BYTES_MAX / 1024 ** 2} MiB`);
     }
     entries.push(data);

@@ -51,12 +51,12 @@ export class KeyTree implements Tree {
     this.#member = member;
     this.#clock = clock;
     this.#numbers = numbers;
-    this.#ttls = new NodeTtls(member, clock, false, slicer);
+    this.#ttls = new NodeTtls(member, clock, slicer);
   }
 
   get(path: string, options: GetOptions, memory?: ReadMemory): Promise<TreeResult> {
     const isLocal = !options.quorum;
-    const ttls = new NodeTtls(this.#member, this.#clock, isLocal, this.#slicer);
+    const ttls = new NodeTtls(this.#member, this.#clock, this.#slicer, isLocal);
     const read = async (): Promise<TreeResult> => {
       const snapshot = this.#snapshot({ isLocal, memory });
       const node = await getNode(toPath(path), options, { snapshot, ttls });

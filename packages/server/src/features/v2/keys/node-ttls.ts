@@ -42,7 +42,7 @@ export class NodeTtls {
   readonly #slicer: Slicer;
 
   /** With `isLocal`, nodes are returned without a TTL while there is no leader. */
-  constructor(leases: LeaseBackend, clock: LeaseClock, isLocal = false, slicer: Slicer = UNSLICED) {
+  constructor(leases: LeaseBackend, clock: LeaseClock, slicer: Slicer = UNSLICED, isLocal = false) {
     this.#slicer = slicer;
     this.#leases = leases;
     this.#clock = clock;

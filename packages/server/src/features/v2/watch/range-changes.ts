@@ -303,7 +303,10 @@ export class RangeChanges {
         this.#syncedRevision = event!.kv!.modRevision - 1;
       }
       onUpdate();
-      if (this.#isFull) await (this.#drained = createDeferred()).promise;
+      if (this.#isFull) {
+        this.#drained = createDeferred();
+        await this.#drained.promise;
+      }
       if (this.#isClosed) return;
     }
     if (this.#isClosed) return;

@@ -43,7 +43,7 @@ export async function waitForEvents(
     changes.close();
     throw error;
   }
-  const ttls = new NodeTtls(member, clock, false, slicer);
+  const ttls = new NodeTtls(member, clock, slicer);
   let revisions = 0;
   const events = async function* (): AsyncGenerator<TreeEvent> {
     for (let batch = await changes.next(); batch !== undefined; batch = await changes.next()) {

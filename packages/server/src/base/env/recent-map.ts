@@ -1,4 +1,4 @@
-import type { Clock } from "../../base/env/env.ts";
+import type { Clock } from "./env.ts";
 
 /** A bounded map whose entries expire. While it is full, it ignores new keys. */
 export class RecentMap<Value> {
