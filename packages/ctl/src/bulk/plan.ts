@@ -68,8 +68,11 @@ function decode(record: Buffer): Change {
   for (let offset = 0; offset < record.length; ) {
     const start = offset;
     offset += HEADER_BYTES;
-    const next = (field: number): Buffer =>
-      record.subarray(offset, (offset += record.readUInt32BE(start + field)));
+    const next = (field: number): Buffer => {
+      const from = offset;
+      offset += record.readUInt32BE(start + field);
+      return record.subarray(from, offset);
+    };
     edits.push({
       action: ACTIONS[record[start + OFFSET.action]!]!,
       modRevision: record.readDoubleBE(start + OFFSET.modRevision),

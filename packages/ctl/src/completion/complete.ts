@@ -56,7 +56,9 @@ function findTarget(root: CommandSpec, words: readonly string[]): CompletionTarg
     };
   }
   const { completes = [], commands = [], selectors } = leafCommand(path);
-  const { args } = scanArguments(allFlags(path), precedingArgs, isExtensionCommand(path));
+  const { args } = scanArguments(allFlags(path), precedingArgs, {
+    isExtensionCommand: isExtensionCommand(path),
+  });
   const isFlag = text.startsWith("-");
   const usesGrammar = isFlag || (commands.length > 0 && args.length === 0);
   if (selectors !== undefined && !isFlag) {
@@ -101,7 +103,7 @@ function lookUp(
     const flags = allFlags(path);
     const flagValues = toFlagValues(
       flags,
-      scanArguments(flags, precedingArgs, isExtensionCommand(path)),
+      scanArguments(flags, precedingArgs, { isExtensionCommand: isExtensionCommand(path) }),
     );
     session ??= connect(path, flagValues, quietIo(io));
     return session;

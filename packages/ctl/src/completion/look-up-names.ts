@@ -25,7 +25,7 @@ async function listKeys(store: Session, text: string): Promise<readonly string[]
   const names = new Set<string>();
   let rest: KeyRange | undefined = prefixRange(text);
   while (rest !== undefined) {
-    const { kvs, more } = await reader.page(rest, true);
+    const { kvs, more } = await reader.page(rest, { keysOnly: true });
     for (const { key } of kvs) {
       const name = fromBytes(key.subarray(0, splitter.ends(key, 1)[0]));
       if (isPrintable(name)) names.add(name);

@@ -128,7 +128,7 @@ function parse(grammar: Grammar, words: readonly string[]): ParseResult {
 export function scanArguments(
   flags: readonly FlagSpec[],
   words: readonly string[],
-  isExtensionCommand = false,
+  { isExtensionCommand = false }: { isExtensionCommand?: boolean } = {},
 ): ScannedArguments {
   const grammar = { flags, isExtensionCommand };
   const { incomplete, ...scanned } = parse(grammar, words);
@@ -180,7 +180,7 @@ export function toFlagValues(flags: readonly FlagSpec[], scanned: ScannedArgumen
  */
 export function scanCommand(path: CommandPath, args: readonly string[]): ScannedArguments {
   const flags = allFlags(path);
-  const scanned = scanArguments(flags, args, isExtensionCommand(path));
+  const scanned = scanArguments(flags, args, { isExtensionCommand: isExtensionCommand(path) });
   if (scanned.error === undefined) return scanned;
   const hasExitCode =
     flags.some(({ name }) => name === "exit-code") &&

@@ -11,7 +11,7 @@ async function hasKeys(
   store: Store,
   name: string,
   history: History | undefined,
-  isPrefix: boolean,
+  { isPrefix = false } = {},
 ): Promise<boolean> {
   const range = (isPrefix ? prefixRange : singleKeyRange)(name);
   if ((await new PinnedReader(store).count(range)) > 0) return true;
@@ -21,10 +21,10 @@ async function hasKeys(
 
 /** Called when a command found nothing for `name`. Throws if `name` is a prefix rather than a key. */
 export async function rejectIfPrefix(store: Store, name: string, history?: History): Promise<void> {
-  if (await hasKeys(store, name, history, false)) return;
+  if (await hasKeys(store, name, history)) return;
   const isDirectory =
     name.endsWith("/") ||
-    (await hasKeys(store, `${name}/`, history, true).catch((error: unknown) => {
+    (await hasKeys(store, `${name}/`, history, { isPrefix: true }).catch((error: unknown) => {
       // The user's roles may cover only the key.
       if (error instanceof EtcdError) return false;
       throw error;

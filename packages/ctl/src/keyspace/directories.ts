@@ -84,7 +84,7 @@ class EntryReader {
   async read(): Promise<Entries> {
     let remaining: KeyRange | undefined = this.#range;
     while (remaining !== undefined) {
-      const { kvs, more } = await this.#reader.page(remaining, true);
+      const { kvs, more } = await this.#reader.page(remaining, { keysOnly: true });
       for (const kv of kvs) this.#add(kv);
       const last = kvs.at(-1);
       remaining = more && last !== undefined ? await this.#rangeAfter(last.key) : undefined;

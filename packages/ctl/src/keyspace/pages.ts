@@ -66,7 +66,7 @@ export class PinnedReader {
     this.#isPinnedByCaller = revision !== 0;
   }
 
-  async page(range: KeyRange, keysOnly: boolean): Promise<Page> {
+  async page(range: KeyRange, { keysOnly = false }: { keysOnly?: boolean } = {}): Promise<Page> {
     const start = performance.now();
     try {
       const { kvs, more } = await this.#range({ ...range, keysOnly, limit: this.#pageSizer.keys });
@@ -76,7 +76,7 @@ export class PinnedReader {
       const isTimeout = error instanceof EtcdError && error.code === GrpcCode.DeadlineExceeded;
       const cause = isTimeout ? error.cause : undefined;
       const isDown = cause instanceof NoLeaderError || cause instanceof UnreachableError;
-      if (isTimeout && !isDown && this.#pageSizer.shrink()) return this.page(range, keysOnly);
+      if (isTimeout && !isDown && this.#pageSizer.shrink()) return this.page(range, { keysOnly });
       throw error;
     }
   }
@@ -109,7 +109,7 @@ export async function* readPages(
   const reader = new PinnedReader(store, revision);
   let remaining = range;
   for (;;) {
-    const page = await reader.page(remaining, keysOnly);
+    const page = await reader.page(remaining, { keysOnly });
     yield page;
     const last = page.kvs.at(-1);
     if (!page.more || last === undefined) return;

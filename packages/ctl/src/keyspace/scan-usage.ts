@@ -21,7 +21,7 @@ const AFTER_CONTENTS = "\u0100";
 /** The name has one character per byte. */
 type Sum = Required<Omit<Usage, "name">> & { readonly name: string };
 
-const emptySum = (name: string, isDirectory: boolean): Sum => ({
+const emptySum = (name: string, { isDirectory = false } = {}): Sum => ({
   name,
   isDirectory,
   keys: 0,
@@ -88,11 +88,11 @@ export async function scanUsage(
   const [prefix, separator] = [toBytes(query.prefix), toBytes(query.separator)];
   const limits = { depth: Math.min(depth, UINT32_MAX), topKeys: Math.min(top ?? 0, UINT32_MAX) };
   const request = { prefix, separator, oldVersions, ...limits };
-  const total = emptySum(prefix.toString("latin1"), true);
+  const total = emptySum(prefix.toString("latin1"), { isDirectory: true });
   const [directories, keys] = [new Map<string, Sum>(), new Map<string, Sum>()];
   const addTo = (sums: Map<string, Sum>, part: UsageSum, end?: number): void => {
     const name = toBuffer(part.name).toString("latin1", 0, end);
-    if (!sums.has(name)) sums.set(name, emptySum(name, sums === directories));
+    if (!sums.has(name)) sums.set(name, emptySum(name, { isDirectory: sums === directories }));
     add(sums.get(name)!, part);
   };
   let revision = 0;

@@ -45,7 +45,7 @@ function allViews(value: Buffer, key: string): string[] {
   const decoded = decode(value, key);
   if (decoded === undefined) return [];
   const fields = decoded.fields("value");
-  const texts = [decoded.title, decoded.summary(), formatJson(fields, false)];
+  const texts = [decoded.title, decoded.summary(), formatJson(fields)];
   return [...displayLines(value, decoded), ...texts, ...formatYaml(fields).split("\n")];
 }
 
@@ -138,7 +138,7 @@ test("JSON and CBOR keep 64-bit integers, and CBOR has Kubernetes' strings and b
   const text = JSON.stringify(widget("N")).replace('"N"', "[9223372036854775807,1.5]");
   for (const value of [Buffer.from(text), cbor(widget([2n ** 63n - 1n, 1.5]))]) {
     assert.match(yaml(value), /^spec:\n- 9223372036854775807\n- 1.5$/m);
-    assert.match(formatJson(decode(value)?.fields("value"), false), /\[9223372036854775807,1.5\]/);
+    assert.match(formatJson(decode(value)?.fields("value")), /\[9223372036854775807,1.5\]/);
   }
   assert.match(yaml(cbor(widget(new Map([[Buffer.from("a"), Buffer.from("b")]])))), /^ {2}a: b$/m);
   const tagged = cbor(widget("XY")).toString("latin1").replace("bXY", "\xd6\x41\xff");
@@ -150,7 +150,7 @@ test("any JSON document decodes to the same data, as JSON, CBOR and YAML", () =>
     const expected: unknown = JSON.parse(JSON.stringify(widget(spec)));
     for (const value of [json(expected), cbor(expected)]) {
       const decoded = decode(value)!;
-      assert.deepEqual(JSON.parse(formatJson(decoded.fields("v"), false)), { vObject: expected });
+      assert.deepEqual(JSON.parse(formatJson(decoded.fields("v"))), { vObject: expected });
       assert.deepEqual(parse(`${decoded.lines().join("\n")}\n`), expected);
     }
   });

@@ -21,7 +21,7 @@ const VARINT_TYPES: ReadonlySet<string> = new Set(["bool", "int32", "int64"]);
 const NULLABLE_TYPE = /^(?:\W|bytes$)/;
 const [MAP_KEY, MAP_VALUE] = [1, 2];
 
-function formatTime(fields: WireFields, hasMicroseconds: boolean): Tree {
+function formatTime(fields: WireFields, { hasMicroseconds = false } = {}): Tree {
   if (fields.size === 0) return null;
   const date = new Date(Number(integerField(fields, 1)) * 1000);
   const nanoseconds = integerField(fields, 2);
@@ -41,8 +41,8 @@ function decodeEmbedded(fields: WireFields, depth: number): Tree {
 
 /** The messages that JSON represents as one value. The generator rejects such a type unless it is listed there too. */
 const SCALAR_FORMS = new Map<string, (fields: WireFields, depth: number) => Tree>([
-  ["Time", (fields) => formatTime(fields, false)],
-  ["MicroTime", (fields) => formatTime(fields, true)],
+  ["Time", (fields) => formatTime(fields)],
+  ["MicroTime", (fields) => formatTime(fields, { hasMicroseconds: true })],
   ["Duration", (fields) => formatDuration(Number(integerField(fields, 1)))],
   ["Quantity", (fields) => bytesField(fields, 1).toString() || "0"],
   [

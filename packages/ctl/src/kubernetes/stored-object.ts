@@ -46,7 +46,7 @@ const typeOf = (tree: Tree): TypeMeta => ({
 
 export const isSecret = (object: TreeMap): boolean => isSecretType(typeOf(object));
 
-function undecodable(error: unknown, mayBeSecret: boolean): StoredObject {
+function undecodable(error: unknown, { mayBeSecret = false } = {}): StoredObject {
   // A RangeError comes from a regular expression or a string that exceeds the engine's limits.
   if (!(error instanceof DecodeError || error instanceof RangeError)) throw error;
   return { form: "undecodable", reason: error.message, mayBeSecret };
@@ -87,12 +87,14 @@ function readProtobuf(
   const type = readTypeMeta(envelope);
   const isSecretKey = SECRET_KEY.test(key);
   if (type === undefined) {
-    return isSecretKey ? undecodable(new DecodeError("it has no valid type"), true) : undefined;
+    return isSecretKey
+      ? undecodable(new DecodeError("it has no valid type"), { mayBeSecret: true })
+      : undefined;
   }
   try {
     return { form: "object", object: decodeEnvelope(envelope, type, protobuf) };
   } catch (error) {
-    return undecodable(error, isSecretKey || isSecretType(type));
+    return undecodable(error, { mayBeSecret: isSecretKey || isSecretType(type) });
   }
 }
 
@@ -108,7 +110,11 @@ function isStoredObject(key: string, tree: Tree): tree is TreeMap {
   return key.startsWith(DEFAULT_PREFIX) || getString(metadata, "uid") !== "";
 }
 
-function readDocument(key: string, value: Buffer, isCbor: boolean): StoredObject | undefined {
+function readDocument(
+  key: string,
+  value: Buffer,
+  { isCbor = false } = {},
+): StoredObject | undefined {
   const isInRegistry = key.startsWith(DEFAULT_PREFIX);
   // Most JSON values are not objects of Kubernetes, and need not be parsed.
   if (!isCbor && !isInRegistry && !value.includes('"apiVersion"')) return undefined;
@@ -120,7 +126,7 @@ function readDocument(key: string, value: Buffer, isCbor: boolean): StoredObject
   } catch (error) {
     const mayBeSecret = SECRET_KEY.test(key) || SECRET_KIND.test(value.toString("latin1"));
     const isObject = mayBeSecret || (isInRegistry && (isCbor || value.includes('"apiVersion"')));
-    return isObject ? undecodable(error, mayBeSecret) : undefined;
+    return isObject ? undecodable(error, { mayBeSecret }) : undefined;
   }
 }
 
@@ -132,14 +138,16 @@ export function readStoredObject(
 ): StoredObject | undefined {
   const [key, value] = [toBuffer(keyBytes).toString("utf8"), toBuffer(valueBytes)];
   if (startsWith(value, PROTOBUF_PREFIX)) return readProtobuf(key, value, protobuf);
-  if (startsWith(value, CBOR_PREFIX)) return readDocument(key, value, true);
+  if (startsWith(value, CBOR_PREFIX)) return readDocument(key, value, { isCbor: true });
   const head = value.toString("utf8", 0, HEAD_BYTES);
-  if (/^\s*\{/.test(head)) return readDocument(key, value, false);
+  if (/^\s*\{/.test(head)) return readDocument(key, value);
   const [, provider, keyName = ""] = ENCRYPTED.exec(head) ?? [];
   if (provider !== undefined) return { form: "encrypted", provider, keyName };
   const isDamagedSecret =
     key.startsWith(DEFAULT_PREFIX) && SECRET_KEY.test(key) && value.includes(0);
-  return isDamagedSecret ? undecodable(new DecodeError("unknown format"), true) : undefined;
+  return isDamagedSecret
+    ? undecodable(new DecodeError("unknown format"), { mayBeSecret: true })
+    : undefined;
 }
 
 /** Recognizes an unencrypted Secret without decoding it. */
@@ -147,7 +155,7 @@ export function isStoredSecret(bytes: Uint8Array): boolean {
   const value = toBuffer(bytes);
   if (!startsWith(value, PROTOBUF_PREFIX)) {
     if (!value.includes("Secret")) return false;
-    const stored = readDocument("", value, startsWith(value, CBOR_PREFIX));
+    const stored = readDocument("", value, { isCbor: startsWith(value, CBOR_PREFIX) });
     return stored !== undefined && (stored.form !== "object" || isSecret(stored.object));
   }
   const type = readTypeMeta(value.subarray(PROTOBUF_PREFIX.length));

@@ -230,7 +230,7 @@ const endpointFormatters: Formatters = {
 
 function formatListing(data: unknown): string {
   const hasDecodedObject = Object.values(data ?? {}).some((member) => member instanceof JsonText);
-  return hasDecodedObject ? formatJson(data, false) : toSafeJson(data);
+  return hasDecodedObject ? formatJson(data) : toSafeJson(data);
 }
 
 export function createJsonPrinter(hex: boolean): Printer {

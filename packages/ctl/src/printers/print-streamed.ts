@@ -17,7 +17,7 @@ async function* jsonParts({ head, name, batches }: StreamedList): AsyncGenerator
   let separator = "";
   for await (const batch of batches) {
     if (batch.length === 0) continue;
-    yield separator + formatJson(batch, false).slice(1, -1);
+    yield separator + formatJson(batch).slice(1, -1);
     separator = ",";
   }
   yield "]}\n";

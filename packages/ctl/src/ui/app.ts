@@ -163,12 +163,12 @@ export class App {
   /** If the indicators need the room, only the open page is shown with its name. */
   #titleBar(columns: number): Line {
     const indicators = this.#indicators();
-    const full = this.#tabs(true);
+    const full = this.#tabs({ hasNames: true });
     const width = full.reduce((sum, { text }) => sum + text.length + 1, indicators.text.length);
-    return { cells: [...(width <= columns ? full : this.#tabs(false)), indicators] };
+    return { cells: [...(width <= columns ? full : this.#tabs()), indicators] };
   }
 
-  #tabs(hasNames: boolean): readonly Cell[] {
+  #tabs({ hasNames = false } = {}): readonly Cell[] {
     return this.#pages.map(({ name }, i): Cell => {
       const isOpen = name === this.#currentPage.name;
       const text = hasNames || isOpen ? `${i + 1} ${name}` : String(i + 1);

@@ -237,7 +237,7 @@ function asProblem<F extends Finding>(finding: F): F {
 }
 
 export const migrateCheck: Command = async (context) => {
-  const cluster = await observeCluster(context, true);
+  const cluster = await observeCluster(context, { isDeep: true });
   const { state, session } = cluster;
   const etcd = listEtcdMembers(state);
   if (etcd.length === 0) {

@@ -32,7 +32,7 @@ export class NoMemberListError extends CtlError {}
 /** Rejects unless the member list can be read. `isDeep` adds the observations of `doctor`. */
 export async function observeCluster(
   context: CommandContext,
-  isDeep = false,
+  { isDeep = false }: { isDeep?: boolean } = {},
 ): Promise<ObservedCluster> {
   if (context.args.length > 0) {
     throw badArguments(`migrate ${context.path.at(-1)!.name} takes no arguments`);

@@ -220,7 +220,7 @@ export async function rescueDirectories(
   const recoveredWrites = archive.state === "recoverable" ? (archive.missingWrites ?? 0) : 0;
   const { restore, restoreSteps } = adviseRestore(context, recoverable, archive);
   const isDryRun = flags.bool("dry-run");
-  const toReport = (rescued: boolean): Listing =>
+  const toReport = ({ rescued = false } = {}): Listing =>
     rescueReport(
       {
         survivors: recoverable.survivors.map(toSurvivingMember),
@@ -238,7 +238,7 @@ export async function rescueDirectories(
       },
       Date.now(),
     );
-  if (isText || isDryRun) await print(toReport(false));
+  if (isText || isDryRun) await print(toReport());
   if (isDryRun) return undefined;
   if (!isText && (losesWrites(archive) || archive.state === "unreachable")) {
     const name = sanitize(displayName(newest.self));
@@ -248,12 +248,12 @@ export async function rescueDirectories(
   // Other formats print the report only after the change.
   if (!isText) for (const line of describeDropped(newest)) context.io.err(`${line}\n`);
   if (!isAlreadyRecovered(recoverable, archive)) {
-    await confirmRecovery(context, recoverable, archive, isText ? undefined : toReport(false));
+    await confirmRecovery(context, recoverable, archive, isText ? undefined : toReport());
     await withOffline(() => execute());
   }
   const recovered =
     recoveredWrites === 0 ? [] : [`Recovered ${formatWrites(recoveredWrites)} from the archive.`];
-  if (!isText) await print(toReport(true));
+  if (!isText) await print(toReport({ rescued: true }));
   else
     await print({
       kind: "listing",

@@ -11,7 +11,7 @@ export class CommandStdin {
   #isPipeTaken: boolean;
   #stream: Readable | undefined;
 
-  constructor(io: Io, holdsScript: boolean) {
+  constructor(io: Io, { holdsScript = false }: { holdsScript?: boolean } = {}) {
     this.#io = io;
     this.#isPipeTaken = holdsScript;
   }

@@ -81,7 +81,7 @@ class Interrupter {
 export async function runInteractive(context: CommandContext, state: ShellState): Promise<void> {
   const { path, io } = context;
   const history = new History(path[0], io.env);
-  const stdin = new CommandStdin(io, false);
+  const stdin = new CommandStdin(io);
   const interrupter = new Interrupter(io);
   const source = new Prompt({
     label: () => escapeCell(state.target),

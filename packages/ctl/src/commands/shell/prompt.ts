@@ -52,15 +52,19 @@ export class Prompt implements LineSource {
       completer: callbackify(complete),
     });
     let [isCanceled, isDone] = [false, false];
-    await new Promise<unknown>((resolve) => {
+    await new Promise<void>((resolve) => {
+      const accept = (line: string | undefined): void => {
+        this.#lines.push(line);
+        resolve();
+      };
       const cancel = (line: string | undefined): void => {
         if (isDone) return;
         isCanceled = true;
         process.stderr.write("\n");
-        resolve(this.#lines.push(line));
+        accept(line);
       };
       editor
-        .on("line", (line) => resolve(this.#lines.push(line)))
+        .on("line", accept)
         .on("SIGINT", () => cancel(block === undefined ? "" : undefined))
         .on("SIGCONT", () => editor.prompt(true))
         .on("close", () => cancel(undefined));

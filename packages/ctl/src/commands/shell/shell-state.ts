@@ -67,12 +67,13 @@ export class ShellState {
 
   /** Adds the shell's flags to those of a line that is being completed. Throws if it may be meant for another cluster. */
   readonly inherit = (path: CommandPath, flags: FlagValues): FlagValues => {
-    if (this.#credentials.isSafe(flags, this.#pinned)) return this.#addFlags(path, flags, true);
+    if (this.#credentials.isSafe(flags, this.#pinned))
+      return this.#addFlags(path, flags, { hasCredentials: true });
     throw badArguments("the shell's credentials do not apply to this line");
   };
 
   /** A line for another context gets none of the shell's connection flags. */
-  #addFlags(path: CommandPath, flags: FlagValues, hasCredentials: boolean): FlagValues {
+  #addFlags(path: CommandPath, flags: FlagValues, { hasCredentials = false } = {}): FlagValues {
     const isOtherContext =
       flags.changed("context") && flags.string("context") !== (this.#pinned || undefined);
     const values = new Map<string, FlagValue>();
@@ -108,7 +109,7 @@ export class ShellState {
       .slice(1)
       .map((command) => command.name)
       .join(" ");
-    const scan = () => scanArguments(allFlags(path), args, true);
+    const scan = () => scanArguments(allFlags(path), args, { isExtensionCommand: true });
     const runs = (command: string): boolean =>
       name === command && !scan().given.some(({ flag }) => flag.name === HELP_FLAG);
     if (runs("shell")) throw badArguments("this is already a shell; leave it with exit");
@@ -117,7 +118,7 @@ export class ShellState {
     const given = toFlagValues(allFlags(path), scanCommand(path, args));
     const hasCredentials = await this.#credentials.allows(name, given, this.#pinned);
     const env = hasCredentials ? this.#context.io.env : this.#envWithoutCredentials;
-    const inherit: typeof this.inherit = (...line) => this.#addFlags(...line, hasCredentials);
+    const inherit: typeof this.inherit = (...line) => this.#addFlags(...line, { hasCredentials });
     const { cache } = this;
     const getStdin = (): Readable => (stdin ??= openStdin());
     const status = await this.#context.runLine({

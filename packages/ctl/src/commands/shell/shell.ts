@@ -14,7 +14,7 @@ async function runScript(
   file: string | undefined,
 ): Promise<void> {
   const source = new Script(io, file);
-  const stdin = new CommandStdin(io, file === undefined);
+  const stdin = new CommandStdin(io, { holdsScript: file === undefined });
   if (file === undefined) reserveStdin();
   for (let line = await source.next(); line !== undefined; line = await source.next()) {
     const place = `line ${source.lineNumber} of ${source.name}`;

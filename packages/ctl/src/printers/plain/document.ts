@@ -56,7 +56,7 @@ export function formatInline(value: unknown): string {
   const plain = toJsonData(value);
   if (plain === undefined || plain === null) return "";
   if (typeof plain === "string") return plain;
-  if (plain instanceof JsonText || !Array.isArray(plain)) return formatJson(plain, false);
+  if (plain instanceof JsonText || !Array.isArray(plain)) return formatJson(plain);
   const isSimple = plain.every((item) => typeof item !== "object");
-  return isSimple ? plain.join(",") : formatJson(plain, false);
+  return isSimple ? plain.join(",") : formatJson(plain);
 }

@@ -59,7 +59,10 @@ export function indentJson(json: string): string {
 }
 
 /** Serializes to single-line or indented JSON. Both are safe to print on a terminal. */
-export function formatJson(value: unknown, isPretty: boolean): string {
+export function formatJson(
+  value: unknown,
+  { isPretty = false }: { isPretty?: boolean } = {},
+): string {
   const line = stringifyCompact(value);
   return (isPretty ? indentJson(line) : line).replaceAll(CONTROL_CHARACTERS, escapeControl);
 }

@@ -14,7 +14,7 @@ import { StoredValue } from "./stored-value.ts";
 /** Returns the fields that replace `value`, or undefined to keep it. */
 export type DecodeValue = (key: Uint8Array, value: Uint8Array) => Fields | undefined;
 
-function keyFields(kv: KeyValue, isKeyOnly = false, decode?: DecodeValue): Fields {
+function keyFields(kv: KeyValue, decode?: DecodeValue, isKeyOnly = false): Fields {
   const decoded = isKeyOnly ? undefined : decode?.(kv.key, kv.value);
   return {
     key: kv.key,
@@ -29,7 +29,7 @@ function keyFields(kv: KeyValue, isKeyOnly = false, decode?: DecodeValue): Field
 }
 
 const previous = (kv: KeyValue | undefined, decode?: DecodeValue): Fields => ({
-  previous: kv && keyFields(kv, false, decode),
+  previous: kv && keyFields(kv, decode),
 });
 
 function rangeFields({ count, kvs, more }: RangeResponse): Fields {
@@ -49,7 +49,7 @@ export function getDocument(
   const revision = response.header?.revision;
   if (holds === "count") return { fields: { revision, count: response.count } };
   const { count, more } = response;
-  const rows = response.kvs.map((kv) => keyFields(kv, holds === "keys", decode));
+  const rows = response.kvs.map((kv) => keyFields(kv, decode, holds === "keys"));
   const fields = {
     revision,
     count,
@@ -101,7 +101,7 @@ export function watchDocuments(response: WatchResponse, decode?: DecodeValue): r
   if (events.length === 0) return [{ fields: { event: "progress", revision } }];
   return events.map(({ type, kv, prevKv }) => {
     const isPut = type === 0;
-    const kvFields = kv === undefined ? {} : keyFields(kv, !isPut, decode);
+    const kvFields = kv === undefined ? {} : keyFields(kv, decode, !isPut);
     return {
       fields: { event: isPut ? "put" : "delete", ...kvFields, ...previous(prevKv, decode) },
     };

@@ -21,7 +21,9 @@ function plainPrinter(
 function jsonPrinter(): Printer {
   return plainPrinter((report, output) => {
     for (const { fields } of toDocuments(report)) {
-      output.block(`${formatJson(toJsonData(fields), output.columns !== undefined)}\n`);
+      output.block(
+        `${formatJson(toJsonData(fields), { isPretty: output.columns !== undefined })}\n`,
+      );
     }
   });
 }

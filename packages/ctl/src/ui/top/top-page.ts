@@ -106,7 +106,9 @@ function shareRows(tables: readonly Table[], available: number): readonly number
   const counts = tables.map(() => 0);
   for (let round = 0, left = available; round < available; round++) {
     for (const [i, { rows }] of tables.entries()) {
-      if (round < rows.length && left-- > 0) counts[i] = round + 1;
+      if (round >= rows.length || left <= 0) continue;
+      counts[i] = round + 1;
+      left--;
     }
   }
   return counts;

@@ -104,7 +104,11 @@ export class TreeBuilder {
     if (merged.length === 0) return members;
     // The map's own members override merged ones, and earlier sources override later ones.
     const names = new Set(members.map(({ name }) => name));
-    return members.concat(merged.filter(({ name }) => !names.has(name) && names.add(name)));
+    for (const member of merged) {
+      if (!names.has(member.name)) members.push(member);
+      names.add(member.name);
+    }
+    return members;
   }
 
   #buildMergedMembers(sources: readonly ParsedNode[], key: ParsedNode, depth: number): MapMember[] {
