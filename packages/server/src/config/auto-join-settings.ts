@@ -5,6 +5,7 @@ import { parseRfc3339 } from "../base/env/timestamp.ts";
 import { parseInitialCluster } from "../base/lib/initial-cluster.ts";
 import { isSocketUrl, joinHostPort } from "../base/lib/member-url.ts";
 import { quoteInput, ValueError } from "../base/lib/value-error.ts";
+import { forFlag } from "./backup-values.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
 import type { FlagValues } from "./flags/flags.ts";
 
@@ -94,13 +95,8 @@ export function initialRestore(flags: FlagValues): InitialRestore | undefined {
     throw new ValueError(`--${stray} needs the URL of an archive in --initial-restore-from`);
   }
   const point = parsePoint(flags["initial-restore-at"]);
-  try {
-    const target = { ...point, ...(timeline !== "" && { timeline }) };
-    return { kind: "archive", url: parseStoreUrl(from), target };
-  } catch (error) {
-    if (!(error instanceof ValueError)) throw error;
-    throw new ValueError(`--initial-restore-from: ${error.message}`);
-  }
+  const url = forFlag("initial-restore-from", () => parseStoreUrl(from));
+  return { kind: "archive", url, target: { ...point, ...(timeline !== "" && { timeline }) } };
 }
 
 /** Relative times are not accepted, because a flag is read again at every start. */

@@ -145,7 +145,8 @@ const UNSET: BackupValues = {
   spoolBytes: 0,
 };
 
-function forFlag<T>(name: string, parse: () => T): T {
+/** Names the flag in a `ValueError` of `parse`. */
+export function forFlag<T>(name: string, parse: () => T): T {
   try {
     return parse();
   } catch (error) {

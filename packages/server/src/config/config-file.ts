@@ -8,6 +8,7 @@ import { captureCallSite } from "../base/lib/call-site.ts";
 import { readFileValue } from "./file-values.ts";
 import type { FlagDefinition } from "./flags/definition.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
+import { FLAGS } from "./flags/flags.ts";
 import { nearestName } from "./nearest-name.ts";
 import type { ConfigNotice } from "./notice.ts";
 import { readYaml, type Yaml, type YamlEntry, type YamlValue } from "./yaml-file.ts";
@@ -86,8 +87,6 @@ const URL_ERROR_NAMES: Readonly<Record<string, string>> = {
   "advertise-client-urls": "advertise-peer-urls",
 };
 
-type Definitions = ReadonlyMap<string, FlagDefinition>;
-
 export function isFileSetting({ kind, name }: FlagDefinition): boolean {
   return kind !== "ignored" && !COMMAND_LINE_ONLY.has(name);
 }
@@ -103,12 +102,12 @@ export interface ConfigFile {
  */
 export function applyConfigFile(
   flags: FlagSet,
-  definitions: Definitions,
+
   { path, text }: ConfigFile,
   yaml: Yaml,
 ): ConfigNotice[] {
   const root = readYaml(path, text, yaml);
-  const loader = new FileLoader(flags, definitions, path);
+  const loader = new FileLoader(flags, path);
   if (root.kind === "map") loader.applyTopLevel(root.entries);
   else if (root.kind !== "null") {
     throw new ValueError(`${path}:1: expected settings of the form "name: value"`);
@@ -119,23 +118,20 @@ export function applyConfigFile(
 class FileLoader {
   readonly notices: ConfigNotice[] = [];
   readonly #flags: FlagSet;
-  readonly #definitions: Definitions;
   readonly #path: string;
-  /** Maps each allowed top-level key to the flag of the same name. */
-  readonly #names: Readonly<Record<string, string>>;
   /** The key that last set each flag. A flag can have both a nested and a top-level key. */
   readonly #keysByFlag = new Map<string, string>();
 
-  constructor(flags: FlagSet, definitions: Definitions, path: string) {
+  constructor(flags: FlagSet, path: string) {
     this.#flags = flags;
-    this.#definitions = definitions;
     this.#path = path;
-    const fileSettings = [...definitions.values()].filter(isFileSetting);
-    this.#names = Object.fromEntries(fileSettings.map(({ name }) => [name, name]));
   }
 
   applyTopLevel(entries: readonly YamlEntry[]): void {
-    this.#apply(entries, "", this.#names);
+    const names = [...FLAGS.values()]
+      .filter(isFileSetting)
+      .map(({ name }) => [name, name] as const);
+    this.#apply(entries, "", Object.fromEntries(names));
   }
 
   /** `prefix` is the path of the enclosing map with a trailing dot, or empty at the top level. */
@@ -158,7 +154,7 @@ class FileLoader {
       seen.add(key);
       if (warning !== undefined) this.#warn(warning, location);
       const nested = NESTED_FLAGS[path];
-      const flag = this.#definitions.get(names[key] ?? "");
+      const flag = FLAGS.get(names[key] ?? "");
       if (nested !== undefined) this.#applyMap(path, line, value, nested);
       else if (flag !== undefined) this.#set(path, line, flag, value);
       else

@@ -2,9 +2,9 @@
 import { quote } from "@kvorum/proto/go";
 import { captureCallSite } from "../base/lib/call-site.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
-import type { FlagDefinition } from "./flags/definition.ts";
 import { isSecretValue } from "../base/lib/redact.ts";
 import { ValueError } from "../base/lib/value-error.ts";
+import { FLAGS } from "./flags/flags.ts";
 import { nearestName } from "./nearest-name.ts";
 import type { ConfigNotice } from "./notice.ts";
 
@@ -71,13 +71,13 @@ function setFromVariable(flags: FlagSet, name: string, variable: string, value: 
 /** Sets every flag that has an environment variable. Throws `ValueError` or `ShadowedVariableError`. */
 export function applyEnvironment(
   flags: FlagSet,
-  definitions: ReadonlyMap<string, FlagDefinition>,
+
   environment: Environment,
 ): ConfigNotice[] {
   const notices: ConfigNotice[] = [];
   const fromCommandLine = new Set([...flags.setNames].map(environmentName));
   const known = new Set<string>();
-  for (const name of [...definitions.keys()].sort()) {
+  for (const name of [...FLAGS.keys()].sort()) {
     const variable = environmentName(name);
     known.add(variable);
     const value = environment[variable] ?? "";

@@ -168,7 +168,7 @@ function resolve(commandLine: FlagSet, input: ConfigInput): ConfigResult {
     const given = findJoinSource(commandLine, input.env, flags);
     const source = given && { ...given, file: expandPath("join-file", given.file, input) };
     const onCommandLine = hasConfigFile ? new Set<string>() : commandLine.setNames;
-    if (!hasConfigFile) notices.push(...applyEnvironment(flags, FLAGS, input.env));
+    if (!hasConfigFile) notices.push(...applyEnvironment(flags, input.env));
     applyLegacySettings(flags, onCommandLine);
     expandPaths(flags, input);
     notices.push(...normalizeRecipients(flags).map((message) => warn(message)));
@@ -216,7 +216,7 @@ function loadFile(flags: FlagSet, path: string, input: ConfigInput): ConfigNotic
       "environment variables will be ignored if provided",
     fields: { path },
   };
-  return [loaded, ...applyConfigFile(flags, FLAGS, file, input.loadYaml())];
+  return [loaded, ...applyConfigFile(flags, file, input.loadYaml())];
 }
 
 /**

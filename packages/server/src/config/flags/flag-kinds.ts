@@ -106,11 +106,7 @@ export function parseFlagValue(
   }
 }
 
-function toComparable(value: FlagValue): unknown {
-  if (value instanceof Map) return [...value];
-  return value;
-}
-
 export function flagValuesEqual(a: FlagValue, b: FlagValue): boolean {
-  return a === b || JSON.stringify(toComparable(a)) === JSON.stringify(toComparable(b));
+  const format = (value: FlagValue) => JSON.stringify(value instanceof Map ? [...value] : value);
+  return a === b || format(a) === format(b);
 }

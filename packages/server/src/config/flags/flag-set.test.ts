@@ -34,8 +34,8 @@ for (const [name, text, plain] of WITH_UNITS) {
   test(`${name} accepts ${text} from flags, variables and files, and stores it in etcd's syntax`, () => {
     const [fromVariable, fromFile] = [new FlagSet(FLAGS), new FlagSet(FLAGS)];
     const variable = `ETCD_${name.toUpperCase().replaceAll("-", "_")}`;
-    applyEnvironment(fromVariable, FLAGS, { [variable]: text });
-    applyConfigFile(fromFile, FLAGS, { path: "f", text: `${name}: ${text}` }, yaml);
+    applyEnvironment(fromVariable, { [variable]: text });
+    applyConfigFile(fromFile, { path: "f", text: `${name}: ${text}` }, yaml);
     const { kind } = FLAGS.get(name)!;
     for (const flags of [parseFlags(`--${name}`, text), fromVariable, fromFile]) {
       assert.equal(flags.getRaw(name), plain);

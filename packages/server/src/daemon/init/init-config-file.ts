@@ -42,7 +42,7 @@ export async function readInitConfig(fs: FileSystem, options: InitOptions): Prom
   if (stat?.kind === "directory") throw new ValueError(`--config-file ${path} is a directory`);
   const exists = stat !== undefined;
   if (exists) {
-    applyConfigFile(flags, FLAGS, { path, text: decodeFile(path, await readFile(fs, path)) }, yaml);
+    applyConfigFile(flags, { path, text: decodeFile(path, await readFile(fs, path)) }, yaml);
     if (!isAbsolute(flags.get("data-dir", "string"))) {
       throw new ValueError(
         `${path} must set data-dir to an absolute path, such as ${defaultDataDir}`,
