@@ -1,7 +1,7 @@
 /** The complete set of changes that a command will make, built before the first write. Large plans spill to disk. */
 import { deleteOp, putOp } from "@kvorum/client";
 import { EMPTY_BYTES, type KeyValue, type RequestOp } from "@kvorum/proto";
-import { commandError, CtlError } from "../ctl-error.ts";
+import { commandError, type CtlError } from "../ctl-error.ts";
 import { Spool } from "../input/spool.ts";
 import { formatKey } from "../printers/format-key.ts";
 import type { Step } from "./guarded-writer.ts";

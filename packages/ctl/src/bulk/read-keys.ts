@@ -4,7 +4,7 @@ import type { KeyRange } from "../input/key-range.ts";
 import { PinnedReader, type Store } from "../keyspace/pages.ts";
 import { RequestWindow } from "./request-window.ts";
 import { sendWithSplitting, OPERATIONS_MAX } from "./txn-size.ts";
-import { commandError, CtlError } from "../ctl-error.ts";
+import { commandError, type CtlError } from "../ctl-error.ts";
 import { formatKey } from "../printers/format-key.ts";
 
 /** Returns the latest version of each key, in the order of `keys`, or undefined for a key that does not exist. */

@@ -8,7 +8,7 @@
  */
 import type { ClientOptions } from "@kvorum/client";
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import { badArguments, CtlError } from "../ctl-error.ts";
+import { badArguments, type CtlError } from "../ctl-error.ts";
 import { formatError } from "../format-error.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";

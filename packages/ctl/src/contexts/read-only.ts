@@ -1,7 +1,7 @@
 /** Prevents a client from writing to the cluster of a read-only context. */
 import type { Client, ClientOptions } from "@kvorum/client";
 import { isMutation } from "@kvorum/proto";
-import { commandError, CtlError } from "../ctl-error.ts";
+import { commandError, type CtlError } from "../ctl-error.ts";
 
 export function readOnlyError(context: string): CtlError {
   const text = `context ${context} is read-only, so nothing was changed; use --allow-changes to override`;

@@ -1,6 +1,6 @@
 /** History that Kvorum members retain across compactions, with timestamps and authors. */
 import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
-import { commandError, CtlError } from "../ctl-error.ts";
+import { commandError, type CtlError } from "../ctl-error.ts";
 import type { KeyRange } from "../input/key-range.ts";
 import type { PageOptions, Store } from "../keyspace/pages.ts";
 import {

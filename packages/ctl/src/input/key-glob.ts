@@ -4,7 +4,7 @@
  */
 import { isUtf8 } from "node:buffer";
 import { toBytes } from "@kvorum/proto/go";
-import { badArguments, CtlError } from "../ctl-error.ts";
+import { badArguments, type CtlError } from "../ctl-error.ts";
 import { isOpenEnded, type KeyRange, prefixEnd, prefixRange } from "./key-range.ts";
 
 type Token =

@@ -4,7 +4,7 @@
  */
 import { quote, toBytes } from "@kvorum/proto/go";
 import { distance } from "fastest-levenshtein";
-import { badArguments, CtlError } from "../ctl-error.ts";
+import { badArguments, type CtlError } from "../ctl-error.ts";
 import { prefixEnd } from "./key-range.ts";
 
 const FLAG = "looks like a mistyped flag";

@@ -1,7 +1,7 @@
 /**
  * The common interface of all output formats. A report is the result of a command, and a printer converts it to text.
  */
-import { badFeature, CtlError } from "../ctl-error.ts";
+import { badFeature, type CtlError } from "../ctl-error.ts";
 import type { Report, ReportKind, ReportOf } from "../report.ts";
 import type { Output } from "./output.ts";
 

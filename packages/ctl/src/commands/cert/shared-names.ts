@@ -1,7 +1,13 @@
 /** `cert name add`, `remove` and `list`. */
 import { canonicalHost, Certificates } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
-import { badArguments, badFeature, commandError, CtlError, SilentExit } from "../../ctl-error.ts";
+import {
+  badArguments,
+  badFeature,
+  commandError,
+  type CtlError,
+  SilentExit,
+} from "../../ctl-error.ts";
 import {
   compareNames,
   describeDifference,

@@ -2,7 +2,7 @@
 import { EtcdError, EtcdErrors, Migration } from "@kvorum/proto";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
-import { commandError, CtlError } from "../../ctl-error.ts";
+import { commandError, type CtlError } from "../../ctl-error.ts";
 import { isMigrating, responsiveMembers } from "../../diagnosis/observations.ts";
 import { confirmOrAbort, requireInteractive } from "../../io/confirm.ts";
 import { FAST_POLL_MS, pause } from "../../io/pause.ts";

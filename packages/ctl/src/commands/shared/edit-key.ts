@@ -4,7 +4,7 @@ import { isOutcomeUnknown, putOp } from "@kvorum/client";
 import type { KeyValue } from "@kvorum/proto";
 import { toUtf8 } from "@kvorum/proto/text";
 import { fromBytes, toBytes } from "@kvorum/proto/go";
-import { badFeature, commandError, CtlError } from "../../ctl-error.ts";
+import { badFeature, commandError, type CtlError } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
 import { DraftFile, editorCommand, openEditor } from "../../io/editor.ts";
 import {

@@ -2,7 +2,7 @@
 import { Certificates, type MethodDefinition, type PkiDetails } from "@kvorum/proto";
 import { RESTORE_CA } from "../../advice/restore-ca.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
-import { badFeature, commandError, CtlError } from "../../ctl-error.ts";
+import { badFeature, commandError, type CtlError } from "../../ctl-error.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
 import type { MemberState } from "../../diagnosis/observations.ts";
 import type { Session } from "../../session/session.ts";

@@ -5,7 +5,7 @@ import type { TlsMode } from "@kvorum/proto";
 import type { HostReport, OwnCertificateFiles } from "@kvorum/server/offline";
 import type { CommandContext } from "../../../command.ts";
 import { tlsOptions } from "../../../connection/client-options.ts";
-import { badArguments, commandError, CtlError } from "../../../ctl-error.ts";
+import { badArguments, commandError, type CtlError } from "../../../ctl-error.ts";
 import { diagnose, listUnsafe, QUICK_CHECKS } from "../../../diagnosis/diagnose.ts";
 import type { ClusterState, MemberState } from "../../../diagnosis/observations.ts";
 import { hexId } from "../../../printers/table-data.ts";
