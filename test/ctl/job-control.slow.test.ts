@@ -1,7 +1,7 @@
 /** Runs a program under a lock in an interactive shell on a pseudo-terminal. `SEED` replays one drawn case. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, describe, test, type TestContext } from "node:test";
 import { shellQuote } from "@kvorum/proto/text";
@@ -21,7 +21,7 @@ const ctl = kvorumctl(cluster.endpoints);
 /** Logs each signal. Its cleanup starts no child, because the command signals every descendant. */
 const PROGRAM = `
 for name in HUP INT QUIT TERM; do trap "echo $name >>log; signaled=1" $name; done
-mkfifo idle; exec 3<>idle; echo $PPID >holder
+mkfifo idle; exec 3<>idle; echo $$ >pid; echo $PPID >holder
 case $1 in stdin) read -r line ;; prompt) line=$(head -n 1 /dev/tty) ;; esac
 echo "[$line]" >input
 until [ "$signaled" ]; do read -rt 0.05 -u 3; done
@@ -42,6 +42,15 @@ class Shell {
     this.#child.stdout!.on("data", (chunk: Buffer) => (this.#screen += chunk.toString()));
     t.after(() => this.hangUp());
     this.type("ulimit -c 0\n");
+  }
+
+  write(name: string, text: string): void {
+    writeFileSync(join(this.#dir, name), text);
+  }
+
+  /** Lets a command without the capability to signal other users run one here. */
+  share(): void {
+    chmodSync(this.#dir, 0o777);
   }
 
   type(text: string): void {
@@ -190,6 +199,58 @@ describe("a program under a lock on a terminal", { skip }, () => {
     shell.type(`./ctl rwlock read d -- ${program} | ${pager} | xargs >lines\none\ntwo\nthree\n`);
     assert.equal(await shell.file("lines"), "one two three");
   });
+
+  /** A pager turns off canonical input when it starts. */
+  const withPager = (command: string, pager: string): string =>
+    `stty -icanon; ${command} | { ${pager}; }; stty icanon`;
+
+  test("its script stays in the foreground when a pager reads the terminal after it", async (t) => {
+    const shell = new Shell(t);
+    const program = "sh -c 'head -c 1; until [ -e turn ]; do sleep 0.05; done'";
+    const pager = "head -c 1 >keys; head -c 1 /dev/tty >>keys; touch turn";
+    shell.write("script", withPager(`./ctl rwlock read h -- ${program}`, pager));
+    shell.type("bash script; echo $? >status\n12\n");
+    assert.equal(await shell.file("status"), "0");
+    assert.equal(shell.read("keys"), "12");
+  });
+
+  for (const target of ["job", "command"] as const) {
+    for (const signal of ["TERM", "INT"] as const) {
+      test(`beside a script's pager, it gets SIG${signal} to the ${target} once`, async (t) => {
+        const shell = new Shell(t);
+        shell.write("script", withPager("./ctl lock a --grace 60 -- bash program", "cat"));
+        shell.type("bash script\n");
+        const holder = Number(await shell.file("holder"));
+        await interrupt(shell, holder, { ...PLAIN, signal, target });
+        await shell.until(() => readProcess(holder)?.hasExited !== false, "exit of the command");
+        assert.equal(shell.read("log"), `${signal}\ncleaned`);
+      });
+    }
+  }
+
+  const canChangeUser = spawnSync("setpriv", ["--reuid=65534", "true"]).status === 0;
+  for (const [place, wrap] of [
+    ["directly", (command: string) => command],
+    ["from a script", (command: string) => `bash -c '${command}; exit'`],
+  ] as const) {
+    test(`one Ctrl-C reaches a process of another user that it runs ${place}`, {
+      skip: !canChangeUser && "needs root",
+    }, async (t) => {
+      const shell = new Shell(t);
+      shell.share();
+      // Without CAP_KILL, root may not signal another user, as a user may not signal sudo.
+      const command = "setpriv --bounding-set=-kill ./ctl lock a --grace 60 --";
+      shell.type(`${command} ${wrap("setpriv --reuid=65534 bash program")}\n`);
+      await shell.file("input");
+      const pid = Number(shell.read("pid"));
+      const isLent = (): boolean => readProcess(pid)!.foregroundGroup === readProcess(pid)!.group;
+      await shell.until(isLent, "terminal for the program");
+      shell.type(KEYS.ctrlC);
+      await shell.shows("Error: ");
+      assert.equal(shell.read("log"), "INT\ncleaned");
+      assert.equal(await ctl.out("lease", "list"), "found 0 leases\n");
+    });
+  }
 
   test("it reads the terminal in kvorumctl shell, which then prompts again", async (t) => {
     const shell = new Shell(t);

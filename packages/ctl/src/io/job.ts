@@ -4,12 +4,15 @@
  *
  * On a terminal, the program runs in a process group of its own, so that a signal to the shell's job reaches it only
  * through this process. As under sudo, the terminal goes to whichever of the two groups has last stopped for lack of it.
+ * In a script that runs a pager, the program shares the group instead, as under `timeout --foreground`.
  */
+import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readProc, wasIgnored } from "@kvorum/proto/unix";
 import {
   blockSigttou,
   type GroupLeader,
+  isTerminalNoncanonical,
   setForegroundGroup,
   startGroupLeader,
 } from "./native-process.ts";
@@ -39,6 +42,13 @@ export function isInBackground(): boolean {
   return getShellGroup(self.foregroundGroup) !== getShellGroup(self.group);
 }
 
+/** A pager that reads a lent terminal stops its whole group. The shell would see the script stop, and take the terminal. */
+function isScriptWithPager(ownGroup: number): boolean {
+  return (
+    readProcess(process.ppid)?.group === ownGroup && !isInBackground() && isTerminalNoncanonical()
+  );
+}
+
 export class Job {
   readonly #warn: (text: string) => void;
   readonly #hasTerminal: boolean;
@@ -49,6 +59,8 @@ export class Job {
   readonly #ownGroup: number;
   readonly #sentinel: GroupLeader | undefined;
   readonly #sentinelDone: Promise<void> | undefined;
+  /** If the program shares the group of this process, dies of a signal that went to both. */
+  readonly #witness: ChildProcess | undefined;
   readonly #unblock = blockSigttou();
   #hasLentTerminal = false;
   #received: unknown;
@@ -59,9 +71,13 @@ export class Job {
     this.#hasTerminal = hasTerminal;
     this.#ownGroup = (hasTerminal ? readProcess(process.pid)?.group : undefined) ?? 0;
     for (const name of STOP_SIGNALS) if (!wasIgnored(name)) process.on(name, this.#onStop);
-    if (this.#ownGroup === 0) return;
-    this.#sentinel = startGroupLeader(["/bin/sh", "-c", SENTINEL, SENTINEL_NAME]);
-    this.#sentinelDone = this.#sentinel && this.#follow(this.#sentinel);
+    if (this.#ownGroup !== 0 && !isScriptWithPager(this.#ownGroup)) {
+      this.#sentinel = startGroupLeader(["/bin/sh", "-c", SENTINEL, SENTINEL_NAME]);
+      this.#sentinelDone = this.#sentinel && this.#follow(this.#sentinel);
+    }
+    if (!hasTerminal || this.#sentinel !== undefined) return;
+    this.#witness = spawn("/bin/sh", ["-c", "ulimit -c 0; read -r line"], { env: {} });
+    this.#witness.on("error", () => undefined);
   }
 
   /** The process group for the program. If there is none, the program shares that of this process, or is detached. */
@@ -69,19 +85,25 @@ export class Job {
     return this.#sentinel?.child.pid;
   }
 
-  /** Reports whether the terminal has sent the program this signal. Returns undefined if it has no group here. */
-  hasReceived(signal: unknown): boolean | undefined {
-    if (this.group === undefined) return undefined;
+  /** Reports whether the program's group has received the signal that this process has. */
+  async hasReceived(signal: unknown): Promise<boolean> {
+    const witness = this.#witness;
+    if (witness?.pid !== undefined && typeof signal === "string") {
+      // A signal that is still pending ends the witness before the end of its input does.
+      witness.stdin!.destroy();
+      if (witness.kill("SIGCONT")) await once(witness, "exit");
+      return witness.signalCode === signal;
+    }
     // The shell reports a hangup before it exits, and the kernel then tells the foreground group.
     const isHangup = signal === "SIGHUP" && readProcess(process.pid)?.hasTerminal === false;
     return signal === this.#received || (isHangup && this.#hasLentTerminal);
   }
 
-  /** Only the terminal can signal a program of another user, such as sudo. */
+  /** Lets Ctrl-C reach a process that this one may not signal, such as sudo. A script's `&` ignores that key. */
   lendTerminal(): void {
-    if (this.group === undefined || isInBackground() || !setForegroundGroup(this.group)) return;
-    this.#hasLentTerminal = true;
-    this.#warn("the program runs as another user; press the key again to interrupt it");
+    const isForeground = readProcess(process.pid)?.foregroundGroup === this.#ownGroup;
+    if (this.group === undefined || !isForeground || wasIgnored("SIGINT")) return;
+    this.#hasLentTerminal = setForegroundGroup(this.group);
   }
 
   async #follow({ child }: GroupLeader): Promise<void> {
@@ -128,6 +150,7 @@ export class Job {
 
   /** Takes the terminal back. A Ctrl-C that has ended the program has reached this process when the promise resolves. */
   async close(): Promise<void> {
+    this.#witness?.kill("SIGKILL");
     this.#sentinel?.writer.destroy();
     await this.#sentinelDone;
     const foreground = this.#sentinel && readProcess(process.pid)?.foregroundGroup;

@@ -26,6 +26,9 @@ const SIG_SETMASK = 2;
 const X_OK = 1;
 const WNOHANG = 1;
 const WUNTRACED = 2;
+const ICANON = 0o2;
+/** The offset of `c_lflag` in struct termios. */
+const LOCAL_MODES_OFFSET = 12;
 const STATUS_STOPPED = 0x7f;
 const PR_SET_CHILD_SUBREAPER = 36;
 const SPAWN_SETPGROUP = 0x02;
@@ -77,6 +80,7 @@ function bind() {
     sigdelset: func("int sigdelset(void *, int)"),
     sigaction: func("int sigaction(int, void *, void *)"),
     sigmask: func("int pthread_sigmask(int, void *, void *)"),
+    tcgetattr: func("int tcgetattr(int, void *)"),
     tcsetpgrp: func("int tcsetpgrp(int, int)"),
     access: func("int access(void *, int)"),
     fcntl: func("int fcntl(int, int, long)"),
@@ -109,16 +113,25 @@ export function blockSigttou(): () => void {
   return () => void getCalls()?.sigmask(SIG_SETMASK, previous, null);
 }
 
-/** SIGTTOU must be blocked. Returns false if the terminal or the group is gone. */
-export function setForegroundGroup(group: number): boolean {
+/** Returns false if the terminal is gone, or the call fails. */
+function callOnTerminal(name: "tcgetattr" | "tcsetpgrp", argument: unknown): boolean {
   try {
     const fd = openSync("/dev/tty", "r");
-    const result = getCalls()?.tcsetpgrp(fd, group);
+    const result = getCalls()?.[name](fd, argument);
     closeSync(fd);
     return result === 0;
   } catch {
     return false;
   }
+}
+
+/** SIGTTOU must be blocked. Returns false if the terminal or the group is gone. */
+export const setForegroundGroup = (group: number): boolean => callOnTerminal("tcsetpgrp", group);
+
+/** True while a program such as a pager reads single keys. */
+export function isTerminalNoncanonical(): boolean {
+  const termios = Buffer.alloc(STRUCT_BYTES);
+  return callOnTerminal("tcgetattr", termios) && (termios[LOCAL_MODES_OFFSET]! & ICANON) === 0;
 }
 
 function spawnError(errno: number): NodeJS.ErrnoException {

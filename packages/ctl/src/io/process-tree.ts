@@ -27,12 +27,16 @@ export interface TreeOptions {
   /** True if the program leads a new session and process group. */
   readonly detached: boolean;
   readonly adoptsOrphans: boolean;
+  /** Called after each scan that finds a process that this one may not signal. */
+  readonly onUnreachable: () => void;
 }
 
 export class ProcessTree {
   readonly #detached: boolean;
   readonly #hasTable = hasProcessTable();
   readonly #adoptsOrphans: boolean;
+  readonly #onUnreachable: () => void;
+  readonly #createdMs = performance.now();
   readonly #watchdog: Watchdog;
   /** The descendants that this process had before the program, such as the reader of a shell's `>(...)`. */
   readonly #unrelated: ReadonlySet<string>;
@@ -44,7 +48,8 @@ export class ProcessTree {
   #scanAfterExit: NodeJS.Timeout | undefined;
 
   /** Must run before the program starts. */
-  constructor({ graceMs, detached, adoptsOrphans }: TreeOptions) {
+  constructor({ graceMs, detached, adoptsOrphans, onUnreachable }: TreeOptions) {
+    this.#onUnreachable = onUnreachable;
     this.#detached = detached;
     this.#watchdog = startWatchdog(graceMs, this.#hasTable);
     const earlier = selectTrees(readProcessTable(), ({ parent }) => parent === process.pid);
@@ -88,9 +93,12 @@ export class ProcessTree {
     }
     this.#members = found.filter(({ hasExited }) => !hasExited);
     this.#watchdog.setTargets(this.#getTargets(this.#members));
-    const delayMs = Math.max(FAST_POLL_MS, SCAN_DELAY_FACTOR * (performance.now() - startMs));
+    if (this.#members.some(({ pid }) => !send(pid, 0) && readProcess(pid))) this.#onUnreachable();
+    // A young program is the most likely to start others.
+    const ageMs = startMs - this.#createdMs;
+    const delayMs = Math.min(ageMs, SCAN_DELAY_FACTOR * (performance.now() - startMs));
     clearTimeout(this.#nextScan);
-    this.#nextScan = setTimeout(() => this.#scan(), delayMs);
+    this.#nextScan = setTimeout(() => this.#scan(), Math.max(FAST_POLL_MS, delayMs));
     return this.#members;
   }
 
@@ -108,8 +116,8 @@ export class ProcessTree {
   }
 
   /** Returns false if no running process has received the signal. */
-  signal(signal: NodeJS.Signals | 0): boolean {
-    const members = this.#scan();
+  signal(signal: NodeJS.Signals | 0, exceptGroup?: number): boolean {
+    const members = this.#scan().filter(({ group }) => group !== exceptGroup);
     const isReachable = members.some(({ pid }) => send(pid, 0));
     const results = this.#getTargets(members).map((target) => send(target, signal));
     return this.#hasTable ? isReachable : results.includes(true);

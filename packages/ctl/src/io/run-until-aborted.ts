@@ -55,7 +55,12 @@ async function runInTree(
   const detached = !hasProcessTable() || readProcess(process.pid)?.hasTerminal !== true;
   // The job comes first, so that the tree does not count its sentinel as part of the program.
   const job = holder && new Job(!detached, holder.warn);
-  const tree = new ProcessTree({ graceMs, detached, adoptsOrphans: holder !== undefined });
+  const tree = new ProcessTree({
+    graceMs,
+    detached,
+    adoptsOrphans: holder !== undefined,
+    onUnreachable: () => job?.lendTerminal(),
+  });
   const signal = job ? AbortSignal.any([requested, job.stalled]) : requested;
   try {
     // ssh reads stdin even if its command does not, which would stop it in the background.
@@ -72,17 +77,21 @@ async function runInTree(
     }
     if (signal.aborted) {
       const isKey = !detached && KEYBOARD_SIGNALS.includes(signal.reason);
-      const hasSignal = job?.hasReceived(signal.reason) ?? isKey;
-      if (isKey && !hasSignal) {
-        const isReached = tree.signal(signal.reason as NodeJS.Signals);
-        if (!isReached && tree.isRunning()) job?.lendTerminal();
-      }
+      // `timeout` signals this process first, and then the group that the program may share.
+      if (!detached && job && job.group === undefined) await sleep(FASTEST_POLL_MS);
+      const hasSignal = (await job?.hasReceived(signal.reason)) ?? isKey;
+      if (isKey && !hasSignal) tree.signal(signal.reason as NodeJS.Signals);
       // A second signal could cut the program's cleanup short.
-      await terminate(tree, graceMs, isKey || hasSignal ? graceMs / 2 : 0, () => undefined);
+      const isTerminated = hasSignal && signal.reason === "SIGTERM";
+      // SIGTERM reaches a program directly only in the group that it shares with this process.
+      const exceptGroup = isTerminated ? readProcess(process.pid)?.group : undefined;
+      const delayMs = isKey || (hasSignal && !isTerminated) ? graceMs / 2 : 0;
+      await terminate(tree, graceMs, delayMs, () => tree.signal("SIGTERM", exceptGroup));
     } else if (holder !== undefined) {
-      await terminate(tree, graceMs, Math.min(LINGER_MS, graceMs / 2), () =>
-        holder.warn("the program has left processes running; terminating them"),
-      );
+      await terminate(tree, graceMs, Math.min(LINGER_MS, graceMs / 2), () => {
+        holder.warn("the program has left processes running; terminating them");
+        tree.signal("SIGTERM");
+      });
     }
     const failure = await exited;
     if (holder !== undefined && tree.isRunning()) {
@@ -127,12 +136,11 @@ async function terminate(
   tree: ProcessTree,
   graceMs: number,
   delayMs: number,
-  onSigterm: () => void,
+  sendSigterm: () => void,
 ): Promise<void> {
   const startMs = performance.now();
   if (await exitsBy(tree, startMs + delayMs)) return;
-  onSigterm();
-  tree.signal("SIGTERM");
+  sendSigterm();
   tree.resume();
   if (await exitsBy(tree, startMs + graceMs)) return;
   // Without /proc, a zombie that no process reaps looks like a running process.
