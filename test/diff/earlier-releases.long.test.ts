@@ -11,7 +11,9 @@ import { runSequence } from "./run-sequence.ts";
 const CALLS = 300;
 const SEQUENCES = [
   ["every RPC", everyRpcSequence()],
-  ...[2, 3, 4].map((seed) => [`seed ${seed}`, generateSequence(seed, CALLS)] as const),
+  ...[2, 3, 4, 10, 11, 13, 15].map(
+    (seed) => [`seed ${seed}`, generateSequence(seed, CALLS)] as const,
+  ),
 ] as const;
 
 for (const release of ["etcd-3.5", "etcd-3.6"] as const) {

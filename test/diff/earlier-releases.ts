@@ -11,6 +11,8 @@ const CHANGED_REQUESTS: Readonly<Record<string, RegExp>> = {
   "3.7 decodes malformed messages with another library": /"\$(bytes|raw)":/,
   "an unknown sort option crashes 3.5": /"sort_(order":(?![0-2]\b)|target":(?![0-4]\b))/,
   "a client version that is not UTF-8 crashes 3.5": /"client-api-version":"[^"]*[\x80-\xff]/,
+  "each release can be downgraded only to the one before it": /\/Downgrade".*"version":"v?3\./,
+  "3.5 refuses to cancel a downgrade if there is none": /\/Downgrade".*"action":2/,
   "older patch releases take an empty range end that is encoded for all later keys":
     /"range_end":""/,
 };

@@ -127,6 +127,15 @@ function isEarlierHeader({ path, left, right, results }: MismatchContext): boole
   return right < left && right >= Number((last?.["kv"] as Message | undefined)?.["mod_revision"]);
 }
 
+/** An observer's watch starts after its first response, and catches up with the writes that have come by then. */
+function isObserverHeader({ path, left, right, results }: MismatchContext): boolean {
+  const [, log, index] = /^(\w+, watch .*)\[(\d+)\]\.header\.revision$/.exec(path) ?? [];
+  if (log === undefined) return false;
+  const response = listAt(results.right, log)?.[Number(index)] as Message | undefined;
+  const revision = Number((response?.["kv"] as Message | undefined)?.["mod_revision"]);
+  return Math.min(Number(left), Number(right)) >= revision;
+}
+
 function isKeysOnlyLease({ path, left, step }: MismatchContext): boolean {
   const isLease = /\bkvs\[\d+\]\.lease$/.test(path);
   return isLease && left === undefined && JSON.stringify(step).includes('"keys_only":true');
@@ -207,7 +216,8 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     name: "batching of watch catch-up responses",
     reason:
       "An unsynced watcher receives past events in whole revisions, in responses of about 1 MiB, or about 500 changes if they are read from disk, or fewer if a time slice ends. etcd batches 1000 revisions regardless of size, so a response may exceed the client's receive limit. A watcher whose stream is blocked also receives subsequent events in such batches. The events and their order are the same. A header has the last revision that its batch covers, whereas etcd's has the current one, so a client that resumes after it misses nothing.",
-    matches: (context) => isSplitCatchUp(context) || isEarlierHeader(context),
+    matches: (context) =>
+      isSplitCatchUp(context) || isEarlierHeader(context) || isObserverHeader(context),
   },
   {
     name: "requests that crash etcd",
