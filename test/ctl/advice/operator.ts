@@ -8,6 +8,7 @@ import type { Member } from "../../harness/member.ts";
 import { runCommand, type RunResult } from "../../harness/run-command.ts";
 import { launcher } from "../../harness/server-kind.ts";
 import { waitFor } from "../../harness/wait-for.ts";
+import type { Report } from "../doctor-helpers.ts";
 import { Bystander } from "./bystander.ts";
 
 export const WAIT = { timeoutMs: 90_000, intervalMs: 500 };
@@ -41,6 +42,20 @@ export function waitForFinding(ctl: Ctl, finding: RegExp, command = "status"): P
   return waitFor(read, `${command} to report ${finding}`, WAIT);
 }
 
+/** Resolves once `doctor` has no finding of these checks. */
+export async function waitUntilCleared(ctl: Ctl, ...checks: string[]): Promise<void> {
+  const read = async (): Promise<true> => {
+    const { stdout } = await ctl.run(["doctor", "-o", "json"], WAIT);
+    const { findings } = JSON.parse(stdout) as Report;
+    assert.deepEqual(
+      findings.filter(({ check }) => checks.includes(check)),
+      [],
+    );
+    return true;
+  };
+  await waitFor(read, `the end of ${checks.join(" and ")}`, WAIT);
+}
+
 export class Operator {
   readonly cluster: Cluster;
   readonly bystander: Bystander;
@@ -53,9 +68,13 @@ export class Operator {
     this.autoJoin = autoJoin;
   }
 
-  static async start(autoJoin: boolean): Promise<Operator> {
+  static async start(
+    autoJoin: boolean,
+    prepare?: (cluster: Cluster) => Promise<void>,
+  ): Promise<Operator> {
     const flags = { "auto-join": String(autoJoin) };
     const cluster = await Cluster.create({ size: 3, kind: "kvorum", flags });
+    await prepare?.(cluster);
     for (const member of cluster.members) member.spawn();
     await Promise.all(cluster.members.map((member) => member.ready(WAIT.timeoutMs)));
     const operator = new Operator(cluster, await Bystander.start(), autoJoin);

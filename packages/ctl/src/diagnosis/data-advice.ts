@@ -44,6 +44,17 @@ export function rebuildStep({ id, name }: MemberState, state: ClusterState): Ste
     : step`${aside}, then: ${kvorumctl("member replace", [name])}`;
 }
 
+export function compareAndRebuildSteps(
+  member: MemberState,
+  reference: Side | undefined,
+  state: ClusterState,
+): Step[] {
+  return [
+    ...(reference === undefined ? [KEEP_BOTH_STEP] : compareSteps(member, reference)),
+    step`if this member is the inconsistent one, ${rebuildStep(member, state)}`,
+  ];
+}
+
 /** A busy member on a slow disk still hashes at this rate. */
 const HASH_BYTES_PER_SECOND = 4_000_000;
 

@@ -171,6 +171,7 @@ function examineVerification(
     const next = [
       step`name the problems: ${verify}`,
       step`start a new chain: ${kvorumctl("backup now")}`,
+      "put back or prune the objects that it has named, and verify again",
     ];
     return [{ severity: "critical", problem, since: verifyFailedTime, next }];
   }

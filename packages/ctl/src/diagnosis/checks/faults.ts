@@ -2,7 +2,7 @@
 import type { MemberFault, StatusResponse } from "@kvorum/proto";
 import { step, withEffect } from "../../advice/step.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
-import { compareSteps, rebuildStep } from "../data-advice.ts";
+import { compareAndRebuildSteps, rebuildStep } from "../data-advice.ts";
 import { type Check, checkEachMember, type Finding } from "../finding.ts";
 import { type ClusterState, type MemberState, responsiveMembers } from "../observations.ts";
 import { FREE_DISK_STEP } from "./host.ts";
@@ -110,7 +110,7 @@ export const revisions: Check = {
       problem: `disagrees with ${other![0].name}: it has ${position(sample)}, and ${other![0].name} has ${position(other!)}`,
       next: [
         "during a live restore, wait for it to finish; otherwise their data differs",
-        ...compareSteps(sample[0], other![0]),
+        ...compareAndRebuildSteps(sample[0], other![0], state),
       ],
     }));
   },

@@ -21,7 +21,7 @@ import {
 } from "../finding.ts";
 import { FREE_DISK_STEP, lowDiskSpace } from "./host.ts";
 import { freeSpaceSteps, space } from "./storage.ts";
-import { compareSteps, hashCommand, rebuildStep } from "../data-advice.ts";
+import { compareAndRebuildSteps, hashCommand } from "../data-advice.ts";
 
 /** etcd and releases before 0.4.0 report alarms only as text, which omits a member ID of 0. */
 const ALARM = /(?:memberID:(\d+)\s+)?alarm:(\w+)/;
@@ -60,7 +60,13 @@ function describeAlarm(
   if (kind === "NOSPACE") return describeNoSpace(state, member);
   if (kind === "CORRUPT") {
     const problem = "alarm CORRUPT: its data differs from the other members' data";
-    return { problem, next: [step`find the member that differs: ${hashCommand(state)}`] };
+    const [reference] = responsiveMembers(state).find(([other]) => other !== member) ?? [];
+    const next = [
+      step`find the member that differs: ${hashCommand(state)}`,
+      ...(member && reference ? compareAndRebuildSteps(member, reference, state) : []),
+      step`once all hashes match: ${kvorumctl("alarm disarm")}`,
+    ];
+    return { problem, next };
   }
   return { problem: `alarm ${kind}`, next: [kvorumctl("alarm list")] };
 }
@@ -137,8 +143,7 @@ function mismatchFinding(
     problem: `its data differs from the other members' data (${compared.length} compared at the same revision)`,
     next: [
       step`verify: ${hashCommand(state)}`,
-      ...compareSteps(member, reference),
-      step`if this member is the inconsistent one, ${rebuildStep(member, state)}`,
+      ...compareAndRebuildSteps(member, reference, state),
     ],
   };
 }

@@ -11,7 +11,7 @@ import { type Step, step, withEffect } from "../../advice/step.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { findLostRecords } from "../compare-records.ts";
-import { compareSteps, KEEP_BOTH_STEP, rebuildStep } from "../data-advice.ts";
+import { compareAndRebuildSteps } from "../data-advice.ts";
 import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
 import {
   type ClusterState,
@@ -194,8 +194,7 @@ function examineMember(member: MemberState, state: ClusterState): Finding[] {
     const [etcd] = listEtcdMembers(state);
     const next = [
       step`find the members that differ from the majority: ${kvorumctl("endpoint hashkv", [], { cluster: true })}`,
-      ...(etcd === undefined ? [KEEP_BOTH_STEP] : compareSteps(member, etcd)),
-      step`if this member is the inconsistent one, ${rebuildStep(member, state)}`,
+      ...compareAndRebuildSteps(member, etcd, state),
     ];
     findings.push({ where, severity: "critical", problem, next });
   }

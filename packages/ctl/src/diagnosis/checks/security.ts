@@ -147,8 +147,8 @@ function describeExposure(
   const problem = `${url} is exposed to all networks with ${missingProtections.join(" and ")}: ${risk}`;
   const flag = kind === "peer" ? "--peer-" : "--";
   const authenticate = hasUsers
-    ? step`${kvorumctl("user add", ["root"])} && ${kvorumctl("auth enable")}`
-    : `${flag}client-cert-auth ${flag}trusted-ca-file=FILE`;
+    ? [kvorumctl("user add", ["root"]), kvorumctl("auth enable")]
+    : [`${flag}client-cert-auth ${flag}trusted-ca-file=FILE`];
   const choice = `listen on private addresses only (--${LISTENER_FLAGS[kind]}), or secure it:`;
   if (!hasTls && kind !== "metrics" && about?.tls?.hasOwnTls === false && about.autoJoin !== true) {
     const route = step`follow docs/guides/secure.md#turn-on-tls-in-a-running-cluster; for the next step: ${kvorumctl("cluster tls status")}`;
@@ -157,7 +157,7 @@ function describeExposure(
   const next = [
     choice,
     ...(hasTls ? [] : [`${flag}cert-file=FILE ${flag}key-file=FILE, and https: in its URLs`]),
-    ...(isAuthenticated ? [] : [authenticate]),
+    ...(isAuthenticated ? [] : authenticate),
     ...(kind === "peer" ? [PEER_ORDER_STEP] : []),
   ];
   return { problem, next };
