@@ -87,7 +87,7 @@ async function observe(context: Context, position: number, disturb: Disturb): Pr
     ) {
       console.log(
         member.log
-          .filter((line) => !line.includes("request stats"))
+          .filter((line) => !/request stats|with lower term/.test(line))
           .slice(-30)
           .join("\n"),
       );

@@ -2,17 +2,19 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect, constants } from "node:http2";
 import { test } from "node:test";
-import { EtcdErrors, GrpcCode, Health, KV, Lease, Watch } from "@kvorum/proto";
+import { Auth, EtcdErrors, GrpcCode, Health, KV, Lease, Watch } from "@kvorum/proto";
 import { RedirectError } from "../base/lib/redirect-error.ts";
 import { serveApi } from "./testing/api-client.ts";
 import { createScriptedMember } from "./testing/scripted-member.ts";
 
 const REASON = "kvorum: use another member: the disk is full";
 const error = new RedirectError(EtcdErrors.noSpace, REASON);
+const GO_CLIENT = { "user-agent": "grpc-go/1.82.1", "client-api-version": "3.7" };
 
-/** Sends a put with these headers, and resolves to what the client gets. */
-async function put(headers: Record<string, string>) {
-  const api = await serveApi(createScriptedMember({ put: () => Promise.reject(error) }));
+/** Makes a call with these headers, by default a put, and resolves to what the client gets. */
+async function send(headers: Record<string, string>) {
+  const refuse = () => Promise.reject(error);
+  const api = await serveApi(createScriptedMember({ put: refuse, authenticate: refuse }));
   const session = connect(`http://127.0.0.1:${api.port}`);
   const result: { status?: string; message?: string; goaway?: [lastId: number, text: string] } = {};
   session.on("goaway", (code: number, lastId: number, data: Buffer) => {
@@ -31,15 +33,21 @@ async function put(headers: Record<string, string>) {
 }
 
 test("each kind of client gets the refusal that makes it repeat a write", async () => {
-  assert.deepEqual(await put({ "user-agent": "grpc-go/1.82.1", "client-api-version": "3.7" }), {
+  assert.deepEqual(await send(GO_CLIENT), {
     status: String(GrpcCode.Canceled),
     message: REASON,
   });
-  assert.deepEqual(await put({ "user-agent": "grpc-java-netty/1.70.0" }), { goaway: [0, REASON] });
-  assert.deepEqual(await put({ "user-agent": "grpc-python/1.60.0" }), {
+  assert.deepEqual(await send({ "user-agent": "grpc-java-netty/1.70.0" }), { goaway: [0, REASON] });
+  assert.deepEqual(await send({ "user-agent": "grpc-python/1.60.0" }), {
     status: String(GrpcCode.ResourceExhausted),
     message: EtcdErrors.noSpace.message,
   });
+});
+
+test("the Go client repeats the login of a call, and that of a watch", async () => {
+  const login = { ...GO_CLIENT, ":path": Auth.authenticate.path };
+  assert.equal((await send({ ...login, "grpc-timeout": "1H" })).status, String(GrpcCode.Canceled));
+  assert.equal((await send(login)).status, String(GrpcCode.Unavailable));
 });
 
 test("a redirect ends watches with Unavailable, and spares renewals and health checks", async () => {

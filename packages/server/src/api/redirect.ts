@@ -23,8 +23,9 @@ export function toRedirection({ code, message, reason }: RedirectError, call: Ca
     return new RpcError(GrpcCode.FailedPrecondition, reason);
   const isGoClient = agent.includes("grpc-go") && call.get("client-api-version") !== undefined;
   if (!isGoClient) return new RpcError(code, message);
-  // A login that ends as Canceled would end the watch that needs it.
-  const isRepeated = call.isStream || findMethod(call.path)?.options.traffic === "login";
+  // A watch logs in without a deadline. It repeats Unavailable forever, but ends after a hundred times Canceled.
+  const isLogin = findMethod(call.path)?.options.traffic === "login";
+  const isRepeated = call.isStream || (isLogin && call.deadlineMs === Infinity);
   return new Redirection(isRepeated ? GrpcCode.Unavailable : GrpcCode.Canceled, reason, "drain");
 }
 

@@ -59,6 +59,8 @@ export type Decide<T> = (index: number) => T | undefined;
 const STEP_ITEMS = 1024;
 const SLICE_ENTRIES = 64;
 const POLL_MS = 2;
+/** A member that sends its clients away may still receive entries, and an operator must log in to repair it. */
+const COMMIT_PATIENCE_MS = 1_000;
 const DECODED_KINDS: ReadonlySet<string> = new Set([
   "leaseGrant",
   "leaseRevoke",
@@ -70,6 +72,8 @@ const DECODED_KINDS: ReadonlySet<string> = new Set([
 class Waiter<T> extends Reply<T> implements ReplyListener<number> {
   index = 0;
   deadlineMs = Infinity;
+  /** The earliest time at which `reads.refusal` ends the wait. */
+  refusableMs = 0;
   readonly decide: Decide<T>;
   readonly #onConfirmed: (waiter: Waiter<unknown>) => void;
 
@@ -150,6 +154,7 @@ export class LogLookahead {
   /** Resolves when a proposal is applied, or earlier if `isCommitted` finds its entry among those read. */
   async waitForCommit(proposal: PromiseLike<unknown>, isCommitted: () => boolean): Promise<void> {
     const waiter = new Waiter<unknown>(() => isCommitted() || undefined, this.#onConfirmed);
+    waiter.refusableMs = this.#options.clock.monotonicMs() + COMMIT_PATIENCE_MS;
     proposal.then(
       () => waiter.resolve(true),
       (error: unknown) => waiter.reject(error),
@@ -196,8 +201,8 @@ export class LogLookahead {
     for (const waiter of this.#waiters) {
       if (reads.isStopped) waiter.reject(EtcdError.from(EtcdErrors.stopped));
       this.#attempt(waiter);
-      const needsMore = waiter.index > 0 && !hasMore;
-      if (needsMore && reads.refusal !== undefined) waiter.reject(reads.refusal);
+      const isStuck = !hasMore && waiter.refusableMs <= nowMs;
+      if (isStuck && reads.refusal !== undefined) waiter.reject(reads.refusal);
       if (waiter.deadlineMs <= nowMs) {
         waiter.reject(EtcdError.from(EtcdErrors.timeoutWaitAppliedIndex));
       }

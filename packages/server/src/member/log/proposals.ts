@@ -85,9 +85,8 @@ const LOST_MS = 1_000;
 /** `findByData` searches this many of the oldest proposals. */
 const LOOK_AHEAD = 8;
 
-/** A login is served here, because it needs no apply. */
-function isRepeatableElsewhere(kind: RaftRequestKind, { client, call }: Caller): boolean {
-  return client !== undefined && kind !== "authenticate" && call?.isCleanup !== true;
+function isRepeatableElsewhere({ client, call }: Caller): boolean {
+  return client !== undefined && call?.isCleanup !== true;
 }
 
 function isAbandoned({ request }: PendingProposal): boolean {
@@ -165,7 +164,7 @@ export class Proposals implements SelfChecking {
     caller: Caller,
     options: SubmitOptions = DEFAULT_SUBMIT_OPTIONS,
   ): Reply<RaftRequestKinds[K]["response"]> {
-    if (this.refusal !== undefined && isRepeatableElsewhere(kind, caller)) {
+    if (this.refusal !== undefined && isRepeatableElsewhere(caller)) {
       return Reply.rejected(this.refusal);
     }
     const { ids, clock, requestBytesMax, reads, rules } = this.#options;

@@ -152,7 +152,8 @@ export class ReplicationMonitor {
     const { node, transport } = this.#options;
     const { lead, id } = node.raft;
     this.#ticks += 1;
-    this.#leaderCommits[this.#position] = this.#leaderCommit;
+    // A leader lags too if its followers commit what its own disk does not take.
+    this.#leaderCommits[this.#position] = Math.max(this.#leaderCommit, node.raft.log.committed);
     this.#position = (this.#position + 1) % this.#leaderCommits.length;
     const cannotSend = lead !== NONE && lead !== id && transport.linkFault(lead) !== undefined;
     this.#unsentTicks = cannotSend ? this.#unsentTicks + 1 : 0;

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../../base/env/testing/manual-clock.ts";
+import { createDeferred } from "../../base/lib/deferred.ts";
+import { put, SimWorld } from "../../testing/sim/sim-cluster.ts";
 import { MaintenanceService, type MaintenanceServiceOptions } from "./maintenance-service.ts";
 
 test("a leader transfer fails early if the transferee becomes unavailable", async () => {
@@ -26,3 +28,28 @@ test("a leader transfer fails early if the transferee becomes unavailable", asyn
   assert.equal(outcome, "too few members remain");
   await transfer;
 });
+
+test("a snapshot gives up on its own stalled checkpoint, but not because of a later one", () =>
+  SimWorld.run(async (world) => {
+    const checkpointed = createDeferred<void>();
+    const opened = createDeferred<never>();
+    const openSnapshotFile = async (_directory: string, checkpoint: () => Promise<unknown>) => {
+      await checkpoint();
+      checkpointed.resolve();
+      return opened.promise;
+    };
+    const { api, machines } = await world.startCluster({ deps: () => ({ openSnapshotFile }) });
+    const machine = machines[0]!;
+    await put(api, "k", "1");
+    const fromFiles = api.snapshot();
+    await checkpointed.promise;
+    await put(api, "k", "2");
+    machine.stallDisk(5_000);
+    await machine.member!.core.state.checkpoint();
+    opened.reject(new Error("the thread has read the files"));
+    await assert.rejects(fromFiles, /the thread has read the files/);
+
+    await put(api, "k", "3");
+    machine.stallDisk(60_000);
+    assert.ok((await api.snapshot()).totalBytes > 0);
+  }));

@@ -10,6 +10,8 @@ import { MemoryFileSystem } from "../../base/env/testing/memory-file-system.ts";
 import { silentLog } from "../../base/env/testing/silent-log.ts";
 import { Prng } from "../../base/lib/testing/prng.ts";
 import type { SelfChecking } from "../../base/lib/invariants.ts";
+import { createDiagnosisHandler } from "../../daemon/diagnosis.ts";
+import { getMemberDetails } from "../../daemon/member-details.ts";
 import { type BootstrapOptions, StartError } from "../../member/bootstrap/bootstrap.ts";
 import { MemberApi } from "../../member/member-api.ts";
 import type { MemberSettings, MemberStore } from "../../member/member-options.ts";
@@ -225,6 +227,13 @@ export class SimMember {
         onViolation(error instanceof Error ? error : new Error(String(error)));
       },
     );
+  }
+
+  /** Makes the running member report its state to its peers, without which they never send their clients to it. */
+  serveDiagnosis(): void {
+    const { member, clock } = this.#incarnation!;
+    const tls = { clients: undefined, peers: undefined, pki: undefined };
+    createDiagnosisHandler(member!, () => getMemberDetails(member!, tls, []), clock);
   }
 
   /** Simulates a power failure. Some unsynced data is lost, and nothing that the process was awaiting completes. */
