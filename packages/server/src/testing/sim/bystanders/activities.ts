@@ -10,6 +10,7 @@ import type { Actor, Scenario } from "./scenario.ts";
 const ALREADY_COMPACTED = /required revision has been compacted/;
 /** As on etcd, members must have been connected for five seconds. */
 const UNHEALTHY = /unhealthy cluster/;
+const TIMED_OUT = /deadline exceeded/;
 const JOIN_MS_MAX = 10_000;
 const DOWNTIME_MS = 300;
 /** A restarted member needs this long to be in touch with a leader and its clients again. */
@@ -73,12 +74,16 @@ const grow: Actor = async (scenario, prng) => {
   await addKeys(scenario, prng, { fraction: between(prng, 0.2, 0.7), durationMs });
 };
 
+export const RESTART = "a restart with other limits";
+
 export const ACTIVITIES: Readonly<Record<string, Actor>> = {
   "frequent compactions": repeated(1_000, (scenario) => compact(scenario, false)),
   "physical compactions": repeated(2_000, (scenario) => compact(scenario, true)),
   defragmentation: repeated(4_000, async (scenario) => {
     await compact(scenario, false);
-    await scenario.command(Maintenance.defragment, {}, { server: scenario.otherServer });
+    const { otherServer: server, faultyServer } = scenario;
+    const expected = server === faultyServer ? TIMED_OUT : undefined;
+    await scenario.command(Maintenance.defragment, {}, { server, expected });
   }),
   snapshots: repeated(6_000, (scenario) => scenario.command(Maintenance.snapshot, {})),
   purges: repeated(4_000, async (scenario) => {
@@ -87,10 +92,12 @@ export const ACTIVITIES: Readonly<Record<string, Actor>> = {
     if (revision === undefined) return;
     await scenario.command(KV.compact, { revision }, { expected: ALREADY_COMPACTED });
     // No store can erase a value from a file that a download still reads, so kvorumctl waits for that without a timeout.
-    const expected = scenario.hasSlowDownload ? /deadline exceeded/ : undefined;
+    // It waits for a member with a bad disk too.
+    const mayWait = scenario.hasSlowDownload || scenario.faultyServer !== undefined;
+    const expected = mayWait ? TIMED_OUT : undefined;
     await scenario.command(History.erase, { compactRevision: revision }, { expected });
   }),
   "a joining member": join,
   "growing data": grow,
-  "a restart with other limits": restart,
+  [RESTART]: restart,
 };

@@ -19,7 +19,7 @@ export class DataLedger {
     return Math.max(this.#peakBytes, this.#bytes);
   }
 
-  /** Counts a write until it ends, because it may be the one that does not fit. */
+  /** Counts a write until it ends, because it may be the one that does not fit. One that times out may be applied, and stays. */
   async whilePending<Response>(
     keys: readonly Uint8Array[],
     valueBytes: number,
@@ -30,6 +30,9 @@ export class DataLedger {
     this.#peakBytes = Math.max(this.#peakBytes, this.#bytes);
     try {
       return await write;
+    } catch (error) {
+      if (/deadline exceeded|timed out/.test(String(error))) this.#bytes += bytes;
+      throw error;
     } finally {
       this.#bytes -= bytes;
     }

@@ -9,13 +9,13 @@ import { checkBetweenSteps } from "../check-invariants.ts";
 import { EventLog } from "../event-log.ts";
 import { SimTime } from "../sim-clock.ts";
 import { addAdmin } from "../sim-cluster.ts";
-import { ACTIVITIES } from "./activities.ts";
+import { ACTIVITIES, RESTART } from "./activities.ts";
 import { Application } from "./application.ts";
 import { CAUSES, LOGIN_FLOOD, SLOW_READERS } from "./causes.ts";
 import { between, drawSizes, logUniform, MIB, pick, type Sizes } from "./draw.ts";
 import type { EvidenceSink } from "./evidence-sink.ts";
 import { addKeys, addValues, DATA_FRACTION } from "./fill-data.ts";
-import { MEMBER_STATES } from "./member-states.ts";
+import { BAD_DISKS, MEMBER_STATES } from "./member-states.ts";
 import { HOSTS, Scenario } from "./scenario.ts";
 import { type Limits, ServingCluster } from "./serving-cluster.ts";
 
@@ -66,12 +66,19 @@ function drawPlan(prng: Prng): Plan {
     quotaBytes: tightLimit === "quota" ? Math.round(neededBytes) : AMPLE_BYTES,
     diskBytes: tightLimit === "disk" ? Math.round(3 * neededBytes) : AMPLE_BYTES,
   };
-  const actors = [
-    cause,
-    ...Object.keys(ACTIVITIES).filter(() => prng.chance(0.3)),
-    ...(prng.chance(0.2) ? [pick(prng, Object.keys(MEMBER_STATES))] : []),
-  ];
-  return { sizes, limits, storedKeysFraction, actors };
+  const activities = Object.keys(ACTIVITIES).filter(() => prng.chance(0.3));
+  const states = prng.chance(0.2) ? [pick(prng, Object.keys(MEMBER_STATES))] : [];
+  const hasBadDisk = states.some((name) => name in BAD_DISKS);
+  // A restart beside a bad disk would leave no quorum.
+  const actors = [cause, ...activities, ...states].filter(
+    (name) => !hasBadDisk || name !== RESTART,
+  );
+  return {
+    sizes: hasBadDisk ? { ...sizes, members: 3 } : sizes,
+    limits,
+    storedKeysFraction,
+    actors,
+  };
 }
 
 async function play(scenario: Scenario, prng: Prng, plan: Plan): Promise<void> {

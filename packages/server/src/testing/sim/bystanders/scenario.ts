@@ -1,5 +1,12 @@
 /** Holds the state that the application, the operator, the cause and the activities of one run share. */
-import { type ApiMethod, KV, PutRequest, type PutResponse, RequestOp } from "@kvorum/proto";
+import {
+  type ApiMethod,
+  FAILOVER_REFUSAL,
+  KV,
+  PutRequest,
+  type PutResponse,
+  RequestOp,
+} from "@kvorum/proto";
 import { Prng } from "../../../base/lib/testing/prng.ts";
 import { RpcError } from "../../../transport/rpc/status.ts";
 import type { SimClock } from "../sim-clock.ts";
@@ -61,6 +68,8 @@ export class Scenario {
   readonly server: Server;
   /** The member of the client that misbehaves. */
   otherServer: Server;
+  /** The member that has had a bad disk. From then on, the bystanders use the other voters too. */
+  faultyServer: Server | undefined;
   usesAuth = false;
   hasSlowDownload = false;
   readonly #onViolation: (error: Error) => void;
@@ -116,8 +125,11 @@ export class Scenario {
       user: this.usesAuth ? user : undefined,
       reading,
       evidence: this.evidence,
-      dial: () => {
-        const port = server.ports.at(-1)!;
+      dial: (moves) => {
+        const mayMove = user !== "other" && this.faultyServer !== undefined;
+        const voters = this.cluster.servers.slice(0, this.sizes.members);
+        const endpoints = [server, ...voters.filter((each) => mayMove && each !== server)];
+        const port = endpoints[moves % endpoints.length]!.ports.at(-1)!;
         if (!port.isServing) return undefined;
         const socket = new SimSocket(this.clock);
         port.accept(socket, HOSTS[user], this.#lastPort++);
@@ -134,7 +146,11 @@ export class Scenario {
   ): Promise<Response | undefined> {
     const client = this.connect("root", { server });
     const what = `the operator's ${method.name}`;
-    const call = client.call(method, request);
+    // A refused snapshot names the members that have one, and the operator follows that advice.
+    const call = client.call(method, request).catch((error: Error) => {
+      if (!error.message.startsWith(FAILOVER_REFUSAL)) throw error;
+      return client.call(method, request);
+    });
     const response = await this.check.checkCall(what, call, { boundMs: TIMEOUT_MS, expected });
     client.close();
     this.report(`${what} ${response === undefined ? "failed" : "succeeded"}`);

@@ -105,7 +105,10 @@ export class ServingCluster {
           observer: observeSpace(server),
         });
         member.ready.then(
-          () => port.serve(member, onViolation),
+          () => {
+            machine.serveDiagnosis();
+            port.serve(member, onViolation);
+          },
           () => undefined,
         );
         return member;

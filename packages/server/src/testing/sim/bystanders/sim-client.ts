@@ -1,5 +1,5 @@
-/** A client of one member that reconnects, logs in and retries as etcd's Go client does. */
-import { type ApiMethod, Auth, EtcdErrors, GrpcCode } from "@kvorum/proto";
+/** A client that reconnects, logs in, retries and moves to its next endpoint as etcd's Go client does. */
+import { type ApiMethod, Auth, EtcdErrors, FAILOVER_REFUSAL, GrpcCode } from "@kvorum/proto";
 import { RpcError } from "../../../transport/rpc/status.ts";
 import type { SimClock } from "../sim-clock.ts";
 import { type EvidenceSink, getCallKind } from "./evidence-sink.ts";
@@ -24,8 +24,8 @@ const TIMED_OUT = new RpcError(GrpcCode.DeadlineExceeded, "context deadline exce
 
 export interface SimClientOptions {
   readonly clock: SimClock;
-  /** Returns undefined if the connection is refused. */
-  readonly dial: () => SimSocket | undefined;
+  /** Returns undefined if the connection is refused. `moves` counts the endpoints that the client has left. */
+  readonly dial: (moves: number) => SimSocket | undefined;
   /** Also the password. Undefined while authentication is off. */
   readonly user: string | undefined;
   readonly reading?: Reading | undefined;
@@ -44,6 +44,7 @@ export class SimClient {
   #connection: GrpcConnection | undefined;
   #token: string | undefined;
   #dialedMs = 0;
+  #moves = 0;
   #isClosed = false;
 
   constructor(options: SimClientOptions) {
@@ -69,6 +70,7 @@ export class SimClient {
         const isRetried =
           this.#dropsToken(error) ||
           error === STREAM_REFUSED ||
+          error.code === GrpcCode.Canceled ||
           (kind === "read" && error.code === GrpcCode.Unavailable);
         if (!isRetried || this.#isClosed) throw error;
         await clock.sleep(RETRY_MS);
@@ -99,6 +101,7 @@ export class SimClient {
         onMessage: (bytes) => onResponse(method.responseType.decode(bytes)),
         onEnd: (error) => {
           if (error !== undefined) evidence.addError(error.message, getCallKind(method));
+          this.#leaveIfRedirected(connection, error);
           resolve(error);
         },
       });
@@ -113,6 +116,13 @@ export class SimClient {
   close(): void {
     this.#isClosed = true;
     this.#connection?.close();
+  }
+
+  /** The Go client has a connection to each endpoint, and takes the next for each attempt. */
+  #leaveIfRedirected(connection: GrpcConnection, error: RpcError | undefined): void {
+    if (connection !== this.#connection || !error?.message.startsWith(FAILOVER_REFUSAL)) return;
+    this.#connection = undefined;
+    this.#moves++;
   }
 
   #dropsToken({ message }: RpcError): boolean {
@@ -138,7 +148,8 @@ export class SimClient {
         this.#connection?.wasReady === false && clock.monotonicMs() < this.#dialedMs + BACKOFF_MS;
       if (this.#connection?.isClosing !== false && !backsOff) {
         this.#dialedMs = clock.monotonicMs();
-        const socket = dial();
+        const socket = dial(this.#moves);
+        if (socket === undefined) this.#moves++;
         this.#connection = socket && new GrpcConnection(socket, clock, reading);
       }
       await clock.sleep(pollMs);
@@ -163,6 +174,7 @@ export class SimClient {
         onMessage: (bytes) => (last = bytes),
         onEnd: (error) => {
           timer.cancel();
+          this.#leaveIfRedirected(connection, error);
           if (error === undefined) resolve(method.responseType.decode(last));
           else reject(error);
         },
@@ -173,6 +185,8 @@ export class SimClient {
 
   #getMetadata(timeoutMs: number): Record<string, string> {
     return {
+      "user-agent": "grpc-go",
+      "client-api-version": "3.7",
       ...(this.#token !== undefined && { token: this.#token }),
       ...(timeoutMs < Infinity && { "grpc-timeout": `${Math.ceil(timeoutMs)}m` }),
     };
