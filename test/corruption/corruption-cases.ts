@@ -4,6 +4,8 @@
  * - The member serves correct data and rejects reads of lost keys with an error that names them, including after a
  *   compaction, a defragmentation and a restart.
  * - It refuses to start, names the corrupt file, and leaves the copy unchanged.
+ *
+ * Only after damage that a crash can also leave, it may serve an earlier state that has every write before the damage.
  */
 import assert from "node:assert/strict";
 import { cpSync, rmSync } from "node:fs";
@@ -13,9 +15,10 @@ import { dataDirOf, type Member } from "../harness/member.ts";
 import { testEngine } from "../harness/server-kind.ts";
 import type { Corruption } from "./corruptions.ts";
 import { digestFiles } from "./digest-files.ts";
-import { followAdvice } from "./follow-advice.ts";
+import { findIntactRevision, followAdvice } from "./follow-advice.ts";
 import {
   type Content,
+  keysAt,
   readContent,
   type PreparedStore,
   toStoredKey,
@@ -25,7 +28,7 @@ import {
 /** A member that neither serves nor exits within this time is considered hung. */
 const START_TIMEOUT_MS = 60_000;
 
-export type Outcome = "served" | "refused" | "read refused" | "recovered";
+export type Outcome = "served" | "lost writes" | "refused" | "read refused" | "recovered";
 
 export interface RunOptions {
   readonly concurrency: number;
@@ -78,7 +81,7 @@ export async function runCorruptionCases(
 }
 
 async function runCase(
-  { content, revisionsBack }: PreparedStore,
+  store: PreparedStore,
   member: Member,
   { corruption, dataDir }: { readonly corruption: Corruption; readonly dataDir: string },
 ): Promise<Outcome> {
@@ -89,7 +92,8 @@ async function runCase(
     () => true,
     () => false,
   );
-  if (isServing) return checkServed(member, content, revisionsBack);
+  if (isServing && corruption.looksLikeCrash) return checkEarlierState(store, member, corruption);
+  if (isServing) return checkServed(member, store.content, store.revisionsBack);
   const { code, signal } = await member.exited();
   assert.equal(code, 1, `the member exited with ${code ?? signal}`);
   assert.ok(
@@ -108,6 +112,22 @@ function expectedNameInError({ file, description }: Corruption): string {
   const isMissingLog = file.endsWith(".log") && description === "removed";
   if (isMissingLog && testEngine() === "rocksdb") return ".log on is missing";
   return file.endsWith(".wal") ? "member/wal" : basename(file);
+}
+
+async function checkEarlierState(
+  store: PreparedStore,
+  member: Member,
+  corruption: Corruption,
+): Promise<Outcome> {
+  const { header, kvs } = await withClient(member, (client) => client.getAll().exec());
+  const [revision, intact] = [Number(header.revision), findIntactRevision(store, corruption)];
+  assert.ok(revision >= intact, `it serves revision ${revision}, but ${intact} is intact`);
+  assert.deepEqual(kvs.map(toStoredKey), keysAt(store.writes, revision));
+  if (header.revision === store.content.revision) return "served";
+  if (corruption.description.startsWith("zeroed")) {
+    assert.ok(member.hasLogged("truncating a torn write"), "the loss is not logged");
+  }
+  return "lost writes";
 }
 
 async function checkServed(

@@ -12,6 +12,8 @@ export interface Corruption {
   readonly description: string;
   /** The start of a truncation or a zeroed sector. */
   readonly offset?: number;
+  /** True if a crash can leave the same log, so that only the store can reveal the damage. */
+  readonly looksLikeCrash?: boolean;
   readonly apply: (dataDir: string) => void;
 }
 
@@ -47,28 +49,51 @@ export function zeroedSector(file: string, offset: number): Corruption {
   return { file, description: `zeroed at ${offset}`, offset, apply };
 }
 
-/** Returns `count` zeroed sectors, truncations and removals in turn, except those that look like the result of a crash. */
+/** Returns `count` zeroed sectors, truncations and removals in turn. */
 export function randomDamage(
-  { dataDir, files: all, isKilled }: PreparedStore,
+  store: PreparedStore,
   files: readonly string[],
   { count, seed }: { readonly count: number; readonly seed: number },
 ): Corruption[] {
   const random = new Random(seed);
-  const segments = all.filter((file) => file.endsWith(".wal"));
-  const drawn: Corruption[] = [];
-  while (drawn.length < count) {
+  return Array.from({ length: count }, (_none, index) => {
     const file = random.pick(files);
-    const length = unpaddedLength(readFileSync(join(dataDir, file)));
+    const length = unpaddedLength(readFileSync(join(store.dataDir, file)));
     const offset = random.below(Math.max(1, length));
-    const kinds: readonly (readonly [Corruption, looksLikeCrash: boolean])[] = [
-      [zeroedSector(file, offset - (offset % SECTOR_BYTES)), offset > length - PAGE_BYTES],
-      [truncation(file, offset), offset % PAGE_BYTES === 0],
-      [removals([file])[0]!, segments.length > 1],
-    ];
-    const [corruption, looksLikeCrash] = kinds[drawn.length % kinds.length]!;
-    if (!(isKilled && file === segments.at(-1) && looksLikeCrash)) drawn.push(corruption);
-  }
-  return drawn;
+    return damageAt(store, file, offset)[index % 3]!;
+  });
+}
+
+/** Returns a lost sector in the last write, cuts at a page among the last writes and anywhere, and a missing last segment. */
+export function tailDamage(store: PreparedStore, seed: number): Corruption[] {
+  const random = new Random(seed);
+  const file = store.files.findLast((name) => name.endsWith(".wal"))!;
+  const lastPage = findLastPage(store, file);
+  const [zeroed, , removal] = damageAt(store, file, lastPage);
+  const cuts = [Math.min(10, lastPage / PAGE_BYTES), lastPage / PAGE_BYTES].map(
+    (pages) => damageAt(store, file, lastPage - PAGE_BYTES * random.below(pages))[1],
+  );
+  return [zeroed, ...cuts, removal];
+}
+
+function damageAt(
+  store: PreparedStore,
+  file: string,
+  offset: number,
+): [zeroed: Corruption, truncated: Corruption, removed: Corruption] {
+  const segments = store.files.filter((name) => name.endsWith(".wal"));
+  const isTail = store.isKilled && file === segments.at(-1);
+  const isInLastWrite = isTail && offset >= findLastPage(store, file);
+  return [
+    { ...zeroedSector(file, offset - (offset % SECTOR_BYTES)), looksLikeCrash: isInLastWrite },
+    { ...truncation(file, offset), looksLikeCrash: isTail && offset % SECTOR_BYTES === 0 },
+    { ...removals([file])[0]!, looksLikeCrash: isTail && segments.length > 1 },
+  ];
+}
+
+function findLastPage({ dataDir }: PreparedStore, file: string): number {
+  const last = unpaddedLength(readFileSync(join(dataDir, file))) - 1;
+  return last - (last % PAGE_BYTES);
 }
 
 /** Returns `count` bit flips, spread evenly over the files. Skips the zero padding at the end of a log. */

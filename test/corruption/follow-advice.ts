@@ -85,13 +85,18 @@ export async function followAdvice(
 }
 
 /** Returns a revision that the undamaged files are known to hold. */
-function findIntactRevision(store: PreparedStore, { file, offset = 0 }: Corruption): number {
+export function findIntactRevision(store: PreparedStore, { file, offset = 0 }: Corruption): number {
   const { content, writes, isKilled, dataDir } = store;
   // A member that was stopped has every write in its store.
   if (!isKilled && file.includes("member/wal")) return Number(content.revision);
   if (!file.endsWith(".wal")) return 1;
   // The margin covers the rest of a value's record.
-  const readable = readFileSync(join(dataDir, file)).subarray(0, Math.max(0, offset - 512));
+  const start = readFileSync(join(dataDir, file)).subarray(0, Math.max(0, offset - 512));
+  const earlier = store.files.filter((name) => name.endsWith(".wal") && name < file);
+  const readable = Buffer.concat([
+    ...earlier.map((name) => readFileSync(join(dataDir, name))),
+    start,
+  ]);
   const logged = writes.findLast(({ value }) => value !== undefined && readable.includes(value));
   return logged?.revision ?? 1;
 }

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { serverKind } from "../harness/server-kind.ts";
-import { randomDamage, removals, zeroedSector } from "./corruptions.ts";
+import { randomDamage, removals, tailDamage, zeroedSector } from "./corruptions.ts";
 import { runWithAdvice } from "./random-damage.ts";
 
 const skip = serverKind() !== "kvorum" && "etcd uses a different data directory layout";
@@ -17,6 +17,7 @@ for (const isKilled of [false, true]) {
       return [
         ...removals(["member/wal"]),
         zeroedSector(log.at(-1)!, 0),
+        ...tailDamage(store, seed),
         ...randomDamage(store, log, { count: 6, seed }),
         ...randomDamage(store, store.files, { count: 18, seed }),
       ];

@@ -23,12 +23,15 @@ interface Variation {
   readonly released?: number;
   readonly restartsAt?: number;
   readonly isRestored?: boolean;
+  readonly isAlone?: boolean;
+  /** By default, that of the released entries. */
+  readonly checkpoint?: number;
 }
 
 function check(
   stored: string,
   logged: string,
-  { commit, released = 0, restartsAt, isRestored }: Variation = {},
+  { commit, released = 0, restartsAt, isRestored, isAlone, checkpoint = released }: Variation = {},
 ): void {
   const records = new Map<string, Uint8Array>();
   const toName = (bucket: Bucket, key: Uint8Array) => `${bucket} ${Buffer.from(key).toString()}`;
@@ -49,11 +52,15 @@ function check(
     metadata: { clusterId: 1n, nodeId: 1n },
     hardState: { term: 9, vote: 0n, commit: commit ?? entries.length },
     previous,
-    checkpoint: previous,
+    checkpoint: entries[checkpoint - 1] ?? { index: 0, term: 0 },
     entries: entries.slice(released),
   };
   const store = { backend, dataDirectory: "/data", directory: "/data/member/store" };
-  checkStoreNotStale(applied.at(-1)!, content, { store, walDirectory: "/wal" });
+  const cluster = { members: () => (isAlone === true ? [{ id: 1n }] : [{ id: 1n }, { id: 2n }]) };
+  checkStoreNotStale({ applied: applied.at(-1)!, cluster }, content, {
+    store,
+    walDirectory: "/wal",
+  });
 }
 
 const HISTORY = "1a 2 2b 2c 2d 3 3e 3f";
@@ -72,6 +79,16 @@ test("any two prefixes of one history match, wherever the hash has restarted", (
       }
     }
   }
+});
+
+test("a member without peers has lost entries if its log ends before its store", () => {
+  assert.doesNotThrow(() => check(HISTORY, HISTORY, { isAlone: true }));
+  assert.throws(() => check(HISTORY, "1a 2 2b", { isAlone: true }), /\/wal: corrupt at entry 4: /);
+});
+
+test("a log that begins after the store has lost a segment", () => {
+  const variation = { released: 5, checkpoint: 2 };
+  assert.throws(() => check("1a 2 2b", HISTORY, variation), /\/wal: corrupt at entry 4: /);
 });
 
 test("uncommitted entries that a Raft snapshot has replaced are no conflict", () => {

@@ -1,5 +1,6 @@
 /** Reconciles the write-ahead log with the store, so that the log continues from the applied index. */
 import { assert } from "../base/lib/assert.ts";
+import { CorruptionError } from "../base/lib/corruption-error.ts";
 import { isMigratingStore } from "../store/membership/cluster.ts";
 import { type HardState, NONE, type SnapshotMetadata } from "../consensus/raft/messages.ts";
 import { LogHash } from "../store/state/log-hash.ts";
@@ -17,9 +18,17 @@ interface CheckedStore {
   readonly directory: string;
 }
 
-/** Throws StartError if the WAL holds another history, or has released entries that the store does not contain. */
+interface StoredState {
+  readonly applied: LogPosition;
+  readonly cluster: { members(): readonly { readonly id: bigint }[] };
+}
+
+/**
+ * Throws StartError if the WAL holds another history, or has released entries that the store does not contain. Throws
+ * CorruptionError if the store proves that the WAL has lost entries.
+ */
 export function checkStoreNotStale(
-  applied: LogPosition,
+  { applied, cluster }: StoredState,
   content: WalContent,
   { store, walDirectory }: { readonly store: CheckedStore; readonly walDirectory: string },
 ): void {
@@ -27,13 +36,23 @@ export function checkStoreNotStale(
   if (conflict !== undefined) {
     throw new StartError(describeForeignLog(store.dataDirectory, walDirectory, conflict));
   }
-  const { checkpoint } = content;
+  const { checkpoint, previous, entries, metadata } = content;
   if (applied.index < checkpoint.index) {
     throw new StartError(
       `the store (${store.directory}) is missing or older than the write-ahead log (${walDirectory}) expects: ` +
         `it ends at entry ${applied.index}, but the log requires ${checkpoint.index}: ` +
         'correct --data-dir or --wal-dir, or run "kvorumctl member replace"; if the log is left from an earlier member, move it aside',
     );
+  }
+  // Only durable entries are applied, so the log ends before the store only if a crash has interrupted the installation of
+  // a snapshot. A member without peers receives none.
+  const isAlone =
+    cluster.members().every(({ id }) => id === metadata.nodeId) && !isMigratingStore(store.backend);
+  const last = previous.index + entries.length;
+  if (previous.index > applied.index || (isAlone && last < applied.index)) {
+    const firstMissing = Math.min(last, applied.index) + 1;
+    const reason = `part of the log is missing, and the store ends at entry ${applied.index}`;
+    throw new CorruptionError(walDirectory, `entry ${firstMissing}`, reason);
   }
 }
 

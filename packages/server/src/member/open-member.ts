@@ -156,11 +156,11 @@ async function openExistingWal(
     const beforeWriting = async (content: WalContent): Promise<void> => {
       for (const step of steps) await step.checkRestart?.(store.dataDirectory);
       await checkRestoreRecord(env.fs, location, content);
-      const { applied } = await loading;
+      const state = await loading;
       try {
-        checkStoreNotStale(applied, content, { store, walDirectory });
+        checkStoreNotStale(state, content, { store, walDirectory });
       } catch (error) {
-        if (error instanceof StartError && applied.index < content.checkpoint.index) {
+        if (error instanceof StartError && state.applied.index < content.checkpoint.index) {
           error.message += `; without a quorum, ${howToKeepIntact(location)}`;
         }
         throw error;

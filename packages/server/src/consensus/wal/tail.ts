@@ -37,10 +37,13 @@ export interface ReadStop {
  */
 export function classifyTail(bytes: Uint8Array, stop: ReadStop, crc: typeof crc32c = crc32c): Tail {
   const { offset, reason } = stop;
-  if (isZero(bytes, offset, bytes.length)) return { kind: "clean" };
   const records = new TailRecords(bytes, offset, crc);
-  // A file has its full size before a group is written, so no crash leaves a record that extends beyond it.
+  // A file has its full size, in whole sectors, before a group is written. So no crash cuts off a sector or a record.
   if (records.isCutOff(offset)) return { kind: "corrupt", reason: "the file ends within a record" };
+  if (bytes.length % SECTOR_BYTES !== 0 && nextSector(offset) > bytes.length) {
+    return { kind: "corrupt", reason: "the file ends within a sector" };
+  }
+  if (isZero(bytes, offset, bytes.length)) return { kind: "clean" };
   // Every record has a payload, so a header with only zeros after it was never a complete record.
   if (
     nextSector(offset + SEALED_BYTES) <= bytes.length &&

@@ -141,6 +141,14 @@ describe("a corrupt log", () => {
     assertPrefix(result, "torn");
   });
 
+  test("a last segment that is cut within a sector of its records is corruption", async () => {
+    const name = [...original.files.keys()].at(-1)!;
+    for (let length = original.lastGroup + 8; length < original.lastGroup + 512; length += 8) {
+      const result = await read(withModifiedFile(name, (bytes) => bytes.subarray(0, length)));
+      assert.ok(result instanceof CorruptionError, `${length} bytes`);
+    }
+  });
+
   test("a write that ends within its first header is torn", async () => {
     const name = [...original.files.keys()].at(-1)!;
     for (let written = 1; written <= 24; written++) {
@@ -183,7 +191,7 @@ describe("a corrupt log", () => {
         assertPrefix(result, `round ${round}`);
       }
     }
-    assert.ok(readable > 10, `only ${readable} of 600 readable`);
+    assert.ok(readable > 5, `only ${readable} of 600 readable`);
   });
 
   test("random bytes after a valid header, or as a whole file, cause typed errors", async () => {

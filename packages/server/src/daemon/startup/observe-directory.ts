@@ -198,7 +198,7 @@ async function readStored(
     if (!hasLog) return { members: cluster.members() };
     const { content } = await readWal(env.fs, walDir);
     await checkRestoreRecord(env.fs, context, content);
-    checkStoreNotStale(applied, content, { store, walDirectory: walDir });
+    checkStoreNotStale(state, content, { store, walDirectory: walDir });
     const { stableLog } = reconcileLog(content, applied);
     const entryError = isDryRun
       ? findEntryError(entriesAfter(stableLog, applied.index))

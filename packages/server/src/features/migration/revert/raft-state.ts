@@ -38,7 +38,7 @@ export async function readRaftState(
   const { applied, cluster } = state;
   if (!cluster.isMigrating) throw notMigrating();
   const { content } = await readWal(fs, walDir);
-  checkStoreNotStale(applied, content, { store, walDirectory: walDir });
+  checkStoreNotStale(state, content, { store, walDirectory: walDir });
   const { stableLog } = reconcileLog(content, applied);
   const { nodeId: memberId, clusterId } = content.metadata;
   const member = cluster.member(memberId);

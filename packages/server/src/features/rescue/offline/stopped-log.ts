@@ -35,12 +35,19 @@ export async function readStoppedLog(
   opened: OpenedDirectory,
 ): Promise<StoppedLog> {
   const { walDir } = location;
-  const { applied } = opened.state;
-  const whole = await readWhole(fs, walDir, applied.index);
-  const log = typeof whole === "string" ? await salvage(fs, walDir, opened, whole) : whole;
-  if (log.damage?.hasIdentity !== false) await checkRestoreRecord(fs, location, log.content);
-  checkStoreNotStale(applied, log.content, { store: opened.store, walDirectory: walDir });
-  return log;
+  const { state, store } = opened;
+  const check = async (log: StoppedLog): Promise<StoppedLog> => {
+    if (log.damage?.hasIdentity !== false) await checkRestoreRecord(fs, location, log.content);
+    checkStoreNotStale(state, log.content, { store, walDirectory: walDir });
+    return log;
+  };
+  const whole = await readWhole(fs, walDir, state.applied.index)
+    .then<StoppedLog | string>((log) => (typeof log === "string" ? log : check(log)))
+    .catch((error: unknown) => {
+      if (!isWalDamage(error)) throw error;
+      return toError(error).message;
+    });
+  return typeof whole === "string" ? check(await salvage(fs, walDir, opened, whole)) : whole;
 }
 
 /** Returns the log, or the reason why no member can start from it. */
@@ -49,18 +56,13 @@ async function readWhole(
   walDir: string,
   appliedIndex: number,
 ): Promise<StoppedLog | string> {
-  try {
-    if (!(await hasWal(fs, walDir))) {
-      return `there is no write-ahead log in ${walDir} (if it is elsewhere, specify --wal-dir)`;
-    }
-    const { content } = await readWal(fs, walDir);
-    const { index } = content.checkpoint;
-    if (index <= appliedIndex) return { content };
-    return `the store ends at entry ${appliedIndex}, but the write-ahead log (${walDir}) requires ${index}`;
-  } catch (error) {
-    if (!isWalDamage(error)) throw error;
-    return toError(error).message;
+  if (!(await hasWal(fs, walDir))) {
+    return `there is no write-ahead log in ${walDir} (if it is elsewhere, specify --wal-dir)`;
   }
+  const { content } = await readWal(fs, walDir);
+  const { index } = content.checkpoint;
+  if (index <= appliedIndex) return { content };
+  return `the store ends at entry ${appliedIndex}, but the write-ahead log (${walDir}) requires ${index}`;
 }
 
 async function salvage(
