@@ -54,8 +54,8 @@ export const WRITE_ID_MUTATIONS: readonly Mutation[] = [
     20,
     TWICE,
     filter(
-      "node.propose(forwarded, true)",
-      "node.propose(forwarded, !forwarded.every(hasWriteMark))",
+      'node.propose(forwarded, "this-term")',
+      'node.propose(forwarded, forwarded.every(hasWriteMark) ? undefined : "this-term")',
     ),
   ),
   inServer(

@@ -271,10 +271,12 @@ async function retryBootstrap(
   identity: Identity,
   log: { wal: Wal; stableLog: StableLog },
 ): Promise<BootstrapState> {
-  const initial = await bootstrap(deps.bootstrap, true).catch(async (error: unknown) => {
-    await log.wal.close();
-    throw error;
-  });
+  const initial = await bootstrap(deps.bootstrap, { hasLog: true }).catch(
+    async (error: unknown) => {
+      await log.wal.close();
+      throw error;
+    },
+  );
   if (initial.memberId !== identity.memberId || initial.clusterId !== identity.clusterId) {
     throw new StartError(
       `the data directory belongs to member ${formatId(identity.memberId)} of cluster ` +

@@ -27,8 +27,7 @@ async function activeAlarms(member: MemberInterface): Promise<string[]> {
 }
 
 /** Performs a minimal range request and rejects if it fails. It does not wait for an apply that is making progress. */
-async function probeRead(member: MemberInterface, serializable: boolean): Promise<void> {
-  if (!serializable) await member.checkLinearizable();
+async function probeRead(member: MemberInterface): Promise<void> {
   const key = Buffer.from("health");
   await member.range(RangeRequest.create({ key, keysOnly: true, limit: 1, serializable: true }));
 }
@@ -42,7 +41,8 @@ function isDamage({ kind }: MemberFault): boolean {
 async function checkLinearizableRead(member: MemberInterface, faults: Faults): Promise<void> {
   const fault = (await faults()).find((fault) => !isDamage(fault));
   if (fault !== undefined) throw new Error(fault.message);
-  await probeRead(member, false);
+  await member.checkLinearizable();
+  await probeRead(member);
 }
 
 /**
@@ -67,7 +67,8 @@ export async function checkHealth(
     return unhealthy(`FAULT:${member.memoryError}`);
   }
   try {
-    await probeRead(member, serializable);
+    if (!serializable) await member.checkLinearizable();
+    await probeRead(member);
   } catch (error) {
     return unhealthy(`RANGE ERROR:${isError(error) ? error.message : String(error)}`);
   }
@@ -93,11 +94,11 @@ async function checkNotLearner(member: MemberInterface): Promise<void> {
   if (member.isLearner) throw new Error("not supported for learner");
 }
 
-export const LIVEZ: Checks = { serializable_read: (member) => probeRead(member, true) };
+export const LIVEZ: Checks = { serializable_read: probeRead };
 
 export const READYZ: Checks = {
   data_corruption: checkNoCorruption,
-  serializable_read: (member) => probeRead(member, true),
+  serializable_read: probeRead,
   linearizable_read: checkLinearizableRead,
   non_learner: checkNotLearner,
 };

@@ -192,7 +192,7 @@ export class DirectoryStore implements ObjectStore {
       });
       await step(() => this.#fs.rename(file.path, path));
     } catch (error) {
-      await this.#discard(file, isOpen);
+      await this.#discard(file, { isOpen });
       throw error;
     }
     await step(() => this.#fs.syncDirectory(this.#pathOf(directory)));
@@ -291,11 +291,14 @@ export class DirectoryStore implements ObjectStore {
     const isNew = options?.create !== undefined;
     return this.#call(
       () => this.#fs.open(path, options),
-      (file) => void (isNew ? this.#discard(file, true) : this.#calls.cleanUp(() => file.close())),
+      (file) =>
+        void (isNew
+          ? this.#discard(file, { isOpen: true })
+          : this.#calls.cleanUp(() => file.close())),
     );
   }
 
-  #discard(temporary: File, isOpen: boolean): Promise<void> {
+  #discard(temporary: File, { isOpen }: { isOpen: boolean }): Promise<void> {
     return this.#calls.cleanUp(async () => {
       // On NFS, a failed write can make the close fail too.
       if (isOpen) await temporary.close().catch(() => undefined);

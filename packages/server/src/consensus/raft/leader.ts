@@ -73,7 +73,7 @@ function handleHeartbeatResponse(raft: Raft, progress: Progress, message: Messag
   progress.recentActive = true;
   progress.appendFlowPaused = false;
   if (progress.match < raft.log.lastIndex() || progress.state === "StateProbe") {
-    maybeSendAppend(raft, progress, true);
+    maybeSendAppend(raft, progress, "even-if-empty");
   }
   handleReadConfirmation(raft, message);
 }
@@ -125,6 +125,6 @@ function handleTransferLeader(raft: Raft, progress: Progress, message: Message):
   if (progress.match === raft.log.lastIndex()) {
     sendTimeoutNow(raft, progress);
   } else {
-    maybeSendAppend(raft, progress, true);
+    maybeSendAppend(raft, progress, "even-if-empty");
   }
 }

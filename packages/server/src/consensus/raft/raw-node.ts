@@ -72,15 +72,15 @@ export class RawNode {
    * afterward. Throws ErrProposalDropped if there is no leader or it is not accepting proposals. A proposal
    * can still be lost silently if it is forwarded or the leader changes.
    *
-   * With `isForThisTerm`, a leader of a later term ignores the proposal. It is therefore safe to propose it again
+   * With `scope`, a leader of a later term ignores the proposal. It is therefore safe to propose it again
    * if an entry of a later term is committed without it.
    */
-  propose(payloads: readonly Uint8Array[], isForThisTerm = false): void {
+  propose(payloads: readonly Uint8Array[], scope?: "this-term"): void {
     const entries: Entry[] = new Array(payloads.length);
     for (let i = 0; i < payloads.length; i++) {
       entries[i] = { term: 0, index: 0, type: "EntryNormal", data: payloads[i]! };
     }
-    this.#proposeEntries(entries, isForThisTerm ? this.raft.term : 0);
+    this.#proposeEntries(entries, scope === "this-term" ? this.raft.term : 0);
   }
 
   /**

@@ -145,7 +145,7 @@ async function verifyRestart(
     flags.shadow === "" &&
     discovery === undefined
   ) {
-    await bootstrap(replayPeers(context, observation), true);
+    await bootstrap(replayPeers(context, observation), { hasLog: true });
   }
   if (directory.kind !== "kvorum" || directory.stored !== undefined) return [];
   const migrating = peers.find(

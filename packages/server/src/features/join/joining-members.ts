@@ -158,12 +158,10 @@ export class JoiningMembers {
       const leaving = [...evicted, ...replaces].filter(
         (member) => !state.cluster.isRemoved(member.id),
       );
-      membership.checkLearner(
-        id,
-        peerURLs,
+      membership.checkLearner(id, peerURLs, {
         isReadReplica,
-        leaving.map((member) => member.id),
-      );
+        leaving: leaving.map((member) => member.id),
+      });
       return leaving.sort((a, b) => Number(b.isLearner) - Number(a.isLearner));
     };
     try {

@@ -110,7 +110,7 @@ test("a member that lost its data cannot join under its old ID", async () => {
     { ...joining, dataDirectory: "/data/a" },
     /has lost its data.*\(\/data\/a\) is empty.*member remove \w+" and "kvorumctl member add a --peer-urls=http:\/\/a:2380"/,
   );
-  await bootstrap(options(joining), true);
+  await bootstrap(options(joining), { hasLog: true });
 });
 
 test("a joining member takes its IDs from the responding peer if their member lists agree", async () => {

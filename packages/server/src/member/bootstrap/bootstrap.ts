@@ -97,7 +97,7 @@ export const BOOTSTRAP_TERM = 1;
  */
 export async function bootstrap(
   options: BootstrapOptions,
-  hasLog = false,
+  { hasLog = false }: { hasLog?: boolean } = {},
 ): Promise<BootstrapState> {
   if (options.initialState !== undefined) return options.initialState(hasLog);
   const marginMs = options.initialClusterState === "new" ? PROBE_MARGIN_MS : JOIN_TIMEOUT_MS;

@@ -123,7 +123,7 @@ export class DuplicateFilter implements SelfChecking {
     const canForwardAll = this.canLeaderFilter === true;
     const canForward = ({ data }: Proposal): boolean => canForwardAll || !hasWriteMark(data);
     const forwarded = proposals.filter(canForward).map(({ data }) => data);
-    if (forwarded.length > 0) node.propose(forwarded, true);
+    if (forwarded.length > 0) node.propose(forwarded, "this-term");
     return proposals.filter((proposal) => !canForward(proposal));
   }
 
@@ -172,7 +172,7 @@ export class DuplicateFilter implements SelfChecking {
       else entries.push(entry);
     }
     try {
-      if (entries.length > 0) node.propose(entries, true);
+      if (entries.length > 0) node.propose(entries, "this-term");
     } catch (error) {
       this.#barrierIndex = Math.min(this.#barrierIndex, lastIndex);
       for (const [key, { index }] of this.#unapplied) {

@@ -24,7 +24,7 @@ async function stopAt(act: (member: KvorumMember, world: SimWorld) => unknown): 
 }
 
 function propose({ core }: KvorumMember, data: Uint8Array): void {
-  core.driver.run((node) => node.propose([data], true));
+  core.driver.run((node) => node.propose([data], "this-term"));
 }
 
 function failAddRole({ core }: KvorumMember, fail: () => never): void {

@@ -42,11 +42,11 @@ export class LightClients {
   isPresent = false;
 
   /** Call for each applied entry. */
-  record(caller: Caller, weight: number, isLocal: boolean): void {
+  record(caller: Caller, weight: number, origin: "local" | "remote"): void {
     if (isMember(caller)) return;
     const { user, connection } = getShare(caller);
     add(this.#users, user, weight);
-    if (isLocal) {
+    if (origin === "local") {
       add(this.#connections, connection, weight);
       this.#local += weight;
     } else this.#remote += weight;

@@ -24,10 +24,10 @@ class PendingRead<T> extends Reply<T> implements ReplyListener<T> {
   readonly getCaller: GetCaller | undefined;
   readonly #read: () => T | AsyncResult<T>;
 
-  constructor(read: () => T | AsyncResult<T>, isLeaderOnly: boolean, getCaller?: GetCaller) {
+  constructor(read: () => T | AsyncResult<T>, servedBy: "any" | "leader", getCaller?: GetCaller) {
     super();
     this.#read = read;
-    this.isLeaderOnly = isLeaderOnly;
+    this.isLeaderOnly = servedBy === "leader";
     this.getCaller = getCaller;
   }
 
@@ -187,7 +187,7 @@ export class LinearizableReads implements SelfChecking {
   runLinearizable<T>(read: () => T | AsyncResult<T>, getCaller?: GetCaller): Reply<T> {
     if (this.#refusal !== undefined && getCaller !== undefined)
       return Reply.rejected(this.#refusal);
-    return this.#enqueue(new PendingRead(read, false, getCaller));
+    return this.#enqueue(new PendingRead(read, "any", getCaller));
   }
 
   /**
@@ -195,7 +195,7 @@ export class LinearizableReads implements SelfChecking {
    * leadership, so that the caller can retry with the next leader even if this member's disk is stalled.
    */
   runAsLeader<T>(read: () => T | AsyncResult<T>): Reply<T> {
-    return this.#enqueue(new PendingRead(read, true));
+    return this.#enqueue(new PendingRead(read, "leader"));
   }
 
   /** Resolves to an index that covers everything committed before this call, as soon as a quorum has confirmed it. */

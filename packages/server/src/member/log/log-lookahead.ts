@@ -138,11 +138,11 @@ export class LogLookahead {
 
   /**
    * Calls `decide` once every entry committed before this call has been applied or read. Rejects on timeout, and with
-   * `isLeaderOnly` if this member loses leadership during the round. `decide` must not call into Raft.
+   * `scope` if this member loses leadership during the round. `decide` must not call into Raft.
    */
-  run<T>(decide: Decide<T>, isLeaderOnly = false): Reply<T> {
+  run<T>(decide: Decide<T>, scope?: "as-leader"): Reply<T> {
     const waiter = new Waiter(decide, this.#onConfirmed);
-    this.#options.reads.readIndex(isLeaderOnly).listen(waiter);
+    this.#options.reads.readIndex(scope === "as-leader").listen(waiter);
     return waiter;
   }
 

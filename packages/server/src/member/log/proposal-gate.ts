@@ -111,14 +111,14 @@ export class ProposalGate<T extends { readonly ticket: Ticket | undefined }> {
 
   /** Call when the proposal's entry has been applied, before `leave`. */
   onApplied({ admittedMs, caller, weight, isExpensive }: Ticket, nowMs: number): void {
-    this.#lightClients.record(caller, weight, true);
+    this.#lightClients.record(caller, weight, "local");
     if (admittedMs === undefined || isExpensive) return;
     this.#window.onApplied(weight, nowMs - admittedMs, nowMs, this.#waiting.size > 0);
   }
 
   /** Call for each applied entry that another member has proposed. */
   onRemoteEntry(caller: Caller, bytes: number): void {
-    this.#lightClients.record(caller, getWeight(bytes, 0), false);
+    this.#lightClients.record(caller, getWeight(bytes, 0), "remote");
   }
 
   tick(nowMs: number): void {

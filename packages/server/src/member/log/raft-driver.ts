@@ -331,10 +331,8 @@ export class RaftDriver {
     if (taken.length === 0) return;
     try {
       if (taken.some(needsFilter)) return this.#proposeFiltered(taken);
-      node.propose(
-        taken.map(({ data }) => data),
-        true,
-      );
+      const payloads = taken.map(({ data }) => data);
+      node.propose(payloads, "this-term");
     } catch (error) {
       if (!isRaftError(error, "ErrProposalDropped")) throw error;
       proposals.requeue(taken);

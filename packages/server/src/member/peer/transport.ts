@@ -163,7 +163,11 @@ export class PeerTransport implements Transport {
   }
 
   /** Call when a peer opens a stream, with the URLs that it advertises. They apply while it is connected. */
-  recordUrls(id: NodeId, advertised: readonly string[], hasMoved: boolean): void {
+  recordUrls(
+    id: NodeId,
+    advertised: readonly string[],
+    { hasMoved }: { hasMoved?: boolean } = {},
+  ): void {
     this.#peers.get(id)?.setUrls({ advertised, announced: hasMoved ? advertised : [] });
   }
 
@@ -283,7 +287,7 @@ export class PeerTransport implements Transport {
     if (traffic !== undefined) traffic.receivedBytes += socket.bytesRead;
     const isDisconnected = this.#incoming.activeSince(id) === undefined;
     if (isDisconnected && this.#unknownPeers.has(id)) this.#dropPeer(id);
-    else if (isDisconnected) this.recordUrls(id, [], false);
+    else if (isDisconnected) this.recordUrls(id, []);
     this.#reportIfDown(id);
   }
 

@@ -45,7 +45,7 @@ export function createCorruptionCheck(
     compactedRevisions: () => state.store.compactionHashes.map(({ revision }) => revision),
     requestHash: (id, revision) =>
       id === identity.memberId
-        ? maintenance.hashKV({ revision }, true)
+        ? maintenance.hashKV({ revision }, { forComparison: true })
         : core.transport.peer(id)?.hashKV({ revision }),
     proposals: core.proposals,
     clock,

@@ -77,7 +77,7 @@ export class LeaseExpiry {
         const scale = Math.min(Math.max(1, roundTripMs / BATCH_PERIOD_MS), BATCH_SCALE_MAX);
         return this.#revokeBatch(isFirst ? 1 : scale);
       };
-      const failures = await Promise.all(await lookahead.run(revoke, true));
+      const failures = await Promise.all(await lookahead.run(revoke, "as-leader"));
       const failure = failures.find((found) => found !== undefined);
       if (failure !== undefined) return log.warn("failed to revoke an expired lease", failure);
     }

@@ -39,7 +39,7 @@ export class LeaderRenewals {
       state.lessor.endRenewal(held);
       reply.resolve(result);
     };
-    lookahead.run((index) => this.#decide(id, index), true).listen({ onReply, onFailure });
+    lookahead.run((index) => this.#decide(id, index), "as-leader").listen({ onReply, onFailure });
     return reply;
   }
 

@@ -129,7 +129,10 @@ export class MaintenanceService {
    * `forComparison` is true if the hash will be compared with those of other members, some of which may already have
    * compacted to this revision.
    */
-  async hashKV(request: HashKVRequest, forComparison = false): Promise<HashKVResponse> {
+  async hashKV(
+    request: HashKVRequest,
+    { forComparison = false }: { forComparison?: boolean } = {},
+  ): Promise<HashKVResponse> {
     const { clock, measurements, state } = this.#options;
     const result = await timed(clock, measurements.hashKv, () =>
       state.store.hashByRevision(

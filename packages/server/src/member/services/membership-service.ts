@@ -100,8 +100,7 @@ export class MembershipService implements ClusterInterface {
   checkLearner(
     id: bigint,
     peerURLs: readonly string[],
-    isReadReplica = false,
-    leaving: readonly bigint[] = [],
+    { isReadReplica, leaving = [] }: { isReadReplica: boolean; leaving?: readonly bigint[] },
   ): void {
     const { cluster, guard, releases, learnersMax } = this.#options;
     if (isReadReplica) this.#options.rules.checkExtension("read replicas");
@@ -109,7 +108,7 @@ export class MembershipService implements ClusterInterface {
     // A read replica never changes the quorum, so it can be added while a voter is down.
     if (isReadReplica) {
       checkSupport(releases.list().filter(stays), "read-replicas", "read replicas");
-    } else guard.checkAdd(true, leaving);
+    } else guard.checkAdd("learner", leaving);
     this.#checkUrlsUnused(id, peerURLs, leaving);
     this.#checkTls(peerURLs);
     this.#checkReachable(peerURLs);
@@ -143,15 +142,15 @@ export class MembershipService implements ClusterInterface {
   /** Returns the record of the new member. Throws an `EtcdError` if it cannot be added now. */
   checkAdd({ peerURLs, isLearner, isReadReplica }: NewMember, id: bigint = NONE): ClusterMember {
     const { guard } = this.#options;
-    if (isReadReplica) this.checkLearner(id, peerURLs, true);
+    if (isReadReplica) this.checkLearner(id, peerURLs, { isReadReplica });
     else if (isLearner) guard.checkAddLearner();
-    else guard.checkAdd(false);
+    else guard.checkAdd("voter");
     this.#checkUrlsUnused(id, peerURLs);
     this.#checkTls(peerURLs);
     this.#checkReachable(peerURLs);
     const learner = newLearner(id, peerURLs, isReadReplica);
     const member = isLearner || isReadReplica ? learner : toVoter(learner);
-    this.#validate(additionType(member), member, false);
+    this.#validate(additionType(member), member);
     return member;
   }
 
@@ -161,12 +160,12 @@ export class MembershipService implements ClusterInterface {
     const existing = cluster().member(id);
     if (existing === undefined) throw EtcdError.from(EtcdErrors.memberNotFound);
     guard.checkRemove(id);
-    this.#validate("ConfChangeRemoveNode", existing, false);
+    this.#validate("ConfChangeRemoveNode", existing);
     return existing;
   }
 
   async memberRemove(id: bigint): Promise<MemberMessage[]> {
-    return this.#change("ConfChangeRemoveNode", this.checkRemove(id), false);
+    return this.#change("ConfChangeRemoveNode", this.checkRemove(id));
   }
 
   /** Records the name of a member that has not started. Does nothing if the cluster cannot store the name. */
@@ -185,7 +184,7 @@ export class MembershipService implements ClusterInterface {
     if (existing === undefined) throw EtcdError.from(EtcdErrors.memberNotFound);
     this.#checkUrlsUnused(id, peerURLs);
     this.#checkTls(peerURLs);
-    return this.#change("ConfChangeUpdateNode", { ...existing, peerURLs }, false);
+    return this.#change("ConfChangeUpdateNode", { ...existing, peerURLs });
   }
 
   /** Only the leader knows a learner's progress, so other members forward the request to it. */
@@ -215,7 +214,7 @@ export class MembershipService implements ClusterInterface {
     this.#options.memory.checkPromotion(id);
     if (!driver.isCaughtUp(id, READY_FRACTION)) throw EtcdError.from(EtcdErrors.learnerNotReady);
     guard.checkPromote();
-    const members = await this.#change("ConfChangeAddNode", toVoter(existing), true);
+    const members = await this.#change("ConfChangeAddNode", toVoter(existing), { isPromote: true });
     this.#promotedTotal += 1;
     return members;
   }
@@ -260,11 +259,11 @@ export class MembershipService implements ClusterInterface {
     }
     checkNotCanceled(call);
     const member = this.checkAdd(added, id);
-    const members = await this.#change(additionType(member), member, false);
+    const members = await this.#change(additionType(member), member);
     return { member: toMessage(member), members };
   }
 
-  #validate(type: ConfChangeType, member: ClusterMember, isPromote: boolean): void {
+  #validate(type: ConfChangeType, member: ClusterMember, { isPromote = false } = {}): void {
     const { cluster, driver, learnersMax } = this.#options;
     this.#options.rules.checkMemberChange({
       peerURLs: isPromote || type === "ConfChangeRemoveNode" ? [] : member.peerURLs,
@@ -279,10 +278,10 @@ export class MembershipService implements ClusterInterface {
   async #change(
     type: ConfChangeType,
     member: ClusterMember,
-    isPromote: boolean,
+    { isPromote = false } = {},
   ): Promise<MemberMessage[]> {
     const { ids, cluster, driver, proposals } = this.#options;
-    this.#validate(type, member, isPromote);
+    this.#validate(type, member, { isPromote });
     const change: MemberChange = { requestId: ids.next(), isPromote, member };
     const applied = proposals.register(change.requestId);
     // A change that has been rejected must not be proposed.

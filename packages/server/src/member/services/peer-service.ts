@@ -191,9 +191,9 @@ export class PeerService implements PeerHandler {
   }
 
   removedFromCluster(reporterId: bigint, isFinal = false): void {
-    if (isFinal) return this.#handleRemovalReport(reporterId, true);
+    if (isFinal) return this.#handleRemovalReport(reporterId, { isConfirmed: true });
     this.removalPolicy.methods.checkRemoval(reporterId, (isConfirmed) =>
-      this.#handleRemovalReport(reporterId, isConfirmed),
+      this.#handleRemovalReport(reporterId, { isConfirmed }),
     );
   }
 
@@ -202,7 +202,7 @@ export class PeerService implements PeerHandler {
    * partitioned and forced into a single-member cluster. If this member really was removed, it loses contact with the
    * leader, and its peers repeat the report a second later.
    */
-  #handleRemovalReport(reporterId: bigint, isConfirmed: boolean): void {
+  #handleRemovalReport(reporterId: bigint, { isConfirmed }: { isConfirmed: boolean }): void {
     const { log, onRemoved } = this.#options;
     if (!this.#hasLeaderContact()) return isConfirmed ? onRemoved() : undefined;
     if (this.#falseReporters.has(reporterId)) return;
@@ -296,7 +296,7 @@ export class PeerService implements PeerHandler {
   }
 
   async hashKV(request: HashKVRequest): Promise<HashKVResponse> {
-    return this.#options.member().maintenance.hashKV(request, true);
+    return this.#options.member().maintenance.hashKV(request, { forComparison: true });
   }
 
   hasFreeSpace(): Promise<boolean> {

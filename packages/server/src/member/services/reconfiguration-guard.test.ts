@@ -56,18 +56,18 @@ const hasStatus = (status: (typeof EtcdErrors)[keyof typeof EtcdErrors]) => (err
 const DISCONNECTED: Voter = { connectedMs: undefined };
 
 test("a voter is added only if there is a quorum without it", async () => {
-  (await createGuard([])).checkAdd(false);
-  (await createGuard([{}, {}])).checkAdd(false);
+  (await createGuard([])).checkAdd("voter");
+  (await createGuard([{}, {}])).checkAdd("voter");
   const oneDown = await createGuard([{}, DISCONNECTED]);
   oneDown.checkAddLearner();
   const twoDown = await createGuard([DISCONNECTED, DISCONNECTED]);
   assert.throws(() => twoDown.checkAddLearner(), hasStatus(EtcdErrors.unhealthy));
-  assert.throws(() => oneDown.checkAdd(false), hasStatus(EtcdErrors.unhealthy));
+  assert.throws(() => oneDown.checkAdd("voter"), hasStatus(EtcdErrors.unhealthy));
   const justConnected = await createGuard([{}, { connectedMs: 1_000 }]);
-  assert.throws(() => justConnected.checkAdd(false), hasStatus(EtcdErrors.unhealthy));
+  assert.throws(() => justConnected.checkAdd("voter"), hasStatus(EtcdErrors.unhealthy));
   const unstarted = await createGuard([{ started: false }]);
-  assert.throws(() => unstarted.checkAdd(false), hasStatus(EtcdErrors.memberNotEnoughStarted));
-  (await createGuard([{}, DISCONNECTED], false)).checkAdd(false);
+  assert.throws(() => unstarted.checkAdd("voter"), hasStatus(EtcdErrors.memberNotEnoughStarted));
+  (await createGuard([{}, DISCONNECTED], false)).checkAdd("voter");
 });
 
 test("removing a connected voter requires a remaining quorum, unlike a disconnected voter or a learner", async () => {

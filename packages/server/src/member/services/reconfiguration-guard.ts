@@ -32,7 +32,7 @@ export class ReconfigurationGuard {
   }
 
   /** Throws if adding a member would risk quorum. The new member is assumed to be down initially. */
-  checkAdd(isLearner: boolean, leaving: readonly bigint[] = []): void {
+  checkAdd(role: "voter" | "learner", leaving: readonly bigint[] = []): void {
     if (!this.#options.strict) return;
     const voters = this.#options
       .cluster()
@@ -41,7 +41,7 @@ export class ReconfigurationGuard {
     const started = startedCount(voters);
     const isSoleVoter = voters.length === 1;
     const newSize = voters.length + 1;
-    if (!isLearner && !(started === 1 && isSoleVoter) && started < quorumSize(newSize)) {
+    if (role === "voter" && !(started === 1 && isSoleVoter) && started < quorumSize(newSize)) {
       throw EtcdError.from(EtcdErrors.memberNotEnoughStarted);
     }
     if (!isSoleVoter && this.#connectedCount(voters) < quorumSize(newSize)) {

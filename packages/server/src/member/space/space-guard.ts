@@ -186,7 +186,7 @@ export class SpaceGuard implements SelfChecking {
   /** Call on every tick. */
   tick(nowMs: number): void {
     this.live.tick(nowMs);
-    this.queue.release(nowMs, (bytes) => this.#admit(bytes, true));
+    this.queue.release(nowMs, (bytes) => this.#admit(bytes, "wait"));
     this.#updateCompactionDebt();
     if (this.#needsSpace) this.#options.state.store.expediteCompactions();
     if (this.#options.state.backend.pendingBytes > 0) this.#changedMs = nowMs;
@@ -248,7 +248,7 @@ export class SpaceGuard implements SelfChecking {
    * promise instead, which the caller must await before it proposes the write.
    */
   check(costBytes: number): Promise<void> | undefined {
-    if (this.#admit(costBytes, true)) return undefined;
+    if (this.#admit(costBytes, "wait")) return undefined;
     return this.queue.add(costBytes, this.#options.state.clock.monotonicMs());
   }
 
@@ -260,12 +260,12 @@ export class SpaceGuard implements SelfChecking {
   /** Admits or rejects the queued writes, because no early compaction will make room for them. */
   stopQueueing(): void {
     this.queue.release(this.#options.state.clock.monotonicMs(), (bytes) =>
-      this.#admit(bytes, false),
+      this.#admit(bytes, "reject"),
     );
   }
 
   /** Returns false if the write must wait. */
-  #admit(costBytes: number, mayWait: boolean): boolean {
+  #admit(costBytes: number, ifFull: "wait" | "reject"): boolean {
     const { quotaBytes } = this;
     if (this.#options.disk.isFull) {
       throw this.#options.getRedirect() ?? EtcdError.from(EtcdErrors.noSpace);
@@ -274,7 +274,7 @@ export class SpaceGuard implements SelfChecking {
     if (costBytes < quotaBytes) {
       const { isSettled } = this.live;
       if (!isSettled && this.usedBytes < quotaBytes * QUOTA_OVERSHOOT_FACTOR) return true;
-      if (mayWait && this.minRevisions > 0 && !this.hasAlarm) return false;
+      if (ifFull === "wait" && this.minRevisions > 0 && !this.hasAlarm) return false;
       if (!isSettled) throw EtcdError.from(EtcdErrors.tooManyRequests);
     }
     this.#alarm.raise("space quota exceeded", costBytes);

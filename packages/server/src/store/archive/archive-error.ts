@@ -35,10 +35,10 @@ export class IdentityError extends Error {
 
 export function missingIdentityError(
   recipients: readonly string[],
-  hasAny: boolean,
+  { hasIdentity }: { hasIdentity: boolean },
 ): IdentityError {
   const to = recipients.length === 0 ? "" : ` to ${recipients.join(", ")}`;
-  const remedy = hasAny
+  const remedy = hasIdentity
     ? "and no identity in the --identity file matches"
     : "so it needs --identity with the matching age key file";
   return new IdentityError(`the backup is encrypted${to}, ${remedy}`);

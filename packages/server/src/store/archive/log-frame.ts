@@ -170,14 +170,14 @@ export class FrameDecoder {
 
   async #unwrap(wrapped: string): Promise<Uint8Array> {
     if (this.#lastKey?.wrapped === wrapped) return this.#lastKey.secret;
-    if (this.#decryptor === undefined) throw missingIdentityError([], false);
+    if (this.#decryptor === undefined) throw missingIdentityError([], { hasIdentity: false });
     try {
       const secret = await this.#decryptor.decrypt(Buffer.from(wrapped, "base64"));
       this.#lastKey = { wrapped, secret };
       return secret;
     } catch (error) {
       const isWrongKey = error instanceof DecryptionError && error.isWrongKey;
-      throw isWrongKey ? missingIdentityError([], true) : error;
+      throw isWrongKey ? missingIdentityError([], { hasIdentity: true }) : error;
     }
   }
 }

@@ -82,5 +82,5 @@ export async function* readStoredSnapshot(
 export function checkIdentity({ recipients }: SnapshotManifest, decryptor?: Decryptor): void {
   if (recipients.length === 0) return;
   if (decryptor?.recipients.some((recipient) => recipients.includes(recipient)) === true) return;
-  throw missingIdentityError(recipients, decryptor !== undefined);
+  throw missingIdentityError(recipients, { hasIdentity: decryptor !== undefined });
 }

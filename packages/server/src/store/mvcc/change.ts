@@ -25,13 +25,8 @@ export class Change {
   #record: Uint8Array | undefined = undefined;
 
   /** For a put, `stored` is the encoded `mvccpb.KeyValue`. */
-  constructor(
-    key: string,
-    main: number,
-    sub: number,
-    stored: Uint8Array | undefined,
-    isCreate: boolean,
-  ) {
+  /** Without `stored`, the change is a deletion. */
+  constructor(key: string, main: number, sub: number, stored?: Uint8Array, isCreate = false) {
     this.type = stored === undefined ? "delete" : "put";
     this.key = key;
     this.main = main;

@@ -227,7 +227,8 @@ export class Store implements SelfChecking {
     { withTotal = true, memory, requester = UNKNOWN_REQUESTER }: RangeOptions = {},
   ): RangeResponse | Promise<RangeResponse> {
     this.counts.ranges += 1;
-    const plan = planRange(this.#state, request, this.#state.currentRevision, withTotal);
+    const count = withTotal ? undefined : "visited-only";
+    const plan = planRange(this.#state, request, this.#state.currentRevision, count);
     const slicer = this.#scheduler.slicerFor(requester);
     return readRange({ state: this.#state, plan, slicer, memory });
   }

@@ -185,7 +185,8 @@ export function handleLeaseRevoke(
   checkCorruptAlarm(state);
   const { store, lessor } = state;
   if (!lessor.has(ID)) throw EtcdError.from(EtcdErrors.leaseNotFound);
-  return startWrite(state, false, function* (options): Preparation<LeaseRevokeResponse> {
+  const needsResponse = false;
+  return startWrite(state, needsResponse, function* (options): Preparation<LeaseRevokeResponse> {
     const effective = isMember(caller) ? { ...options, protections: [] } : options;
     const commit = yield* prepareDeleteKeys(store, lessor.keysOf(ID), effective, () =>
       lessor.revoke(ID),

@@ -33,7 +33,7 @@ function removeWriteIds({ core }: FeatureHost): RunningFeature {
   duplicates.propose = (all) => {
     node.propose(
       all.map(({ data }) => data),
-      true,
+      "this-term",
     );
     return [];
   };

@@ -91,7 +91,7 @@ function updateLeaderForConfig(raft: Raft): void {
     broadcastAppend(raft);
   } else {
     for (const progress of raft.tracker.ordered) {
-      if (progress.id !== raft.id) maybeSendAppend(raft, progress, false);
+      if (progress.id !== raft.id) maybeSendAppend(raft, progress);
     }
   }
   releasePendingReads(raft);

@@ -117,7 +117,7 @@ class Draft {
   }
 
   #makeVoter(id: NodeId): void {
-    const progress = this.#progress.get(id) ?? this.#addProgress(id, false);
+    const progress = this.#progress.get(id) ?? this.#addProgress(id, "voter");
     progress.isLearner = false;
     this.#learners.delete(id);
     this.#learnersNext.delete(id);
@@ -127,7 +127,7 @@ class Draft {
   #makeLearner(id: NodeId): void {
     const progress = this.#progress.get(id);
     if (progress === undefined) {
-      this.#addProgress(id, true);
+      this.#addProgress(id, "learner");
       this.#learners.add(id);
       return;
     }
@@ -177,9 +177,9 @@ class Draft {
    * A new member is probed at the leader's last index. It starts as recently active, so that the next quorum
    * check does not make the leader step down before the member can respond.
    */
-  #addProgress(id: NodeId, isLearner: boolean): Progress {
+  #addProgress(id: NodeId, role: "voter" | "learner"): Progress {
     const next = Math.max(this.#lastIndex, 1);
-    const progress = new Progress(id, next, this.#tracker.createInflights(), isLearner);
+    const progress = new Progress(id, next, this.#tracker.createInflights(), role === "learner");
     progress.recentActive = true;
     this.#progress.set(id, progress);
     return progress;

@@ -37,7 +37,7 @@ function handleRejection(raft: Raft, progress: Progress, message: Message): void
   raft.config.logger.debug(
     `${hex(raft.id)} decreased progress of ${hex(message.from)} to [${formatProgress(progress)}]`,
   );
-  maybeSendAppend(raft, progress, true);
+  maybeSendAppend(raft, progress, "even-if-empty");
 }
 
 function handleAck(raft: Raft, progress: Progress, message: Message): void {
@@ -56,7 +56,7 @@ function handleAck(raft: Raft, progress: Progress, message: Message): void {
     releasePendingReads(raft);
     broadcastAppend(raft);
   } else if (progress.id !== raft.id && progress.canBumpCommit(raft.log.committed)) {
-    maybeSendAppend(raft, progress, true);
+    maybeSendAppend(raft, progress, "even-if-empty");
   }
   // The acknowledgment may have freed several in-flight slots at once.
   if (progress.id !== raft.id && progress.next <= raft.log.lastIndex()) {

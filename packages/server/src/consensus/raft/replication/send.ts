@@ -12,7 +12,7 @@ export function broadcastAppend(raft: Raft): void {
   const { ordered } = raft.tracker;
   for (let i = 0; i < ordered.length; i++) {
     const progress = ordered[i]!;
-    if (progress.id === raft.id || !maybeSendAppend(raft, progress, true)) continue;
+    if (progress.id === raft.id || !maybeSendAppend(raft, progress, "even-if-empty")) continue;
     // The rest of a batch that exceeds one message must not wait a round trip for the acknowledgment.
     if (progress.next <= raft.log.lastIndex() && !progress.isPaused()) raft.log.backlog.resume();
   }
@@ -39,9 +39,9 @@ function sendHeartbeat(raft: Raft, progress: Progress, context: Uint8Array): voi
 
 /**
  * Sends one MsgApp with as many entries as the limits allow, or a snapshot if the required entries are
- * compacted. Sends an empty MsgApp only if `sendIfEmpty` is set. Returns true if a message was sent.
+ * compacted. Returns true if a message was sent.
  */
-export function maybeSendAppend(raft: Raft, progress: Progress, sendIfEmpty: boolean): boolean {
+export function maybeSendAppend(raft: Raft, progress: Progress, when?: "even-if-empty"): boolean {
   if (progress.isPaused()) return false;
   const { log } = raft;
   const prevIndex = progress.next - 1;
@@ -50,7 +50,7 @@ export function maybeSendAppend(raft: Raft, progress: Progress, sendIfEmpty: boo
   // If the in-flight window is full, send an append without entries. Its response restarts replication in case all
   // in-flight messages were lost.
   const entries = progress.isThrottled() ? NO_ENTRIES : getEntries(raft, progress.next);
-  if (entries.length === 0 && !sendIfEmpty) return false;
+  if (entries.length === 0 && when !== "even-if-empty") return false;
   const message = createMessage("MsgApp", progress.id);
   message.index = prevIndex;
   message.logTerm = prevTerm;
@@ -87,7 +87,7 @@ export function sendBacklog(raft: Raft, followers: readonly Progress[]): void {
     hasSent = false;
     for (const progress of followers) {
       const before = progress.inflights.bytes;
-      if (!maybeSendAppend(raft, progress, false)) continue;
+      if (!maybeSendAppend(raft, progress)) continue;
       backlog.spend(Math.max(0, progress.inflights.bytes - before));
       hasSent = true;
     }

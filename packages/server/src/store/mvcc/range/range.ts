@@ -41,7 +41,7 @@ export function planRange(
   { compactRevision }: Pick<StoreState, "compactRevision">,
   request: RangeRequest,
   currentRevision: number,
-  withTotal: boolean,
+  count?: "visited-only",
 ): RangePlan {
   if (request.revision > currentRevision) throw EtcdError.from(EtcdErrors.futureRevision);
   const atRevision = request.revision > 0 ? request.revision : currentRevision;
@@ -56,7 +56,7 @@ export function planRange(
     limit: selectLimit(request, order),
     order,
     hasFilters: hasRevisionFilters(request),
-    withTotal,
+    withTotal: count !== "visited-only",
     needsRecords: !request.countOnly && (!request.keysOnly || order === "values"),
   };
 }

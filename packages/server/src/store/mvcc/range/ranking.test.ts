@@ -114,7 +114,7 @@ test("finding a waiter's predecessor decodes one key of each leaf", async () => 
   const { state } = t.store;
   const sortTarget = RangeRequest_SortTarget.CREATE;
   const options = { limit: 1, sortTarget, sortOrder: DESCEND, maxCreateRevision: 500 };
-  const plan = planRange(state, rangeRequest("k", "l", options), state.currentRevision, true);
+  const plan = planRange(state, rangeRequest("k", "l", options), state.currentRevision);
   const selection = new Selection(plan, state.cache);
   const visit = mock.method(selection, "visit");
   runToEnd(scan(state.index, plan.range, selection, UNMETERED));
@@ -144,7 +144,7 @@ test("a minimum revision skips the leaves that are older", async () => {
   for (let i = 0; i < KEYS; i++) t.put(keyAt(i), "v");
   const { state } = t.store;
   const request = rangeRequest("k", "l", { minModRevision: KEYS });
-  const plan = planRange(state, request, state.currentRevision, true);
+  const plan = planRange(state, request, state.currentRevision);
   const selection = new Selection(plan, state.cache);
   let visited = 0;
   const meter: Meter = { count: (keys) => void (visited += keys) };

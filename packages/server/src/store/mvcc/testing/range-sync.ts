@@ -5,5 +5,5 @@ import type { Store } from "../store.ts";
 
 /** Like `Store.range`, without time slices. */
 export function rangeSync({ state }: Store, request: RangeRequest): RangeResponse {
-  return readRangeSync(state, planRange(state, request, state.currentRevision, true));
+  return readRangeSync(state, planRange(state, request, state.currentRevision));
 }

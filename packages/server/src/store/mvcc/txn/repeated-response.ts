@@ -101,7 +101,7 @@ export class RepeatedResponse {
   }
 
   #read(request: Partial<RangeRequest>, assign: (result: RangeResponse) => unknown): void {
-    const whole = planRange(this.#state, RangeRequest.create(request), this.#revision, true);
+    const whole = planRange(this.#state, RangeRequest.create(request), this.#revision);
     const plan =
       whole.atRevision > this.#beginRevision ? { ...whole, beforeSub: this.#changeCount } : whole;
     if (getOldestRevision(plan) < this.#state.compactRevision) {

@@ -220,7 +220,7 @@ export function readTxn(
     const responses = ops.map(({ requestRange }) => {
       const op = ResponseOp.create();
       checkRevision(view, requestRange!);
-      reads.add(planRange(view, requestRange!, view.revision, true), (result) => {
+      reads.add(planRange(view, requestRange!, view.revision), (result) => {
         op.responseRange = result;
       });
       return op;

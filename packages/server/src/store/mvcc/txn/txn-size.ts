@@ -148,7 +148,7 @@ function toRead({
 
 function* sizeRead(view: ReadView, read: RangeRequest, sizing: ResponseSizing): Steps<number> {
   try {
-    return yield* sizePlan(view, planRange(view, read, view.revision, false), sizing);
+    return yield* sizePlan(view, planRange(view, read, view.revision, "visited-only"), sizing);
   } catch (error) {
     // The request itself reports a compacted revision or a corrupt record if this branch runs.
     if (error instanceof EtcdError) return 0;

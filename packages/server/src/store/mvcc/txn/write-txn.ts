@@ -147,7 +147,7 @@ export class WriteTxn {
   /** Plans a read that sees the transaction's writes so far, but none of its later ones. */
   planRange(request: RangeRequest): RangePlan {
     this.#owner.counts.ranges += 1;
-    const plan = planRange(this.#state, request, this.revision, true);
+    const plan = planRange(this.#state, request, this.revision);
     return plan.atRevision > this.beginRevision ? { ...plan, beforeSub: this.changeCount } : plan;
   }
 
@@ -205,7 +205,7 @@ export class WriteTxn {
       this.#buffer.addMeta(() => encodeRevision(main, sub), meta);
     }
     state.keysTotal--;
-    const change = new Change(key, main, sub, undefined, false);
+    const change = new Change(key, main, sub);
     change.previous = replaced;
     this.#add(change);
     this.#moveLease(keyIndex, key, 0n);

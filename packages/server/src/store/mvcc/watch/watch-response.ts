@@ -252,7 +252,10 @@ export function eventBytes(change: Change, withPrevious: boolean): number {
   return change.eventBytes(withPrevious) + FIELD_OVERHEAD_BYTES;
 }
 
-export function encodeEvents(changes: readonly Change[], withPrevious: boolean): Uint8Array {
+export function encodeEvents(
+  changes: readonly Change[],
+  { withPrevious }: { withPrevious: boolean },
+): Uint8Array {
   const bytes = Buffer.allocUnsafe(sumEventBytes(changes, withPrevious));
   return bytes.subarray(0, writeEvents(bytes, 0, changes, withPrevious));
 }

@@ -273,7 +273,7 @@ export class WatchStream implements WatcherStream, Throttled {
       this.#sendFragment(watcher, revision, changes.slice(start, end), end < changes.length);
       start = end;
     }
-    if (start === 0) this.#sendFragment(watcher, revision, changes, false);
+    if (start === 0) this.#sendFragment(watcher, revision, changes);
   }
 
   /** Queues all fragments at once, because etcd's client loses events if another response comes between them. */
@@ -433,7 +433,7 @@ export class WatchStream implements WatcherStream, Throttled {
     watcher: Watcher,
     revision: number,
     changes: readonly Change[],
-    fragment: boolean,
+    fragment = false,
   ): void {
     const { encoder } = this.#store;
     this.#countSent(changes.length);

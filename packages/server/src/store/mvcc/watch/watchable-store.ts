@@ -1,5 +1,5 @@
 import type { Clock, Log, Random, Timer } from "../../../base/env/env.ts";
-import { assert } from "../../../base/lib/assert.ts";
+import { fail } from "../../../base/lib/assert.ts";
 import type { FifoQueue } from "../../../base/lib/fifo-queue.ts";
 import { WATCH_STREAM_BYTES } from "../../../base/memory/memory-sizes.ts";
 import type { Change } from "../change.ts";
@@ -222,7 +222,7 @@ export class WatchableStore implements StreamOwner, LaggingReader, SelfChecking 
         watcher.stream.blocked.delete(watcher);
         break;
       case "closed":
-        assert(false, `watcher ${watcher.id} is removed twice`);
+        fail(`watcher ${watcher.id} is removed twice`);
     }
     watcher.setState("closed");
   }

@@ -47,7 +47,7 @@ export function createLevelEngines(options: EngineHost): Engines {
     // Retry the marker, because there may have been no space for it when the write failed.
     await writeEnospcMarker(fs, from);
     try {
-      await addFiles(options, await fs.readdir(from), from, into, true);
+      await addFiles(options, await fs.readdir(from), from, into, { isOpen: true });
     } catch (error) {
       if (LINK_UNSUPPORTED_CODES.has(errorCode(error))) return undefined;
       throw error;
@@ -79,7 +79,7 @@ async function addFiles(
   names: readonly string[],
   from: string,
   into: string,
-  isOpen = false,
+  { isOpen = false } = {},
 ): Promise<void> {
   const others = names.filter((name) => !isLevelFileName(name) && !name.endsWith(".tmp"));
   const files = await checkLevelFiles(options.fs, from, isOpen);

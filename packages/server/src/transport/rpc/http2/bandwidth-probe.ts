@@ -4,12 +4,12 @@
  * matters only when responses fill the client's window, so the acknowledgment waits until they come near that.
  */
 import type { Clock, Timer } from "../../../base/env/env.ts";
-import { encodePing } from "./frames.ts";
+import { encodePing, Flag } from "./frames.ts";
 import type { Sender } from "./sender.ts";
 import type { SocketWriter } from "./socket-writer.ts";
 
 const PAYLOAD = Buffer.of(2, 4, 16, 16, 9, 14, 7, 7);
-const ACK = encodePing(PAYLOAD, true);
+const ACK = encodePing(PAYLOAD, Flag.ACK);
 /** grpc-go raises its initial window of 64 KiB once it receives two thirds of that within one probe. */
 export const PROBE_DATA_BYTES: number = 32 * 1024;
 export const PROBE_DELAY_MS = 1000;

@@ -132,7 +132,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
       probe: new BandwidthProbe(clock, writer, sender),
       keepalive: new Keepalive(
         { clock, ...options.keepalive[this.client.isSecure ? "secure" : "plain"] },
-        () => writer.sendControl(encodePing(KEEPALIVE_PING, false)),
+        () => writer.sendControl(encodePing(KEEPALIVE_PING)),
         () => this.destroy(),
       ),
     };
@@ -228,7 +228,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#isDrainStarted = true;
     const { writer } = this.#parts;
     writer.sendControl(encodeGoaway(STREAM_ID_MAX, Http2Code.NO_ERROR, "graceful_stop"));
-    writer.sendControl(encodePing(DRAIN_PING, false));
+    writer.sendControl(encodePing(DRAIN_PING));
     this.#timer = setIdleTimer(this.#server.clock, this.#socket, () => this.#finishDrain());
   }
 
@@ -259,7 +259,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   }
 
   sendHeaders(stream: Http2Stream, fields: readonly OutgoingField[]): void {
-    if (!stream.isClosed) this.#parts.sender.headers(stream, fields, false);
+    if (!stream.isClosed) this.#parts.sender.headers(stream, fields);
   }
 
   sendMessage(stream: Http2Stream, message: Uint8Array | LongMessage): void {

@@ -335,7 +335,7 @@ export class FrameDispatcher implements FrameHandler {
     if (payload.length !== 8) throw frameSizeError(`PING of ${payload.length} bytes`);
     if ((info.flags & Flag.ACK) !== 0) return this.#events.onPingAck(payload);
     if (isBandwidthProbe(payload)) probe.onPing();
-    else writer.reply(encodePing(payload, true));
+    else writer.reply(encodePing(payload, Flag.ACK));
     keepalive.onPing(sender.dataFrames + sender.headerBlocks);
   }
 

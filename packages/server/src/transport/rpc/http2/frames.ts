@@ -85,8 +85,8 @@ export function encodeWindowUpdate(streamId: number, increment: number): Buffer 
 }
 
 /** `payload` is eight bytes. */
-export function encodePing(payload: Uint8Array, isAck: boolean): Buffer {
-  return encodeFrame(FrameType.PING, isAck ? Flag.ACK : 0, 0, payload);
+export function encodePing(payload: Uint8Array, flags = 0): Buffer {
+  return encodeFrame(FrameType.PING, flags, 0, payload);
 }
 
 export function encodeGoaway(lastStreamId: number, code: number, debug: string): Buffer {

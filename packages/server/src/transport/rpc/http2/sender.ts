@@ -80,20 +80,20 @@ export class Sender {
     this.#onEnd = onEnd;
   }
 
-  headers(stream: Http2Stream, fields: readonly OutgoingField[], isLast: boolean): void {
+  headers(stream: Http2Stream, fields: readonly OutgoingField[], endFlag = 0): void {
     const { encoder } = this;
     const { output } = this.#writer;
     this.headerBlocks += 1;
     const bound = encoder.maxEncodedBytes(fields);
     if (bound > this.#peer.maxFrameSize) {
-      this.#sendLongHeaders(stream, fields, isLast);
+      this.#sendLongHeaders(stream, fields, endFlag);
       return;
     }
     output.reserve(FRAME_HEADER_BYTES + bound);
     const offset = output.used;
     const payload = offset + FRAME_HEADER_BYTES;
     const end = encoder.write(output.slab, payload, fields);
-    const flags = Flag.END_HEADERS | (isLast ? Flag.END_STREAM : 0);
+    const flags = Flag.END_HEADERS | endFlag;
     putFrameHeader(output.slab, offset, end - payload, FrameType.HEADERS, flags, stream.id);
     output.used = end;
     this.#writer.afterWrite();
@@ -139,7 +139,7 @@ export class Sender {
       stream.trailers = fields;
       return;
     }
-    this.headers(stream, fields, true);
+    this.headers(stream, fields, Flag.END_STREAM);
     this.#onEnd(stream);
   }
 
@@ -274,7 +274,7 @@ export class Sender {
     const { trailers } = stream;
     if (stream.queuedBytes === 0 && trailers !== undefined) {
       stream.trailers = undefined;
-      this.headers(stream, trailers, true);
+      this.headers(stream, trailers, Flag.END_STREAM);
       this.#onEnd(stream);
     } else {
       // A TLS socket accepts one write per event-loop iteration, so that write must grow with the iteration's limit.
@@ -354,7 +354,7 @@ export class Sender {
   }
 
   /** Sends a header block that may not fit in one frame. */
-  #sendLongHeaders(stream: Http2Stream, fields: readonly OutgoingField[], isLast: boolean): void {
+  #sendLongHeaders(stream: Http2Stream, fields: readonly OutgoingField[], endFlag: number): void {
     const buffer = Buffer.allocUnsafe(this.encoder.maxEncodedBytes(fields));
     const block = buffer.subarray(0, this.encoder.write(buffer, 0, fields));
     const { output } = this.#writer;
@@ -362,7 +362,7 @@ export class Sender {
       const part = block.subarray(offset, offset + FRAME_BYTES_MAX);
       const isFinal = offset + part.length >= block.length;
       const type = offset === 0 ? FrameType.HEADERS : FrameType.CONTINUATION;
-      const endStreamFlag = offset === 0 && isLast ? Flag.END_STREAM : 0;
+      const endStreamFlag = offset === 0 ? endFlag : 0;
       const flags = endStreamFlag | (isFinal ? Flag.END_HEADERS : 0);
       output.reserve(FRAME_HEADER_BYTES);
       output.used = putFrameHeader(output.slab, output.used, part.length, type, flags, stream.id);

@@ -65,20 +65,20 @@ export class HpackDecoder {
     const first = this.#bytes[this.#offset]!;
     if ((first & 0x80) !== 0) return this.#lookUpEntry(this.#readInteger(7));
     if ((first & 0x40) !== 0) {
-      const field = this.#readLiteral(this.#readInteger(6), true);
+      const field = this.#readLiteral(this.#readInteger(6), "indexed");
       this.#table.add(field);
       return field;
     }
     if ((first & 0x20) !== 0) throw compressionError("table size update in the middle of a block");
-    const field = this.#readLiteral(this.#readInteger(4), false);
+    const field = this.#readLiteral(this.#readInteger(4), "unindexed");
     sink.onLiteral?.(field, this.#lastStringOffset, this.#offset);
     return field;
   }
 
-  #readLiteral(nameIndex: number, isIndexed: boolean): HeaderField {
+  #readLiteral(nameIndex: number, kind: "indexed" | "unindexed"): HeaderField {
     if (nameIndex === 0) return new HeaderField(this.#readString(), this.#readString());
     const named = this.#lookUpEntry(nameIndex);
-    if (named.kind === FieldKind.Path && !isIndexed) return this.#readPath(named);
+    if (named.kind === FieldKind.Path && kind === "unindexed") return this.#readPath(named);
     return named.withValue(this.#readString());
   }
 
