@@ -194,7 +194,8 @@ class WatchSession implements RequestReceiver<WatchRequest> {
 
   #rememberEnded(watchId: WatchId): void {
     const ids = (this.#endedIds ??= new Set());
-    if (ids.add(watchId).size > ENDED_IDS_MAX) ids.delete(ids.values().next().value!);
+    ids.add(watchId);
+    if (ids.size > ENDED_IDS_MAX) ids.delete(ids.values().next().value!);
   }
 
   #onWatcherCanceled(): void {

@@ -59,7 +59,8 @@ export class LastBackup {
     this.#savedMs = timeMs;
     this.#announcements.clear();
     this.tick(this.#options.env.clock.monotonicMs());
-    return (this.#writing = this.#writing.then(() => this.#write(timeMs)));
+    this.#writing = this.#writing.then(() => this.#write(timeMs));
+    return this.#writing;
   }
 
   tick(nowMs: number): void {

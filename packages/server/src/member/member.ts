@@ -333,7 +333,8 @@ export class Member<F extends Features = Features> {
     const { restorePoint } = this.#opened.state;
     const cached = this.#headerFields;
     if (cached?.raftTerm === raftTerm && cached.restorePoint === restorePoint) return cached;
-    return (this.#headerFields = { ...this.identity, raftTerm, restorePoint });
+    this.#headerFields = { ...this.identity, raftTerm, restorePoint };
+    return this.#headerFields;
   }
 
   metrics(): MetricFamily[] {

@@ -249,12 +249,16 @@ export class Gateway {
     const { socket, headers } = request;
     const splitter = new JsonSplitter();
     let slicer: Slicer | undefined;
+    const pause = (): Promise<void> => {
+      slicer ??= getSlicer();
+      return slicer.pause();
+    };
     try {
       for await (const chunk of webSocket?.read() ?? request.iterator({ destroyOnReturn: false })) {
         // One turn can deliver many chunks, and one chunk many messages.
-        if (splitter.pendingBytes > INLINE_BYTES_MAX) await (slicer ??= getSlicer()).pause();
+        if (splitter.pendingBytes > INLINE_BYTES_MAX) await pause();
         for (const [index, json] of splitter.push(chunk as Buffer).entries()) {
-          if (index > 0) await (slicer ??= getSlicer()).pause();
+          if (index > 0) await pause();
           yield json;
         }
         if (splitter.pendingBytes > JSON_SIZE_FACTOR * this.#options.receiveBytesMax) {

@@ -81,7 +81,8 @@ export class JsonSink implements ResponseSink<unknown> {
     }
     this.#queuedBytes += message.length;
     this.delivery.queuedBytes += getRetainedBytes(message);
-    if (this.#queue.push(message) === 1) this.#writeQueue().catch((error) => this.#fail(error));
+    this.#queue.push(message);
+    if (this.#queue.length === 1) this.#writeQueue().catch((error) => this.#fail(error));
     return this.isWritable;
   }
 
@@ -169,7 +170,9 @@ export class JsonSink implements ResponseSink<unknown> {
     let loading: Promise<unknown> | undefined;
     const destroy = (): unknown => this.#response.destroy();
     function* whileLoaded(): Generator<string> {
-      while ((loading = load?.(READ_BYTES)?.catch(destroy)) === undefined) {
+      for (;;) {
+        loading = load?.(READ_BYTES)?.catch(destroy);
+        if (loading !== undefined) return;
         const piece = line.next();
         if (piece.done === true) return;
         yield piece.value;

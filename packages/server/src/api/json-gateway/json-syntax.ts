@@ -86,7 +86,8 @@ class SyntaxChecker {
       const byte = this.#peek();
       if (byte !== OPEN_OBJECT && byte !== OPEN_ARRAY) return this.#scalar(byte);
       this.#offset++;
-      if (this.#stack.push(byte) > DEPTH_MAX) throw new ValueError("exceeded max depth");
+      this.#stack.push(byte);
+      if (this.#stack.length > DEPTH_MAX) throw new ValueError("exceeded max depth");
       const next = this.#peek();
       // `#hasNextValue` closes an empty object or array.
       if (next === (byte === OPEN_ARRAY ? CLOSE_ARRAY : CLOSE_OBJECT)) return;

@@ -94,7 +94,8 @@ class WireSource {
   read(count: number): Uint8Array {
     this.#fill(count);
     this.position += count;
-    return this.#bytes.subarray(this.#offset, (this.#offset += count));
+    this.#offset += count;
+    return this.#bytes.subarray(this.#offset - count, this.#offset);
   }
 
   /** The head is the tag with the length or the varint that follows it. */

@@ -115,7 +115,8 @@ export async function readKeyFile(
       : createReadStream(path);
     for await (const chunk of stream) {
       chunks.push(chunk);
-      if ((bytes += chunk.length) > KEY_FILE_BYTES_MAX) break;
+      bytes += chunk.length;
+      if (bytes > KEY_FILE_BYTES_MAX) break;
     }
   } catch (error) {
     const code = errorCode(error);

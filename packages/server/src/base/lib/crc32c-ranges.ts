@@ -57,7 +57,9 @@ export function combineCrc32c(first: number, second: number, bytes: number): num
   let product = first | 0;
   for (let rest = bytes, place = 0; rest > 0; rest = Math.floor(rest / DIGITS), place++) {
     const digit = rest & (DIGITS - 1);
-    product = multiply(product, (powers[place * DIGITS + digit] ||= computePower(place, digit)));
+    const position = place * DIGITS + digit;
+    powers[position] ||= computePower(place, digit);
+    product = multiply(product, powers[position]);
   }
   return (product ^ second) >>> 0;
 }

@@ -216,7 +216,8 @@ export class FairQueue<T> {
       const user = this.#users.active.peek()!;
       let run = runs.get(user);
       if (run === undefined || run.left === 0 || run.connection.size === 0) {
-        runs.set(user, (run = { connection: user.connections.active.peek()!, left: runMax }));
+        run = { connection: user.connections.active.peek()!, left: runMax };
+        runs.set(user, run);
       }
       run.left -= 1;
       items.push(this.#serve(user, run.connection));

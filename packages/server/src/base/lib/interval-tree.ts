@@ -56,7 +56,8 @@ export class IntervalTree<V> {
   #set(node: Node<V> | undefined, start: string, end: string | undefined, value: V): Node<V> {
     if (node === undefined) {
       this.#size++;
-      const priority = (this.#priority = xorshift32(this.#priority));
+      const priority = xorshift32(this.#priority);
+      this.#priority = priority;
       return { start, end, priority, value, endMax: end, left: undefined, right: undefined };
     }
     const order = compareTo(node, start, end);

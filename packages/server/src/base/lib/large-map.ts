@@ -37,7 +37,8 @@ export class LargeMap<K, V extends object> {
   /** The key must be absent. */
   add(key: K, value: V): void {
     if (this.#last.map.size >= this.#partSizeMax) {
-      this.#last = this.#last.next = { map: new Map(), next: undefined };
+      this.#last.next = { map: new Map(), next: undefined };
+      this.#last = this.#last.next;
     }
     this.#last.map.set(key, value);
     this.#size++;

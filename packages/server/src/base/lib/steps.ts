@@ -54,7 +54,8 @@ export function* sortInSteps<T>(
   let runs: T[][] = [];
   let run: T[] = [];
   for (const item of items) {
-    if (run.push(item) < stepItems) continue;
+    run.push(item);
+    if (run.length < stepItems) continue;
     runs.push(run.sort(compare));
     run = [];
     meter.count(stepItems);
@@ -87,7 +88,8 @@ function* merge<T>(
   const merged: T[] = [];
   for (let l = 0, r = 0; l < left.length || r < right.length; ) {
     const isLeft = r === right.length || (l < left.length && compare(left[l]!, right[r]!) <= 0);
-    if (merged.push(isLeft ? left[l++]! : right[r++]!) % stepItems === 0) {
+    merged.push(isLeft ? left[l++]! : right[r++]!);
+    if (merged.length % stepItems === 0) {
       meter.count(stepItems);
       yield;
     }

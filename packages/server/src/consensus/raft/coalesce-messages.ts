@@ -27,7 +27,8 @@ export function coalesceMessages(messages: readonly Message[], bytesMax: number)
         ? undefined
         : tryMerge(coalesced[last.index]!, message);
     if (last === undefined || merged === undefined) {
-      lastTo.set(message.to, { index: coalesced.push(message) - 1, bytes });
+      lastTo.set(message.to, { index: coalesced.length, bytes });
+      coalesced.push(message);
     } else {
       coalesced[last.index] = merged;
       last.bytes += bytes;

@@ -14,7 +14,8 @@ export async function* coalesceBody(body: IncomingMessage): AsyncGenerator<Buffe
   let wake = (): void => undefined;
   body.on("data", (piece: Buffer) => {
     bytes += piece.length;
-    if (pieces.push(piece) === 1) nodeClock.defer(() => wake());
+    pieces.push(piece);
+    if (pieces.length === 1) nodeClock.defer(() => wake());
     if (bytes >= CHUNK_BYTES) body.pause();
   });
   for (const event of ["end", "error", "close"]) body.on(event, () => wake());

@@ -83,9 +83,8 @@ export class StreamCalls {
 
   #call(method: Method, id: bigint): Promise<Values> {
     const sequence = this.#sequence++;
-    if (this.#unsent.push([sequence, method, String(id)]) === 1) {
-      this.#clock.defer(() => this.#flush());
-    }
+    this.#unsent.push([sequence, method, String(id)]);
+    if (this.#unsent.length === 1) this.#clock.defer(() => this.#flush());
     this.#timer ??= this.#clock.setTimer(this.#timeoutMs, () => this.#expire());
     const deadlineMs = this.#clock.monotonicMs() + this.#timeoutMs;
     return new Promise((resolve, reject) => {
@@ -157,7 +156,8 @@ export class StreamCallServer {
   }
 
   #respond(result: Result): void {
-    if (this.#unsent.push(result) > 1) return;
+    this.#unsent.push(result);
+    if (this.#unsent.length > 1) return;
     this.#clock.defer(() => {
       const stream = this.#stream;
       if (stream.writableLength > STREAM_BUFFERED_BYTES_MAX) stream.destroy();

@@ -110,7 +110,8 @@ export class KvService {
   put(request: PutRequest, getCaller: GetCaller): AsyncResult<PutResponse> {
     checkPutRequest(request);
     const queued = this.#checkGrowth(putCost(request));
-    return queued?.then(() => this.#put(request, getCaller)) ?? this.#put(request, getCaller);
+    if (queued === undefined) return this.#put(request, getCaller);
+    return queued.then(() => this.#put(request, getCaller));
   }
 
   #put(request: PutRequest, getCaller: GetCaller): AsyncResult<PutResponse> {

@@ -414,24 +414,24 @@ function withCleanup(
   close: () => Promise<void>,
 ): AsyncIterable<Buffer> {
   let closed: Promise<void> | undefined;
-  const end = async (): Promise<void> => {
-    await chunks.return(undefined);
-    await close();
+  const end = (): Promise<void> => {
+    closed ??= chunks.return(undefined).then(() => close());
+    return closed;
   };
   // A close error surfaces on the reader's next call.
-  signal.addEventListener("abort", () => void (closed ??= end()).catch(() => undefined));
+  signal.addEventListener("abort", () => void end().catch(() => undefined));
   const iterator: AsyncIterator<Buffer> = {
     async next() {
       const result = await chunks.next().catch(async (error: unknown) => {
-        await (closed ??= end());
+        await end();
         throw error;
       });
-      if (result.done === true || signal.aborted) await (closed ??= end());
+      if (result.done === true || signal.aborted) await end();
       signal.throwIfAborted();
       return result;
     },
     async return() {
-      await (closed ??= end());
+      await end();
       return { done: true, value: undefined };
     },
   };

@@ -255,7 +255,9 @@ export class CatchUpTracker {
   }
 
   #onLost(id: NodeId, reason: LostLog): void {
-    (this.#follower(id).transfer ??= this.#createTransfer()).lostLog = reason;
+    const follower = this.#follower(id);
+    follower.transfer ??= this.#createTransfer();
+    follower.transfer.lostLog = reason;
     this.#options.env.log.warn(
       "released the log that a lagging member needs; it will need a snapshot",
       {

@@ -147,7 +147,8 @@ export class Passwords {
         other.password.length === password.length && timingSafeEqual(other.password, password);
       if (!isEqual || clients.has(other.call?.client)) return;
       other.controller.abort(MATCHED);
-      if (clients.add(other.call?.client).size === LOGINS_PER_CHECK_MAX) return;
+      clients.add(other.call?.client);
+      if (clients.size === LOGINS_PER_CHECK_MAX) return;
     }
   }
 

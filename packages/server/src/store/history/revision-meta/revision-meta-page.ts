@@ -182,7 +182,9 @@ export class RevisionMetaPage {
     const last = this.#authorIndexes.at(-1);
     if (last !== undefined && isSameAuthor(this.#authors[last]!, author)) return last;
     const known = this.#authors.findIndex((other) => isSameAuthor(other, author));
-    return known >= 0 ? known : this.#authors.push(author) - 1;
+    if (known >= 0) return known;
+    this.#authors.push(author);
+    return this.#authors.length - 1;
   }
 }
 

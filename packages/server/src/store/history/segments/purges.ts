@@ -109,9 +109,10 @@ export class Purges {
 
 function keepNewest<T>(newestFirst: readonly T[], bytesOf: (item: T) => number): T[] {
   let bytes = 0;
-  return newestFirst
-    .slice(0, NAMES_MAX)
-    .filter((item, index) => (bytes += bytesOf(item)) <= NAMES_BYTES_MAX || index === 0);
+  return newestFirst.slice(0, NAMES_MAX).filter((item, index) => {
+    bytes += bytesOf(item);
+    return bytes <= NAMES_BYTES_MAX || index === 0;
+  });
 }
 
 function readList(backend: Backend, key: Uint8Array): unknown[] {

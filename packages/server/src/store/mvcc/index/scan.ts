@@ -100,7 +100,10 @@ export function* countLive(
 ): Steps<number> {
   let count = 0;
   const visitor: Visitor = {
-    visit: (_key, keyIndex) => (count += keyIndex.isDeleted ? 0 : 1) <= countMax,
+    visit: (_key, keyIndex) => {
+      if (!keyIndex.isDeleted) count++;
+      return count <= countMax;
+    },
     trySkip: ({ live }) => {
       count += live;
       return true;

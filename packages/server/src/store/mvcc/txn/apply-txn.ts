@@ -139,7 +139,10 @@ function* checkOps(
     yield;
   }
   if (deletes.length > 0) yield* checkDeletedRanges(view.state.index, deletes, protections, meter);
-  const visit = (key: string): boolean => (keys += 1 + key.length / 1024) * WRITE_KEYS < keysMin;
+  const visit = (key: string): boolean => {
+    keys += 1 + key.length / 1024;
+    return keys * WRITE_KEYS < keysMin;
+  };
   for (const range of deletes) {
     if (!range.isPoint && keys * WRITE_KEYS < keysMin) {
       yield* scan(view.state.index, range, { visit }, meter);

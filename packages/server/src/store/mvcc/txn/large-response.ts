@@ -90,7 +90,8 @@ function* addResponses(parts: Part[], { responses }: TxnResponse, meter: Meter):
   let total = 0;
   for (const op of responses) {
     const { responseRange, responseDeleteRange, responseTxn } = op;
-    const at = parts.push(Buffer.alloc(0)) - 1;
+    const at = parts.length;
+    parts.push(Buffer.alloc(0));
     const add = (part: Part): number => {
       parts.push(part);
       meter.count(1, isBytes(part) ? part.length : 0);

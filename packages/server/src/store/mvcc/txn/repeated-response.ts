@@ -77,14 +77,16 @@ export class RepeatedResponse {
     if (requestRange !== undefined) {
       this.#read(requestRange, (result) => (op.responseRange = result));
     } else if (requestPut !== undefined) {
-      const response = (op.responsePut = PutResponse.create());
+      const response = PutResponse.create();
+      op.responsePut = response;
       const { key, prevKv } = requestPut;
       if (prevKv) this.#read({ key }, ({ kvs }) => (response.prevKv = kvs[0]));
       this.#changeCount += 1;
       response.header = this.#header();
     } else if (requestDeleteRange !== undefined) {
       const deleted = this.#readSummary();
-      const response = (op.responseDeleteRange = DeleteRangeResponse.create({ deleted }));
+      const response = DeleteRangeResponse.create({ deleted });
+      op.responseDeleteRange = response;
       const { key, rangeEnd, prevKv } = requestDeleteRange;
       if (prevKv && deleted > 0) {
         this.#read(

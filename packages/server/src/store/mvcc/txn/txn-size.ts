@@ -82,8 +82,14 @@ export function* estimateApplyKeys(
 function* countVisits({ state, meter }: ReadView, range: KeyInterval): Steps<number> {
   let visits = 0;
   const visitor: Visitor = {
-    visit: () => ++visits > 0,
-    trySkip: ({ live }) => (visits += live === 0 ? 1 : Math.max(live, GROUP_KEYS)) > 0,
+    visit: () => {
+      visits++;
+      return true;
+    },
+    trySkip: ({ live }) => {
+      visits += live === 0 ? 1 : Math.max(live, GROUP_KEYS);
+      return true;
+    },
   };
   yield* scan(state.index, range, visitor, meter);
   return visits;

@@ -59,7 +59,10 @@ function* isIndexCheaper(
       return cost <= costMax;
     },
     // Only a visit can end the scan.
-    pick: ({ size }) => ((cost += size * KEY_COST) <= costMax ? [] : undefined),
+    pick: ({ size }) => {
+      cost += size * KEY_COST;
+      return cost <= costMax ? [] : undefined;
+    },
     visit: () => false,
   };
   yield* scan(index, range, visitor, meter);

@@ -119,7 +119,10 @@ async function* readBatches(
     }
     arena.end = start + read.length;
     let bytes = 0;
-    const overflow = read.find((change) => (bytes += change.retainedBytes) > batchBytes);
+    const overflow = read.find((change) => {
+      bytes += change.retainedBytes;
+      return bytes > batchBytes;
+    });
     const cut = (overflow ?? indexed[start + read.length])?.main ?? Infinity;
     const first = indexed[start]!.main;
     const below = Math.max(cut, first + 1);

@@ -89,7 +89,8 @@ export class PositionScanner {
   }
 
   #addPage(bytes: Buffer, { txid, highWater }: Meta): void {
-    const id = this.#summaries.push(undefined) - 1;
+    const id = this.#summaries.length;
+    this.#summaries.push(undefined);
     const second = id === 1 ? decodeMeta(bytes) : undefined;
     if (typeof second === "object" && second.txid > txid) this.#meta = second;
     const header = readPageHeader(bytes);

@@ -27,7 +27,8 @@ export function countReads(
     name: source.name,
     size: source.size,
     read: (offset, length, into) => {
-      report((readBytes += length));
+      readBytes += length;
+      report(readBytes);
       return source.read(offset, length, into);
     },
   };

@@ -96,7 +96,8 @@ export class BlobIndex {
     for (let high = ranks.length; count < high; ) {
       const middle = (count + high) >>> 1;
       const start = middle * KEY_BYTES;
-      const order = (ranks[middle] ||= rankAt(firstKeys, start + 1)) - rank;
+      const middleRank = (ranks[middle] ||= rankAt(firstKeys, start + 1));
+      const order = middleRank - rank;
       if ((order || compareRevision(firstKeys, start, rank, key, keyStart)) <= 0)
         count = middle + 1;
       else high = middle;
@@ -194,7 +195,9 @@ export class BlobIndex {
       ) {
         position = this.#findPage(change.key);
       }
-      if (groups.get(position)?.push(change) === undefined) groups.set(position, [change]);
+      const group = groups.get(position);
+      if (group === undefined) groups.set(position, [change]);
+      else group.push(change);
     }
     return groups;
   }

@@ -103,7 +103,9 @@ export class BlockDirectory {
       const page = this.#pages[countUpTo(this.#pageKeys, block, prefix) - 1];
       const position = page === undefined ? -1 : countUpTo(page, block, prefix) - 1;
       if (page?.blocks[position] !== block) continue;
-      if (positions.get(page)?.push(position) === undefined) positions.set(page, [position]);
+      const onPage = positions.get(page);
+      if (onPage === undefined) positions.set(page, [position]);
+      else onPage.push(position);
     }
     const changed = new Set<Page>();
     const pages: Page[] = [];

@@ -48,8 +48,9 @@ export class LiveFileCheck {
     const suspects = new Set([
       ...this.#damaged,
       ...all.filter((name) => !present.has(name)).slice(0, SIZES_PER_CHECK),
-      ...all.slice(this.#next, (this.#next += SIZES_PER_CHECK)),
+      ...all.slice(this.#next, this.#next + SIZES_PER_CHECK),
     ]);
+    this.#next += SIZES_PER_CHECK;
     const results = await Promise.all(
       [...suspects].map(async (name) => {
         const damage = await checkFile(this.#fs, `${this.#directory}/${name}`, live.get(name));

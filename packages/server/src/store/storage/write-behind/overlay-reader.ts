@@ -77,7 +77,9 @@ async function* merge(
       if (value !== undefined) yield [key, value];
     }
   }
-  for (let batch; (batch = await stored.next(READ_ITEMS)).length > 0; ) {
+  for (;;) {
+    const batch = await stored.next(READ_ITEMS);
+    if (batch.length === 0) break;
     for (const entry of batch) {
       yield* takeThrough(entry[0]);
       const isReplaced = next > 0 && compareBytes(writes[next - 1]![0], entry[0]) === 0;

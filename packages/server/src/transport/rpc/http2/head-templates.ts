@@ -35,7 +35,8 @@ export class HeadTemplates {
   add(bytes: Buffer, start: number, end: number, id: Literal, head: RequestHead): void {
     const before = Buffer.from(bytes.subarray(start, id.start));
     const after = Buffer.from(bytes.subarray(id.end, end));
-    if (this.#templates.unshift({ before, after, head }) > TEMPLATES_MAX) this.#templates.pop();
+    this.#templates.unshift({ before, after, head });
+    if (this.#templates.length > TEMPLATES_MAX) this.#templates.pop();
   }
 
   clear(): void {

@@ -50,9 +50,8 @@ export class TurnScheduler {
 
   /** All servers of a member share its event loop, which its clock stands for. */
   static of(clock: Clock): TurnScheduler {
-    let scheduler = SCHEDULERS.get(clock);
-    if (scheduler === undefined) SCHEDULERS.set(clock, (scheduler = new TurnScheduler(clock)));
-    return scheduler;
+    if (!SCHEDULERS.has(clock)) SCHEDULERS.set(clock, new TurnScheduler(clock));
+    return SCHEDULERS.get(clock)!;
   }
 
   private constructor(clock: Clock) {
