@@ -99,8 +99,8 @@ export const WRITE_ID_MUTATIONS: readonly Mutation[] = [
     1,
     /two different results/,
     inFile("store/mvcc/txn/repeated-response.ts")(
-      "this.#revision, true)",
-      "this.#revision + 1, true)",
+      "RangeRequest.create(request), this.#revision)",
+      "RangeRequest.create(request), this.#revision + 1)",
     ),
   ),
   inServer(

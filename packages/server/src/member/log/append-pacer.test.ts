@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { NO_BACKLOG } from "../../consensus/raft/log/backlog.ts";
 import { payloadsSize } from "../../consensus/raft/log/entry-size.ts";
 import { createConfState, type Message } from "../../consensus/raft/messages.ts";
 import { drain, exchange, messageFrom } from "../../consensus/raft/testing/direct.ts";
 import { startMember } from "../../consensus/raft/testing/test-cluster.ts";
+import { NO_BACKLOG } from "../../consensus/raft/log/log.ts";
 import { AppendPacer } from "./append-pacer.ts";
 
 const MIB = 1024 * 1024;

@@ -1,9 +1,11 @@
 import {
   type ClientPressure,
+  Compare_CompareResult,
+  Compare_CompareTarget,
   EtcdError,
   GrpcCode,
-  MEMORY_REFUSAL,
   type MemberFault,
+  MEMORY_REFUSAL,
   type MemoryDetails,
   type MemoryUsage,
   type TxnRequest,
@@ -25,7 +27,6 @@ import type { MemoryReport } from "../interfaces.ts";
 import { MemoryBudget } from "./memory-budget.ts";
 import type { MemoryReclaimer } from "./memory-reclaimer.ts";
 import { PeerMemory, type PeerMemoryOptions } from "./peer-memory.ts";
-import { classifyGrowth } from "./write-growth.ts";
 
 export interface MemoryShortage {
   /** 0 if it is unknown. */
@@ -482,4 +483,29 @@ function memoryMetrics(figures: MemoryFigures): MetricFamily[] {
       byRequest(rejected),
     ),
   ];
+}
+
+/** kube-apiserver updates this key before each compaction, and does not compact if that fails. */
+const COMPACTION_KEY = Buffer.from("compact_rev_key");
+
+/**
+ * An `update` is a compare-and-swap of one existing key, which adds a version of a few bytes. Kubernetes needs those to
+ * delete objects and to keep its leaders.
+ */
+type WriteGrowth = "keys" | "update" | "compaction";
+
+/** Classifies a transaction that contains a put by the memory that it can add. */
+function classifyGrowth({ compare, success, failure }: TxnRequest): WriteGrowth {
+  const key = success.length === 1 ? success[0]!.requestPut?.key : undefined;
+  if (key === undefined || failure.some((op) => op.requestRange === undefined)) return "keys";
+  if (COMPACTION_KEY.equals(key)) return "compaction";
+  const requiresKey = compare.some(
+    (each) =>
+      each.result === Compare_CompareResult.EQUAL &&
+      each.rangeEnd.length === 0 &&
+      Buffer.compare(each.key, key) === 0 &&
+      ((each.target === Compare_CompareTarget.MOD && (each.modRevision ?? 0) > 0) ||
+        (each.target === Compare_CompareTarget.VERSION && (each.version ?? 0) > 0)),
+  );
+  return requiresKey ? "update" : "keys";
 }

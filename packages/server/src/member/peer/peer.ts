@@ -14,7 +14,6 @@ import { MessageLanes } from "./message-lanes.ts";
 import type { LinkFailure } from "./outgoing-stream.ts";
 import { PeerConnections } from "./peer-connections.ts";
 import { createPeerRequests, type RequestRoute } from "./peer-requests.ts";
-import { getAssignedUrls, type PeerUrls, usesTls, withoutDowngrades } from "./peer-urls.ts";
 import { LINK_HEARTBEAT_INTERVAL_MS } from "./protocol.ts";
 import { Traffic } from "./traffic.ts";
 
@@ -269,4 +268,33 @@ export class Peer {
     route.lanes.close();
     route.connections.close();
   }
+}
+
+/** Where a peer may be found. */
+interface PeerUrls {
+  /** From the member list. */
+  readonly listed: readonly string[];
+  /** The URLs that the peer is moving to, as an operator has recorded them on this host. */
+  readonly planned: readonly string[];
+  /** The URLs that the connected peer says it has moved to. */
+  readonly announced: readonly string[];
+  /** The URLs in the connected peer's flags, which may be outdated. */
+  readonly advertised: readonly string[];
+}
+
+/** Takes text, because a member of 0.7.0 accepts an update to URLs that cannot be parsed. */
+function usesTls(url: string): boolean {
+  return /^(?:https|unixs):/i.test(url);
+}
+
+/** Returns the URLs that an operator has given the peer. Any other is used only until one of these works. */
+function getAssignedUrls({ listed, planned }: PeerUrls): string[] {
+  return [...new Set([...listed, ...planned])];
+}
+
+/** Filters the URLs that a peer claims to have. Only an operator can turn off TLS. */
+function withoutDowngrades(claimed: readonly string[], known: PeerUrls): string[] {
+  const isTlsRequired = known.listed.some(usesTls);
+  const assigned = getAssignedUrls(known);
+  return claimed.filter((url) => !isTlsRequired || usesTls(url) || assigned.includes(url));
 }

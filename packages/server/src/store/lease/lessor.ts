@@ -8,7 +8,6 @@ import { type Amounts, checkCounter, type SelfChecking, sumOf } from "../../base
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { entryBatches } from "../storage/entry-batches.ts";
-import { Attachments } from "./attachments.ts";
 import type { Instant } from "./countdown.ts";
 import { decodeLease, encodeLease, leaseKey } from "./lease-record.ts";
 import { type AttachedKeys, Lease, NO_KEYS } from "./lease.ts";
@@ -498,5 +497,40 @@ function* grantedUpTo(leases: Iterable<Lease>, sequence: number): Iterable<Lease
   for (const lease of leases) {
     if (lease.sequence > sequence) return;
     yield lease;
+  }
+}
+
+const LARGE_LEASE_BYTES = 128 * 1024;
+
+/** Attaches keys to the leases of one store, and counts their memory. */
+class Attachments {
+  heapBytes = 0;
+  /** The leases whose keys have taken `LARGE_LEASE_BYTES`. */
+  readonly #large = new Set<Lease>();
+
+  get largest(): AttachedKeys {
+    let largest = NO_KEYS;
+    for (const { keys } of this.#large) if (keys.heapBytes > largest.heapBytes) largest = keys;
+    return largest;
+  }
+
+  attach(lease: Lease | undefined, key: string): void {
+    if (lease === undefined) return;
+    this.heapBytes -= lease.keys.heapBytes;
+    lease.attach(key);
+    this.heapBytes += lease.keys.heapBytes;
+    if (lease.keys.heapBytes >= LARGE_LEASE_BYTES) this.#large.add(lease);
+  }
+
+  detach(lease: Lease | undefined, key: string): void {
+    if (lease === undefined) return;
+    this.heapBytes -= lease.keys.heapBytes;
+    lease.detach(key);
+    this.heapBytes += lease.keys.heapBytes;
+  }
+
+  remove(lease: Lease): void {
+    this.heapBytes -= lease.keys.heapBytes;
+    this.#large.delete(lease);
   }
 }

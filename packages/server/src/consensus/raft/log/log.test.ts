@@ -5,9 +5,8 @@ import { isRaftError } from "../errors.ts";
 import { MemoryStorage } from "../testing/memory-storage.ts";
 import { createConfState, NO_LIMIT } from "../messages.ts";
 import { createEntries } from "../testing/direct.ts";
-import { NO_BACKLOG } from "./backlog.ts";
 import { entriesSize, entrySize } from "./entry-size.ts";
-import { RaftLog } from "./log.ts";
+import { NO_BACKLOG, RaftLog } from "./log.ts";
 
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
 

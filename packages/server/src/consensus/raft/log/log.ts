@@ -3,7 +3,6 @@ import type { RaftLogger } from "../config.ts";
 import { LostEntriesError, RaftError } from "../errors.ts";
 import type { Entry, Snapshot } from "../messages.ts";
 import type { LogStorage } from "../storage.ts";
-import { type Backlog, NO_BACKLOG } from "./backlog.ts";
 import { entriesSize, entrySize } from "./entry-size.ts";
 import { UnstableLog } from "./unstable-log.ts";
 
@@ -266,3 +265,25 @@ export class RaftLog {
     if (lo < first) throw new RaftError("ErrCompacted");
   }
 }
+
+/** Helps a leader to send a follower more entries than its log holds, or than it should send at once. */
+interface Backlog {
+  /** The term of a compacted entry, if the entries after it can still be sent. */
+  term(index: number): number | undefined;
+  /**
+   * Returns one message's worth of compacted entries, starting at `index`. Returns none while they are being read. The
+   * owner then calls `resumeAppends`.
+   */
+  entries(index: number): Entry[];
+  /** Records sent bytes. Returns false if further appends must wait until the owner calls `resumeAppends`. */
+  spend(bytes: number): boolean;
+  /** Asks the owner to call `resumeAppends` soon. */
+  resume(): void;
+}
+
+export const NO_BACKLOG: Backlog = {
+  term: () => undefined,
+  entries: () => [],
+  spend: () => true,
+  resume() {},
+};

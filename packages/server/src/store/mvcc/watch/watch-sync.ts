@@ -9,6 +9,7 @@ import type { Scheduler } from "../../../base/scheduler/scheduler.ts";
 import type { Store } from "../store.ts";
 import type { Slicer } from "../../../base/lib/steps.ts";
 import { TimeSlicer } from "../../../base/scheduler/time-slicer.ts";
+import { CorruptRecordError } from "../records/corrupt-records.ts";
 import type { ChangeWindow } from "./change-window.ts";
 import { type HistoryBatch, type HistoryOptions, readHistory } from "./history.ts";
 import { HistoryReads, isReading } from "./history-reads.ts";
@@ -16,7 +17,6 @@ import { ChunkCache } from "./chunk-cache.ts";
 import { type FanOutGroup, FanOutGroups } from "./fan-out-groups.ts";
 import type { ChangeSource } from "./find-changes.ts";
 import { LargeRevision } from "./large-revision.ts";
-import { PreviousVersions } from "./previous-versions.ts";
 import { getFanOutShare, getScanShare, type WatchLimits } from "./watch-limits.ts";
 import { findResponseEnd, RESPONSE_OVERHEAD_BYTES } from "./watch-response.ts";
 import type { WatchThrottle } from "./watch-throttle.ts";
@@ -442,5 +442,38 @@ export class WatchSync {
   #block(watcher: Watcher): void {
     watcher.setState("blocked");
     watcher.stream.blocked.push(watcher);
+  }
+}
+
+/**
+ * Adds previous versions to changes from the window, for one round of the sync loop. It returns copies, because the
+ * window would otherwise retain records that it has not counted.
+ */
+class PreviousVersions {
+  /** The size of the records that were read from the store. */
+  bytes = 0;
+  readonly #store: Store;
+  readonly #loaded = new Map<Change, Change>();
+
+  constructor(store: Store) {
+    this.#store = store;
+  }
+
+  /** A compacted version is omitted even if the window has it, as it is by a read of the history. */
+  addTo(change: Change, compactRevision: number): Change {
+    if (change.main <= compactRevision) return change.withoutPrevious();
+    if (!change.lacksPrevious) return change;
+    let copy = this.#loaded.get(change);
+    if (copy !== undefined) return copy;
+    copy = change.withoutPrevious();
+    this.#loaded.set(change, copy);
+    try {
+      copy.previous = this.#store.recordAt(change.key, change.main - 1);
+      this.bytes += copy.previous?.length ?? 0;
+    } catch (error) {
+      if (!(error instanceof CorruptRecordError)) throw error;
+      copy.previousCorruption = error;
+    }
+    return copy;
   }
 }

@@ -22,10 +22,11 @@ import type { SlabArena } from "../../../base/lib/slab-arena.ts";
 import { buckets } from "../buckets.ts";
 import { CorruptionLatch } from "../corruption-latch.ts";
 import {
-  EngineError,
   type Engine,
   type EngineBatch,
   type EngineEntry,
+  EngineError,
+  type EngineErrorCode,
   type EngineHost,
   type EngineIterator,
   type EngineOpener,
@@ -37,7 +38,7 @@ import {
 import { DirectorySize } from "../lsm/directory-size.ts";
 import { LiveFileCheck } from "../lsm/live-file-check.ts";
 import { numberedName, rejectIfPatched } from "../lsm/live-files.ts";
-import { toEngineError } from "./errors.ts";
+import { errorCode, toError } from "../../../base/lib/error-code.ts";
 import { compactionMarkers, expunge, findObsoleteFiles } from "./expunge.ts";
 import { FileHandles, fileHandlesMax } from "./file-handles.ts";
 import { checkLevelFiles, ENOSPC_MARKER } from "./check.ts";
@@ -465,4 +466,29 @@ class ClassicLevelEngine implements Engine {
 
 function snapshotOption(snapshot: EngineSnapshot | undefined): { snapshot?: LevelSnapshot } {
   return snapshot instanceof ClassicLevelSnapshot ? { snapshot: snapshot.inner } : {};
+}
+
+const ENGINE_ERROR_CODES: Readonly<Record<string, EngineErrorCode>> = {
+  LEVEL_LOCKED: "engine/locked",
+  LEVEL_CORRUPTION: "engine/corrupt",
+  LEVEL_DATABASE_NOT_OPEN: "engine/closed",
+  LEVEL_ITERATOR_NOT_OPEN: "engine/closed",
+  LEVEL_SNAPSHOT_NOT_OPEN: "engine/closed",
+  LEVEL_BATCH_NOT_OPEN: "engine/closed",
+};
+
+/** Converts a LevelDB error. For a failed open, the actual reason is in `cause`. */
+function toEngineError(thrown: unknown, directory: string): EngineError {
+  if (thrown instanceof EngineError) return thrown;
+  const error = toError(thrown);
+  const inner = error.cause === undefined ? error : toError(error.cause);
+  const code =
+    ENGINE_ERROR_CODES[errorCode(inner) ?? ""] ??
+    ENGINE_ERROR_CODES[errorCode(error) ?? ""] ??
+    "engine/io";
+  const message =
+    code === "engine/locked"
+      ? `data directory ${directory} is in use by another process`
+      : `storage engine in ${directory}: ${inner.message}`;
+  return new EngineError(code, message, error);
 }
