@@ -24,9 +24,9 @@ function encodeField(name: string, value: string): Buffer {
   return Buffer.concat([Buffer.from(`${name}\n`), length, Buffer.from(`${value}\n`)]);
 }
 
-function connect(socket: string): SendDatagram {
+function connect(): SendDatagram {
   try {
-    return connectUnixDatagram(socket);
+    return connectUnixDatagram(SOCKET);
   } catch (cause) {
     throw new Error("can't find journal; run under systemd, or use --log-outputs=stderr", {
       cause,
@@ -38,8 +38,8 @@ function connect(socket: string): SendDatagram {
  * Throws if there is no journal. A line goes to `fallback` if it is too large for a datagram, or if the journal is
  * stopped or stalled, because waiting for it would stall the member.
  */
-export function openJournal(fallback: (line: string) => void, socket: string = SOCKET): WriteLog {
-  const send = connect(socket);
+export function openJournal(fallback: (line: string) => void): WriteLog {
+  const send = connect();
   const identifier = encodeField("SYSLOG_IDENTIFIER", basename(process.argv[1] ?? "kvorum"));
   return (line, level, caller) => {
     const entry = Buffer.concat([

@@ -1,4 +1,5 @@
 /** Helpers for byte strings: ordering, fixed-width integers, and conversion to `Map` keys. */
+import { toBuffer } from "@kvorum/proto";
 import { fail } from "./assert.ts";
 
 export const EMPTY: Uint8Array = new Uint8Array(0);
@@ -33,6 +34,7 @@ export function compareAt(
   return length - key.length;
 }
 
+/** Writes the low 32 bits, big-endian. */
 export function putUint32(bytes: Uint8Array, offset: number, value: number): void {
   bytes[offset] = value >>> 24;
   bytes[offset + 1] = value >>> 16;
@@ -45,14 +47,6 @@ export function getUint32(bytes: Uint8Array, offset: number): number {
     bytes[offset]! * 0x100_0000 +
     ((bytes[offset + 1]! << 16) | (bytes[offset + 2]! << 8) | bytes[offset + 3]!)
   );
-}
-
-/** Writes the low 32 bits, big-endian. */
-export function setUint32(bytes: Uint8Array, offset: number, value: number): void {
-  bytes[offset] = value >>> 24;
-  bytes[offset + 1] = value >>> 16;
-  bytes[offset + 2] = value >>> 8;
-  bytes[offset + 3] = value;
 }
 
 /** Writes eight big-endian bytes, so that byte order matches numeric order. */
@@ -92,19 +86,12 @@ export function getBigUint64(bytes: Uint8Array, offset: number): bigint {
 
 /** Converts bytes to a latin1 string for use as a `Map` key. The strings compare in the same order as the bytes. */
 export function bytesToKey(bytes: Uint8Array): string {
-  return asBuffer(bytes).toString("latin1");
+  return toBuffer(bytes).toString("latin1");
 }
 
 /** The inverse of `bytesToKey`. */
 export function keyToBytes(key: string): Uint8Array {
   return Buffer.from(key, "latin1");
-}
-
-/** Returns a `Buffer` view of the same memory. */
-export function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.isBuffer(bytes)
-    ? bytes
-    : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
 /** Returns a copy that does not retain the original's larger buffer. It retains at most Node's small shared pool. */
@@ -114,7 +101,7 @@ export function copyBytes(bytes: Uint8Array): Uint8Array {
   return copy;
 }
 
-export { prefixEnd } from "@kvorum/proto";
+export { prefixEnd, toBuffer } from "@kvorum/proto";
 
 const ZEROS = Buffer.alloc(64 * 1024);
 /** Up to this length, a loop is faster than a native call. */

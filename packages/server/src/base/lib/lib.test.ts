@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import {
-  asBuffer,
+  toBuffer,
   bytesToKey,
   compareBytes,
   copyBytes,
@@ -84,7 +84,7 @@ test("integers round-trip, and their encoding preserves order", () => {
         assert.equal(Math.sign(compareBytes(left, right)), Math.sign(a - b));
         putBigUint64(right, 1, c);
         assert.equal(getBigUint64(right, 1), c);
-        assert.equal(asBuffer(right).readBigUInt64BE(1), c);
+        assert.equal(toBuffer(right).readBigUInt64BE(1), c);
         putUint32(left, 0, a % 2 ** 32);
         assert.equal(getUint32(left, 0), a % 2 ** 32);
       },

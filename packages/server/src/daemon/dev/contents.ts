@@ -14,7 +14,7 @@ import { describeRole } from "../../store/auth/account-digests.ts";
 import type { FileSystem } from "../../base/env/file-system.ts";
 import { FileSource } from "../../base/env/random-access-source.ts";
 import { decodeLease } from "../../store/lease/lease-record.ts";
-import { asBuffer, bytesToKey } from "../../base/lib/bytes.ts";
+import { toBuffer, bytesToKey } from "../../base/lib/bytes.ts";
 import { crc32c } from "../../base/lib/crc32c.ts";
 import { isTombstoneKey } from "../../store/mvcc/revision.ts";
 import type { BucketEntry } from "../../store/snapshot-file/bolt/bucket-source.ts";
@@ -78,9 +78,9 @@ export async function readSnapshotContents(
     } else if (bucket === BUCKET_NAME.lease) {
       sets.leases.addTexts(String(decodeLease(value, 0).id));
     } else if (bucket === BUCKET_NAME.authUsers) {
-      sets.users.addTexts(asBuffer(key).toString(), ...User.decode(value).roles.toSorted());
+      sets.users.addTexts(toBuffer(key).toString(), ...User.decode(value).roles.toSorted());
     } else if (bucket === BUCKET_NAME.authRoles) {
-      const name = asBuffer(key).toString();
+      const name = toBuffer(key).toString();
       sets.roles.addTexts(name, describeRole(name, Role.decode(value).keyPermission).grantsDigest);
     }
   };

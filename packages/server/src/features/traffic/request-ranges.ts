@@ -1,6 +1,6 @@
 /** The keys that a request names: how they relate to a prefix, and under which names they are counted. */
 import type { TxnRequest } from "@kvorum/proto";
-import { asBuffer, compareBytes, keyToBytes, prefixEnd } from "../../base/lib/bytes.ts";
+import { toBuffer, compareBytes, keyToBytes, prefixEnd } from "../../base/lib/bytes.ts";
 
 /** A key or a range in wire form. Most requests have this shape, so they serve as their own range. */
 export interface RequestRange {
@@ -64,7 +64,7 @@ export function isWithinPrefix(range: RequestRange, prefix: Uint8Array): boolean
 
 /** The start key as a latin1 string of bounded length. */
 export function keyName({ key }: RequestRange): string {
-  return asBuffer(key).toString("latin1", 0, NAME_BYTES_MAX);
+  return toBuffer(key).toString("latin1", 0, NAME_BYTES_MAX);
 }
 
 /** The prefix under which a range is counted. It contains the whole range. `key` is the range's `keyName`. */

@@ -186,7 +186,7 @@ function readStream(
   const from = getSender(request);
   const urls = parsePeerUrls(request);
   options.transport.addIncoming(from, urls, socket);
-  options.transport.recordUrls(from, urls, { hasMoved: HEADERS.moved in request.headers });
+  options.transport.recordUrls(from, urls, HEADERS.moved in request.headers);
   options.transport.recordBuild(from, parseBuild(request));
   options.transport.recordLeaderPriority(from, parseLeaderPriority(request));
   const calls = new StreamCallServer(socket, options.clock, options.host);

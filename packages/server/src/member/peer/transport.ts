@@ -163,11 +163,7 @@ export class PeerTransport implements Transport {
   }
 
   /** Call when a peer opens a stream, with the URLs that it advertises. They apply while it is connected. */
-  recordUrls(
-    id: NodeId,
-    advertised: readonly string[],
-    { hasMoved }: { hasMoved?: boolean } = {},
-  ): void {
+  recordUrls(id: NodeId, advertised: readonly string[], hasMoved: boolean): void {
     this.#peers.get(id)?.setUrls({ advertised, announced: hasMoved ? advertised : [] });
   }
 
@@ -287,7 +283,7 @@ export class PeerTransport implements Transport {
     if (traffic !== undefined) traffic.receivedBytes += socket.bytesRead;
     const isDisconnected = this.#incoming.activeSince(id) === undefined;
     if (isDisconnected && this.#unknownPeers.has(id)) this.#dropPeer(id);
-    else if (isDisconnected) this.recordUrls(id, []);
+    else if (isDisconnected) this.#peers.get(id)?.setUrls({ advertised: [], announced: [] });
     this.#reportIfDown(id);
   }
 

@@ -153,7 +153,7 @@ test("once TLS has worked, only an operator can bring back plaintext", async () 
   await secure.close();
   const assertStaysDown = async (member: PeerFixture): Promise<void> => {
     for (let dials = 0; dials < 3; dials++) {
-      member.transport.recordUrls(2n, [old.url], { hasMoved: true });
+      member.transport.recordUrls(2n, [old.url], true);
       await member.host.down.next();
     }
     assert.equal(old.accepted, 2);

@@ -3,8 +3,6 @@
  * the commit, even one that was down, has restarted or has joined since.
  */
 import {
-  EtcdError,
-  GrpcCode,
   type RestoreBegin,
   type RestoreChunk,
   type RestoreCommit,
@@ -14,6 +12,7 @@ import {
   RestoreResponse,
   RestoreResponse_Phase as Phase,
 } from "@kvorum/proto";
+import { failedPrecondition } from "../../base/lib/status-errors.ts";
 import type { RandomAccessSource } from "../../base/env/random-access-source.ts";
 import { CorruptionError } from "../../base/lib/corruption-error.ts";
 import type { Backend } from "../storage/backend.ts";
@@ -36,10 +35,6 @@ function chunkKey(number: number): Buffer {
   const key = Buffer.alloc(4);
   key.writeUInt32BE(number);
   return key;
-}
-
-function rejection(reason: string): EtcdError {
-  return new EtcdError(GrpcCode.FailedPrecondition, reason);
 }
 
 export class RestoreStore {
@@ -128,7 +123,9 @@ export class RestoreStore {
     const { totalBytes, chunkBytes, isPreparing, chunksEnd } = this.#record;
     const expected = Math.min(chunkBytes, totalBytes - number * chunkBytes);
     if (expected <= 0 || data.length !== expected) {
-      throw rejection(`chunk ${number} has ${data.length} bytes, not ${Math.max(0, expected)}`);
+      throw failedPrecondition(
+        `chunk ${number} has ${data.length} bytes, not ${Math.max(0, expected)}`,
+      );
     }
     if (isPreparing) return;
     this.#backend.put(buckets.stagedRestore, chunkKey(number), Buffer.from(data));
@@ -145,9 +142,11 @@ export class RestoreStore {
     const { prepared } = this.#record;
     const failed = prepared.find(({ error }) => error !== "");
     if (failed !== undefined) {
-      throw rejection(`member ${failed.memberId.toString(16)} cannot restore: ${failed.error}`);
+      throw failedPrecondition(
+        `member ${failed.memberId.toString(16)} cannot restore: ${failed.error}`,
+      );
     }
-    if (prepared.length === 0) throw rejection("no member has prepared the restore yet");
+    if (prepared.length === 0) throw failedPrecondition("no member has prepared the restore yet");
     return new AcceptedCommit(id, commit);
   }
 

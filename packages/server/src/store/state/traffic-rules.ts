@@ -11,7 +11,7 @@ import {
   Protection,
   Setting,
 } from "@kvorum/proto";
-import { asBuffer, compareBytes } from "../../base/lib/bytes.ts";
+import { toBuffer, compareBytes } from "../../base/lib/bytes.ts";
 import { invalidArgument } from "../../base/lib/status-errors.ts";
 
 const RULE = "traffic/";
@@ -128,5 +128,5 @@ function toHex(prefix: Uint8Array): string {
   if (prefix.length > NAME_BYTES_MAX) {
     throw invalidArgument(`the prefix is longer than ${NAME_BYTES_MAX} bytes`);
   }
-  return asBuffer(prefix).toString("hex");
+  return toBuffer(prefix).toString("hex");
 }

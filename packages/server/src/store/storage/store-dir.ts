@@ -169,8 +169,8 @@ export class StoreDir {
     return withLiveName(toError(reason), clone, live);
   }
 
-  /** Creates a store next to the live one. It is empty unless `fill` writes engine files to its directory. */
-  async stageStore(fill?: (directory: string) => Promise<void>): Promise<StagedStore> {
+  /** Creates an empty store next to the live one. */
+  async stageStore(): Promise<StagedStore> {
     assert(this.#isAccepted, "the store is being replaced before it was accepted");
     const { env, engines } = this.#options;
     const number = await createStore(env.fs, this.#memberDir, this.#store.handle.number + 1);
@@ -179,7 +179,6 @@ export class StoreDir {
     const handle: StoreHandle = { number, status: "staged" };
     let store: OpenedStore;
     try {
-      await fill?.(path);
       const engine = await engines.open(path);
       store = await openStore(this.#options, this.#memberDir, this.#pointer, engine, handle);
     } catch (error) {

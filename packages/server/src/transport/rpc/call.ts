@@ -1,4 +1,6 @@
 /** A gRPC call over HTTP/2: the parts that unary and streaming calls share. */
+import { GrpcCode } from "@kvorum/proto";
+import { toError } from "../../base/lib/error-code.ts";
 import { isLazy, toBytes, type LongMessage } from "../../base/lib/long-message.ts";
 import { BaseCall, type BaseCallContext } from "./base-call.ts";
 import { gzipMessage, shouldGzip } from "./compression.ts";
@@ -20,8 +22,8 @@ import {
 import type { MethodCounts } from "./method-counts.ts";
 import type { ReadAdmission, Reservation } from "./memory/read-admission.ts";
 import type { GrpcRequest } from "./request.ts";
-import { type Call, type CallClient, isFiniteMethod } from "./service.ts";
-import { DelayedRejection, Redirection, type RpcError } from "./status.ts";
+import { type Call, type CallClient, isFiniteMethod, type MethodRegistration } from "./service.ts";
+import { DelayedRejection, Redirection, RpcError } from "./status.ts";
 
 /** State shared by all calls of a server. */
 export interface CallContext extends BaseCallContext {
@@ -147,11 +149,16 @@ export abstract class ServerCall extends BaseCall implements Expiring {
     this.onCancel(() => timer.cancel());
   }
 
-  /** Counts a fully received request message. */
-  protected countRequest(bytes: number): void {
-    this.requestBytes = bytes;
+  /** Counts and decodes a request message. `failure` is grpc-go's wording, which depends on the kind of call. */
+  protected decode({ method }: MethodRegistration, bytes: Buffer, failure: string): unknown {
+    this.requestBytes = bytes.length;
     this.counts.requests += 1;
-    this.counts.requestBytes += bytes;
+    this.counts.requestBytes += bytes.length;
+    try {
+      return method.requestType.decode(bytes);
+    } catch (error) {
+      throw new RpcError(GrpcCode.Internal, `grpc: ${failure}: ${toError(error).message}`);
+    }
   }
 
   /** Called when a handler returns a promise. `bytes` is the size of its request. */

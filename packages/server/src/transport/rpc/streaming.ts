@@ -1,4 +1,4 @@
-import { GrpcCode, isError } from "@kvorum/proto";
+import { GrpcCode } from "@kvorum/proto";
 import { FifoQueue, type QueueItem } from "../../base/lib/fifo-queue.ts";
 import type { LongMessage } from "../../base/lib/long-message.ts";
 import {
@@ -30,6 +30,7 @@ const REQUESTS_PER_MESSAGE = 1 / 2;
 /** A handler retains this much memory for a pending request, besides the request. */
 const PENDING_REQUEST_BYTES = 512;
 
+const UNMARSHAL_FAILURE = "failed to unmarshal the received message";
 const CARDINALITY = "cardinality violation: received";
 const NO_REQUEST = `${CARDINALITY} no request message from non-client-streaming RPC`;
 const MULTIPLE_REQUESTS = `${CARDINALITY} multiple request messages for non-client-streaming RPC`;
@@ -237,7 +238,7 @@ export class StreamingCall
 
   #handle(bytes: Buffer): void {
     try {
-      const request = this.#decode(bytes);
+      const request = this.decode(this.#registration, bytes, UNMARSHAL_FAILURE);
       this.onRequest?.(request);
       const result = this.#receiver?.onMessage(request);
       if (isAsyncResult(result)) this.#awaitResult(result, bytes.length);
@@ -249,17 +250,6 @@ export class StreamingCall
   /** Aborts the call, which notifies the handler so that it can release its resources. */
   #fail(error: unknown): void {
     if (this.isOpen) this.abort(this.context.errorToStatus(error, this));
-  }
-
-  #decode(bytes: Buffer): unknown {
-    this.countRequest(bytes.length);
-    try {
-      return this.#registration.method.requestType.decode(bytes);
-    } catch (error) {
-      const reason = isError(error) ? error.message : String(error);
-      const text = `grpc: failed to unmarshal the received message: ${reason}`;
-      throw new RpcError(GrpcCode.Internal, text);
-    }
   }
 
   #awaitResult(result: AsyncResult<void>, requestBytes: number): void {

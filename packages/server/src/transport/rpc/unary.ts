@@ -1,4 +1,4 @@
-import { GrpcCode, isError } from "@kvorum/proto";
+import { GrpcCode } from "@kvorum/proto";
 import type { LongMessage } from "../../base/lib/long-message.ts";
 import {
   isAsyncResult,
@@ -115,7 +115,7 @@ export class UnaryCall
   #invokeHandler(bytes: Buffer): void {
     if (this.#message !== undefined) this.#releaseMessage();
     try {
-      const request = this.#decode(bytes);
+      const request = this.decode(this.#registration, bytes, "error unmarshalling request");
       this.onRequest?.(request);
       // Open-ended calls can last for hours: don't retain their request.
       if (!this.isOpenEnded) this.#decoded = request;
@@ -124,16 +124,6 @@ export class UnaryCall
       else this.#respond(result);
     } catch (error) {
       this.finishWithError(error);
-    }
-  }
-
-  #decode(bytes: Buffer): unknown {
-    this.countRequest(bytes.length);
-    try {
-      return this.#registration.method.requestType.decode(bytes);
-    } catch (error) {
-      const reason = isError(error) ? error.message : String(error);
-      throw new RpcError(GrpcCode.Internal, `grpc: error unmarshalling request: ${reason}`);
     }
   }
 

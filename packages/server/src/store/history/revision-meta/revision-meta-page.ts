@@ -9,7 +9,7 @@
  *
  * Release 0.2.0 ignores the lags and requires monotonic timestamps.
  */
-import { asBuffer } from "../../../base/lib/bytes.ts";
+import { toBuffer } from "../../../base/lib/bytes.ts";
 import { CorruptionError } from "../../../base/lib/corruption-error.ts";
 import { searchLast } from "../../../base/lib/partition-point.ts";
 import {
@@ -225,7 +225,7 @@ class PageReader {
     const { bytes } = this.#numbers;
     if (start + length > bytes.length) this.fail();
     this.#numbers.pos += length;
-    return asBuffer(bytes).toString("utf8", start, start + length);
+    return toBuffer(bytes).toString("utf8", start, start + length);
   }
 
   fail(): never {

@@ -14,7 +14,7 @@
  * A linked segment leaves large records in blob files, to which it has hard links, until it is rewritten.
  */
 import { constants, deflateRawSync, inflateRawSync } from "node:zlib";
-import { asBuffer, getUint32, getUint64, putUint32, putUint64 } from "../../../base/lib/bytes.ts";
+import { toBuffer, getUint32, getUint64, putUint32, putUint64 } from "../../../base/lib/bytes.ts";
 import { CorruptionError } from "../../../base/lib/corruption-error.ts";
 import { crc32c } from "../../../base/lib/crc32c.ts";
 import type { TimeSpan } from "../revision-meta/revision-meta-page.ts";
@@ -138,7 +138,7 @@ export function decodeDirectory(
   handle: PartHandle,
   bytes: Uint8Array,
 ): SegmentDirectory {
-  const text = asBuffer(decompress(path, handle, bytes)).toString();
+  const text = toBuffer(decompress(path, handle, bytes)).toString();
   return JSON.parse(text) as SegmentDirectory;
 }
 

@@ -2,7 +2,7 @@
  * A cursor over the existing keys that new versions are merged into. Entries of keys without a new version
  * are copied in bulk, and a leaf with only such keys is reused unchanged where possible.
  */
-import { asBuffer } from "../../../base/lib/bytes.ts";
+import { toBuffer } from "../../../base/lib/bytes.ts";
 import { FrozenBlock } from "./frozen-block.ts";
 import type { KeyIndex } from "./key-index.ts";
 import { decodeLeaf, getFirstKey, type IndexLeaf, type LeafWriter } from "./leaf-writer.ts";
@@ -39,7 +39,7 @@ export class BaseKeyCursor {
     if (this.#remaining > 0) return this.#seekInLeaf(key);
     const leaf = this.#leaves.at(-1);
     if (leaf === undefined) return true;
-    const keyString = asBuffer(key.bytes).toString("latin1", key.start, key.end);
+    const keyString = toBuffer(key.bytes).toString("latin1", key.start, key.end);
     if (this.#isNextBelow(keyString)) {
       this.skipLeaf();
       return false;

@@ -2,7 +2,7 @@
  * A run of consecutive keys and their histories, encoded as flat bytes in ascending order (see `packed-entry.ts`).
  * Index images store blocks in this form, and each becomes a leaf without being decoded.
  */
-import { asBuffer } from "../../../base/lib/bytes.ts";
+import { toBuffer } from "../../../base/lib/bytes.ts";
 import type { KeyIndex } from "./key-index.ts";
 import {
   EntryReader,
@@ -46,7 +46,7 @@ export class FrozenBlock implements BlockStats {
 
   /** `bytes` must not be modified afterward. */
   constructor(bytes: Uint8Array, { size, live, hasLeases }: BlockStats) {
-    this.bytes = asBuffer(bytes);
+    this.bytes = toBuffer(bytes);
     this.size = size;
     this.live = live;
     this.hasLeases = hasLeases;

@@ -51,16 +51,15 @@ export class PackedLeaf implements BlockStats {
   /** An upper bound on the revisions in the leaf, excluding those of loaded keys. */
   maxRevision = 0;
   readonly #allocator: LeafAllocator;
-  #region: Region;
+  #region: Region = NO_REGION;
   /** Total size of the entries. */
   #used = 0;
   /** The loaded histories. Free slots are undefined. */
   #histories: (KeyIndex | undefined)[] = NO_HISTORIES;
 
-  constructor(lowerBound: string, allocator: LeafAllocator, region: Region = NO_REGION) {
+  constructor(lowerBound: string, allocator: LeafAllocator) {
     this.lowerBound = lowerBound;
     this.#allocator = allocator;
-    this.#region = region;
   }
 
   /** Copies a block into an empty leaf, and adds its keys to `usage`. */

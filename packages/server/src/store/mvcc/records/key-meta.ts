@@ -10,7 +10,7 @@
  * unsigned LEB128. Only a compaction modifies an intact page, by dropping entries and merging it with its neighbors.
  */
 import { assert } from "../../../base/lib/assert.ts";
-import { asBuffer, copyRange, getBigUint64, putBigUint64 } from "../../../base/lib/bytes.ts";
+import { toBuffer, copyRange, getBigUint64, putBigUint64 } from "../../../base/lib/bytes.ts";
 import { CorruptionError } from "../../../base/lib/corruption-error.ts";
 import { VARINT_BYTES_MAX, VarintReader, writeVarint } from "../../../base/lib/varint.ts";
 
@@ -35,7 +35,7 @@ export class KeyMetaReader {
 
   /** Positions the reader before the first entry of `page`. */
   open(page: Uint8Array): void {
-    this.#page = asBuffer(page);
+    this.#page = toBuffer(page);
     this.#start = 0;
     this.#varints = new VarintReader(this.#page);
   }

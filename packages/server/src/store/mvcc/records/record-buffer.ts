@@ -5,7 +5,7 @@
  * are sent from the memory that they were read into or already occupy.
  */
 import { assert } from "../../../base/lib/assert.ts";
-import { asBuffer } from "../../../base/lib/bytes.ts";
+import { toBuffer } from "../../../base/lib/bytes.ts";
 import type { SlabArena } from "../../../base/lib/slab-arena.ts";
 import { SlabPool } from "../../../base/lib/slab-pool.ts";
 import { lengthDelimitedBytes } from "../change.ts";
@@ -16,8 +16,8 @@ const SLAB_BYTES = 256 * 1024;
 const POOLED_SLABS_MAX = 128;
 
 /** Creates a slab pool. The default size suits a pool shared by all large results of a store. */
-export function createRecordSlabPool(slabsMax: number = POOLED_SLABS_MAX): SlabPool {
-  return new SlabPool(SLAB_BYTES, slabsMax);
+export function createRecordSlabPool(): SlabPool {
+  return new SlabPool(SLAB_BYTES, POOLED_SLABS_MAX);
 }
 
 /** Smaller in-memory records are copied rather than referenced. */
@@ -75,7 +75,7 @@ export class RecordBuffer {
       this.#starts[at] = this.#slabs.length * SLAB_BYTES;
       this.#setLength(at, record.length);
       this.#external.add(this.#slabs.length);
-      this.#slabs.push(asBuffer(record));
+      this.#slabs.push(toBuffer(record));
     } else {
       this.set(at, record);
     }

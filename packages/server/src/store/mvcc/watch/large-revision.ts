@@ -156,7 +156,7 @@ export class LargeRevision {
     this.chunks.push(chunk);
     this.bytes += bytes;
     this.events += changes.length;
-    if (cache.hasRoom(bytes)) cache.add(chunk, encodeEvents(changes, { withPrevious: true }));
+    if (cache.hasRoom(bytes)) cache.add(chunk, encodeEvents(changes));
   }
 
   async #load(chunk: Chunk): Promise<Uint8Array> {
@@ -168,7 +168,7 @@ export class LargeRevision {
       for (const run of chunk.runs) indexed.push(...(await this.#list(run, slicer)));
       return this.#read(indexed, Infinity, slicer);
     });
-    const encoded = encodeEvents(changes, { withPrevious: true });
+    const encoded = encodeEvents(changes);
     if (encoded.length !== chunk.bytes) throw new Error("a record has become unreadable");
     if (chunk.readers > 0) cache.add(chunk, encoded);
     return encoded;

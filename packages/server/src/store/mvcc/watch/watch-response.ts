@@ -252,10 +252,9 @@ export function eventBytes(change: Change, withPrevious: boolean): number {
   return change.eventBytes(withPrevious) + FIELD_OVERHEAD_BYTES;
 }
 
-export function encodeEvents(
-  changes: readonly Change[],
-  { withPrevious }: { withPrevious: boolean },
-): Uint8Array {
+/** Includes the previous versions that the changes have. */
+export function encodeEvents(changes: readonly Change[]): Uint8Array {
+  const withPrevious = true;
   const bytes = Buffer.allocUnsafe(sumEventBytes(changes, withPrevious));
   return bytes.subarray(0, writeEvents(bytes, 0, changes, withPrevious));
 }

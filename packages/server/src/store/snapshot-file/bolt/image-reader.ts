@@ -2,7 +2,7 @@
  * Reads a bbolt image of any page size, with or without a stored freelist, directly from the file. Memory use
  * depends on the largest value, not on the size of the image.
  */
-import { asBuffer } from "../../../base/lib/bytes.ts";
+import { toBuffer } from "../../../base/lib/bytes.ts";
 import { CorruptionError } from "../../../base/lib/corruption-error.ts";
 import type { EntrySlice } from "../../../base/lib/entry-slice.ts";
 import { sizeWithoutDigest } from "../digest.ts";
@@ -99,7 +99,7 @@ export class ImageReader {
     if (value.length < BUCKET_HEADER_BYTES) {
       throw this.#corrupt(offset, `bucket ${bucket.name} has no root`);
     }
-    const root = readUint64(asBuffer(value), 0);
+    const root = readUint64(toBuffer(value), 0);
     if (root === 0) {
       yield this.#assertNotNested(bucket, this.#inlineElements(bucket));
       return;
@@ -110,7 +110,7 @@ export class ImageReader {
   }
 
   #inlineElements({ name, element }: BucketReference): readonly LeafElement[] {
-    const bytes = asBuffer(element.value).subarray(BUCKET_HEADER_BYTES);
+    const bytes = toBuffer(element.value).subarray(BUCKET_HEADER_BYTES);
     if (bytes.length < PAGE_HEADER_BYTES) {
       throw this.#corrupt(element.offset, `bucket ${name} has no inline page`);
     }
@@ -154,7 +154,7 @@ async function readMeta(source: RandomAccessSource): Promise<Meta> {
 async function readMetaAt(source: RandomAccessSource, offset: number): Promise<Meta | string> {
   const length = Math.max(0, Math.min(META_BYTES, source.size - offset));
   if (length < META_BYTES) return "file too short for a meta page";
-  return decodeMeta(asBuffer(await source.read(offset, length)));
+  return decodeMeta(toBuffer(await source.read(offset, length)));
 }
 
 function assertBounds(meta: Meta, file: string): Meta {

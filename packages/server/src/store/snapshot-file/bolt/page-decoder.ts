@@ -2,7 +2,7 @@
  * Decodes and validates a page. Throws `CorruptionError` for an element array longer than the page, a key or value
  * outside the page, an empty key, out-of-order keys or unknown flags. Keys and values are views into the page.
  */
-import { asBuffer } from "../../../base/lib/bytes.ts";
+import { toBuffer } from "../../../base/lib/bytes.ts";
 import { CorruptionError } from "../../../base/lib/corruption-error.ts";
 import { EntrySlice } from "../../../base/lib/entry-slice.ts";
 import {
@@ -159,6 +159,6 @@ function keyOrderError(
   last: Uint8Array,
   key: Uint8Array,
 ): CorruptionError {
-  const [before, after] = [last, key].map((bytes) => asBuffer(bytes).toString("hex"));
+  const [before, after] = [last, key].map((bytes) => toBuffer(bytes).toString("hex"));
   return corruptPageError(page, pos, `key ${after} after ${before}`);
 }

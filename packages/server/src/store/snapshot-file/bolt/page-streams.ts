@@ -1,4 +1,4 @@
-import { asBuffer } from "../../../base/lib/bytes.ts";
+import { toBuffer } from "../../../base/lib/bytes.ts";
 import type { RandomAccessSource } from "../../../base/env/random-access-source.ts";
 import type { Meta } from "./meta.ts";
 
@@ -99,7 +99,7 @@ class PageStream {
   async #advance(offset: number, length: number): Promise<Buffer> {
     const readLength = Math.max(length, Math.min(this.#readAheadBytes, this.#end - offset));
     const previousWindow = this.#window;
-    this.#window = asBuffer(await this.#readWindow(offset, readLength));
+    this.#window = toBuffer(await this.#readWindow(offset, readLength));
     this.#windowStart = offset;
     this.#readAhead(offset + this.#window.length, previousWindow);
     this.#readAheadBytes = Math.min(this.#readAheadBytes * 2, READ_AHEAD_BYTES_MAX);

@@ -6,7 +6,7 @@ import { KeyValue } from "@kvorum/proto";
 import type { FileSystem } from "../../../base/env/file-system.ts";
 import type { RandomAccessSource } from "../../../base/env/random-access-source.ts";
 import { decodeLease } from "../../lease/lease-record.ts";
-import { asBuffer } from "../../../base/lib/bytes.ts";
+import { toBuffer } from "../../../base/lib/bytes.ts";
 import { CorruptionError } from "../../../base/lib/corruption-error.ts";
 import { crc32c } from "../../../base/lib/crc32c.ts";
 import { parseRevisionKey } from "../buckets/key-bucket.ts";
@@ -80,7 +80,7 @@ class KeySample {
 
   /** Returns undefined for a key outside the sample. */
   find(key: Uint8Array): KeyHistory | undefined {
-    const name = asBuffer(key).toString("latin1");
+    const name = toBuffer(key).toString("latin1");
     const known = this.histories.get(name);
     if (known !== undefined || crc32c(key) >= this.#hashLimit) return known;
     if (this.#oldest.size < this.#keysMax * OLDEST_SHARE) this.#oldest.add(name);
@@ -121,11 +121,11 @@ async function readContents(
         checksum: crc32c(value),
       });
     } else if (bucket === BUCKET_NAME.meta || bucket === BUCKET_NAME.auth) {
-      meta.set(asBuffer(entry.key).toString(), Buffer.from(entry.value));
+      meta.set(toBuffer(entry.key).toString(), Buffer.from(entry.value));
     } else if (bucket === BUCKET_NAME.authUsers) {
-      users.set(asBuffer(entry.key).toString("latin1"), Buffer.from(entry.value));
+      users.set(toBuffer(entry.key).toString("latin1"), Buffer.from(entry.value));
     } else if (bucket === BUCKET_NAME.authRoles) {
-      roles.set(asBuffer(entry.key).toString("latin1"), Buffer.from(entry.value));
+      roles.set(toBuffer(entry.key).toString("latin1"), Buffer.from(entry.value));
     } else if (bucket === BUCKET_NAME.lease) {
       ttlMax = Math.max(ttlMax, decodeLease(entry.value, 0).ttlSeconds);
     }

@@ -7,7 +7,7 @@ import {
 } from "@kvorum/proto";
 import type { FileSystem } from "../../../base/env/file-system.ts";
 import { FileSource } from "../../../base/env/random-access-source.ts";
-import { asBuffer } from "../../../base/lib/bytes.ts";
+import { toBuffer } from "../../../base/lib/bytes.ts";
 import { decodeMember } from "../../membership/member-codec.ts";
 import { backupOriginKey } from "../../state/backup-store.ts";
 import { clusterSettingsKey, decodeSettings } from "../../state/cluster-settings.ts";
@@ -40,7 +40,7 @@ export async function readDescription(fs: FileSystem, path: string): Promise<Sna
   const source = await FileSource.open(fs, path);
   try {
     const image = await ImageReader.open(source);
-    const head = asBuffer(await source.read(0, PROVENANCE_END));
+    const head = toBuffer(await source.read(0, PROVENANCE_END));
     const members = [...(await readBucket(image, BUCKET_NAME.members))].map(toMember);
     const index = (await readBucket(image, BUCKET_NAME.meta)).get(META_KEY.consistentIndex);
     const backupSettings = findBackupSettings(await readBucket(image, BUCKET_NAME.cluster));
@@ -63,7 +63,7 @@ export async function readBucket(image: ImageReader, name: string): Promise<Map<
   const bucket = await image.bucket(name);
   if (bucket === undefined) return records;
   for await (const entries of image.entries(bucket)) {
-    for (const { key, value } of entries) records.set(asBuffer(key).toString(), Buffer.from(value));
+    for (const { key, value } of entries) records.set(toBuffer(key).toString(), Buffer.from(value));
   }
   return records;
 }

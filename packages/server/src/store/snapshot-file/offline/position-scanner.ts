@@ -4,7 +4,7 @@
  * etcd's pages come in any order, and its free pages hold both older and newer data. The scanner therefore summarizes
  * everything that looks like a page, and follows the references from the root only at the end.
  */
-import { asBuffer } from "../../../base/lib/bytes.ts";
+import { toBuffer } from "../../../base/lib/bytes.ts";
 import { CorruptionError } from "../../../base/lib/corruption-error.ts";
 import { decodeMeta, type Meta } from "../bolt/meta.ts";
 import { decodeBranch, decodeLeaf, isLeaf, type LeafElement } from "../bolt/page-decoder.ts";
@@ -37,7 +37,7 @@ const META_KEYS: readonly string[] = Object.values(META_KEY);
 const MEMBER_ID = /^[0-9a-f]{1,16}$/;
 
 function toRecords({ key, value, isBucket }: LeafElement): NamedRecord[] {
-  const name = asBuffer(key).toString();
+  const name = toBuffer(key).toString();
   const isNeeded = isBucket || META_KEYS.includes(name) || MEMBER_ID.test(name);
   return isNeeded ? [[name, Buffer.from(value)]] : [];
 }
@@ -67,9 +67,9 @@ export class PositionScanner {
 
   /** The first chunk must hold the fields of the first meta page. A chunk's other pages must not change afterward. */
   add(chunk: Uint8Array): void {
-    const meta = (this.#meta ??= decodeMeta(asBuffer(chunk)));
+    const meta = (this.#meta ??= decodeMeta(toBuffer(chunk)));
     if (typeof meta === "string") return;
-    let bytes = this.#rest.length === 0 ? asBuffer(chunk) : Buffer.concat([this.#rest, chunk]);
+    let bytes = this.#rest.length === 0 ? toBuffer(chunk) : Buffer.concat([this.#rest, chunk]);
     for (; bytes.length >= meta.pageSize; bytes = bytes.subarray(meta.pageSize)) {
       this.#addPage(bytes.subarray(0, meta.pageSize), meta);
     }

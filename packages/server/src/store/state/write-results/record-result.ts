@@ -23,7 +23,7 @@ import {
   WRITE_ID_EXPIRED,
 } from "@kvorum/proto";
 import { intersection } from "../../history/segments/key-ranges.ts";
-import { setUint32 } from "../../../base/lib/bytes.ts";
+import { putUint32 } from "../../../base/lib/bytes.ts";
 import { mix32, reusedIdError } from "../../../base/lib/write-id.ts";
 import { readRangeSync } from "../../mvcc/range/range-reader.ts";
 import type { RangePlan } from "../../mvcc/range/range.ts";
@@ -100,10 +100,10 @@ export function recordResult(
 function withFingerprint(result: Uint8Array, fingerprint: number | undefined): Uint8Array {
   if (fingerprint === undefined) return result;
   if (result === PUT_DETAIL) {
-    setUint32(putDetail, PUT_DETAIL.length, fingerprint);
+    putUint32(putDetail, PUT_DETAIL.length, fingerprint);
     return putDetail;
   }
-  setUint32(trailer, 0, fingerprint);
+  putUint32(trailer, 0, fingerprint);
   writer.raw(trailer);
   return writer.view();
 }

@@ -7,7 +7,7 @@
  *
  * The fingerprint follows the mark, except in a no-op and in the proposals of 0.7.0, which skips it.
  */
-import { setUint32 } from "../../../base/lib/bytes.ts";
+import { putUint32 } from "../../../base/lib/bytes.ts";
 import type { WriteId } from "../../../base/lib/write-id.ts";
 
 export const WRITE_MARK_BYTES = 31;
@@ -29,17 +29,17 @@ export function hasWriteMark(data: Uint8Array): boolean {
 
 /** `data` starts with `EMPTY_MARK`. */
 export function fillMark(data: Uint8Array, id: WriteId, requestHash: number): void {
-  setUint32(data, KEY_OFFSET, id.hash0);
-  setUint32(data, KEY_OFFSET + 4, id.hash1);
-  setUint32(data, KEY_OFFSET + 8, requestHash);
-  setUint32(data, EPOCH_OFFSET, id.epochHigh);
-  setUint32(data, EPOCH_OFFSET + 4, id.epochLow);
-  setUint32(data, INDEX_OFFSET, Math.floor(id.index / 2 ** 32));
-  setUint32(data, INDEX_OFFSET + 4, id.index);
+  putUint32(data, KEY_OFFSET, id.hash0);
+  putUint32(data, KEY_OFFSET + 4, id.hash1);
+  putUint32(data, KEY_OFFSET + 8, requestHash);
+  putUint32(data, EPOCH_OFFSET, id.epochHigh);
+  putUint32(data, EPOCH_OFFSET + 4, id.epochLow);
+  putUint32(data, INDEX_OFFSET, Math.floor(id.index / 2 ** 32));
+  putUint32(data, INDEX_OFFSET + 4, id.index);
 }
 
 export function setFingerprint(data: Uint8Array, fingerprint: number): void {
-  setUint32(data, FINGERPRINT_OFFSET, fingerprint);
+  putUint32(data, FINGERPRINT_OFFSET, fingerprint);
 }
 
 /** `data` has a write mark. Returns a signed integer. */

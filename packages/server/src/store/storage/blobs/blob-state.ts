@@ -1,5 +1,5 @@
 import type { Env } from "../../../base/env/env.ts";
-import { asBuffer, getUint32, getUint64, putUint32, putUint64 } from "../../../base/lib/bytes.ts";
+import { toBuffer, getUint32, getUint64, putUint32, putUint64 } from "../../../base/lib/bytes.ts";
 import { assert } from "../../../base/lib/assert.ts";
 import { type Amounts, type SelfChecking, sumOf } from "../../../base/lib/invariants.ts";
 import { iterateBucket } from "../bucket-iterator.ts";
@@ -69,7 +69,7 @@ export class BlobState implements SelfChecking {
     const iterator = iterateBucket(engine, buckets.blobIndex, { corruptAsEmpty: true }, snapshot);
     for await (const entries of entryBatches(iterator)) {
       // The blocks of a corrupt page are lost, and their records read as corrupt.
-      for (const [, page] of entries) if (page.length > 0) pages.push(asBuffer(page));
+      for (const [, page] of entries) if (page.length > 0) pages.push(toBuffer(page));
     }
     const index = new BlobIndex(pages);
     const files = new BlobFiles(fs, directory, filePrefix);

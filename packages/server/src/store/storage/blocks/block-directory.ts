@@ -6,7 +6,7 @@
  *
  * A page is written together with its blocks and rewritten when some of them are removed.
  */
-import { asBuffer, bytesToKey, keyToBytes } from "../../../base/lib/bytes.ts";
+import { toBuffer, bytesToKey, keyToBytes } from "../../../base/lib/bytes.ts";
 import { CorruptionError } from "../../../base/lib/corruption-error.ts";
 
 /** Pages are merged up to this many blocks. */
@@ -44,7 +44,7 @@ export class BlockDirectory {
 
   /** Adds a page read from the engine. Pages must arrive in order. */
   load(key: Uint8Array, bytes: Uint8Array): void {
-    const page = asBuffer(bytes);
+    const page = toBuffer(bytes);
     const blocks: string[] = [];
     for (let pos = 0; pos < bytes.length; ) {
       const end = pos + 1 + bytes[pos]!;

@@ -6,7 +6,7 @@
  *     record   u16 key bytes · u32 value bytes · key · value · u32 CRC-32C
  */
 import {
-  asBuffer,
+  toBuffer,
   compareAt,
   compareBytes,
   copyBytes,
@@ -155,7 +155,7 @@ export class BlockReader {
   #pos = 0;
 
   constructor(block: Uint8Array) {
-    this.#bytes = asBuffer(block);
+    this.#bytes = toBuffer(block);
   }
 
   /** Returns the next intact record as a view into the block, or undefined at the end. */
@@ -195,7 +195,7 @@ export function withoutRecords(
   dropped: { has(key: string): boolean },
   arena: SlabArena,
 ): Uint8Array {
-  const bytes = asBuffer(block);
+  const bytes = toBuffer(block);
   /** Start and end offsets of each run of surviving records. */
   const keptRuns: number[] = [];
   let keptBytes = 0;

@@ -6,7 +6,7 @@
 import type { FileDamage } from "../../../base/env/file-damage.ts";
 import { tryStat } from "../../../base/env/file-io.ts";
 import { yieldToEventLoop } from "../../../base/env/sleep.ts";
-import { asBuffer } from "../../../base/lib/bytes.ts";
+import { toBuffer } from "../../../base/lib/bytes.ts";
 import { CorruptionError } from "../../../base/lib/corruption-error.ts";
 import { createDeferred, type Deferred } from "../../../base/lib/deferred.ts";
 import { Mutex } from "../../../base/lib/mutex.ts";
@@ -126,7 +126,7 @@ export class RocksEngine implements Engine {
   }
 
   get(key: Uint8Array, snapshot?: EngineSnapshot): Uint8Array | undefined {
-    return this.#call(() => this.#reader(snapshot).getBinarySync(asBuffer(key)));
+    return this.#call(() => this.#reader(snapshot).getBinarySync(toBuffer(key)));
   }
 
   async getMany(
@@ -282,7 +282,7 @@ export class RocksEngine implements Engine {
     this.#hasWritten = true;
     const transaction = new this.#binding.Transaction(this.#db.store, { disableSnapshot: true });
     for (let index = 0, bytes = 0; index < batch.size; index++) {
-      const [key, value] = [asBuffer(batch.keyAt(index)), batch.valueAt(index)];
+      const [key, value] = [toBuffer(batch.keyAt(index)), batch.valueAt(index)];
       if (value === undefined) transaction.removeSync(key);
       else transaction.putSync(key, value);
       bytes += value?.length ?? 0;

@@ -1,6 +1,6 @@
 import type { Clock } from "../../../base/env/env.ts";
 import { yieldToEventLoop } from "../../../base/env/sleep.ts";
-import { asBuffer, compareBytes, EMPTY } from "../../../base/lib/bytes.ts";
+import { toBuffer, compareBytes, EMPTY } from "../../../base/lib/bytes.ts";
 import type { EngineEntry, EngineIterator, IterateOptions, KeyBounds } from "../engine.ts";
 import type { RangeOptions, RocksEntry, RocksReader } from "./binding.ts";
 import { closedError } from "./errors.ts";
@@ -15,8 +15,8 @@ const BOUND_BYTES_MAX = 2048;
 export function toRocksRange({ gte, lt }: KeyBounds): RangeOptions {
   const hasEnd = lt !== undefined && lt.length > 0 && lt.length <= BOUND_BYTES_MAX;
   return {
-    start: gte?.length ? asBuffer(gte).subarray(0, BOUND_BYTES_MAX) : undefined,
-    end: hasEnd ? asBuffer(lt) : undefined,
+    start: gte?.length ? toBuffer(gte).subarray(0, BOUND_BYTES_MAX) : undefined,
+    end: hasEnd ? toBuffer(lt) : undefined,
   };
 }
 

@@ -106,7 +106,7 @@ export interface UnaryResult {
   readonly response: string | undefined;
 }
 
-const asBuffer = (message: string | Buffer): Buffer => Buffer.from(message as string);
+const toBuffer = (message: string | Buffer): Buffer => Buffer.from(message as string);
 const asText = (bytes: Buffer): string => bytes.toString("utf8");
 
 /** Makes one unary call. Never rejects. */
@@ -119,16 +119,16 @@ export function callUnary(
   const headers = new Metadata();
   for (const [key, value] of Object.entries(metadata)) headers.set(key, value);
   return new Promise((resolve) => {
-    client.makeUnaryRequest(path, asBuffer, asText, request, headers, (error, response) => {
+    client.makeUnaryRequest(path, toBuffer, asText, request, headers, (error, response) => {
       resolve({ code: error?.code ?? 0, details: error?.details ?? "", response });
     });
   });
 }
 
 export function openChat(client: Client, path: string) {
-  return client.makeBidiStreamRequest<string | Buffer, string>(path, asBuffer, asText);
+  return client.makeBidiStreamRequest<string | Buffer, string>(path, toBuffer, asText);
 }
 
 export function openCount(client: Client, path: string, request: string) {
-  return client.makeServerStreamRequest<string, string>(path, asBuffer, asText, request);
+  return client.makeServerStreamRequest<string, string>(path, toBuffer, asText, request);
 }
