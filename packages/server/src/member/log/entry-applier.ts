@@ -119,9 +119,7 @@ export class EntryApplier {
     const { state, rules } = this.#options;
     const substitute = rules.findSubstitute(request);
     if (substitute !== undefined) return this.#applySubstitute(id, substitute, pending, entry);
-    const capability = getRequiredCapability(request);
-    if (capability !== undefined) state.cluster.requireCapability(capability);
-    if (request.kind === "clusterVersionSet") state.cluster.initOriginId(id);
+    recordClusterFacts(state, id, request);
     const isLocal = pending !== undefined;
     const apply = (): Outcome => applyRequest(state, request, isLocal);
     // A put's cost does not depend on the data, so it is not worth two clock readings.
@@ -195,7 +193,9 @@ export class EntryApplier {
   #applyConverted(id: bigint, convert: () => Promise<RaftRequest>, entry: Entry): LongApply {
     let request: RaftRequest;
     return {
-      run: async () => void (request = await convert()),
+      async run() {
+        request = await convert();
+      },
       finish: () => void this.#applyRequest(id, request, undefined, entry),
     };
   }
@@ -261,10 +261,7 @@ export class EntryApplier {
     }
     state.cluster.apply(kind, change);
     // Only a rescue removes a member without a request.
-    if (kind === "remove" && change.requestId === 0n) {
-      state.backup.abandonTimelines();
-      state.writeResults.endEpoch();
-    }
+    if (kind === "remove" && change.requestId === 0n) state.onRescue();
     const confState = applyConfChange(confChange);
     this.#afterMemberChange(kind, change.member);
     proposals.complete(change.requestId, undefined);
@@ -284,6 +281,13 @@ export class EntryApplier {
       transport.addPeer(member.id, known?.peerURLs ?? member.peerURLs);
     }
   }
+}
+
+/** Records the capability that a member needs to replay this log, and the ID that the cluster's first entries give it. */
+function recordClusterFacts({ cluster }: StateMachine, id: bigint, request: RaftRequest): void {
+  const capability = getRequiredCapability(request);
+  if (capability !== undefined) cluster.requireCapability(capability);
+  if (request.kind === "clusterVersionSet") cluster.initOriginId(id);
 }
 
 /**

@@ -278,6 +278,12 @@ export class StateMachine {
     this.tokens.tick(nowMs);
   }
 
+  /** A rescue forks the log, so neither the backup timelines nor the write IDs of the old cluster may continue. */
+  onRescue(): void {
+    this.backup.abandonTimelines();
+    this.writeResults.endEpoch();
+  }
+
   /** Call after applying each entry. */
   setApplied(applied: SnapshotMetadata, entry: Entry): void {
     this.logHash.append(entry);
