@@ -15,28 +15,15 @@ const NO_DIRECTORY_SYNC: ReadonlySet<string | undefined> = new Set(["EPERM", "EI
  */
 const MODE_BITS = process.platform === "win32" ? 0o700 : 0o7777;
 
-type FsError = NodeJS.ErrnoException | null;
-type FsCallback<T> = (error: FsError, value: T) => void;
+type FsCallback<T> = (error: NodeJS.ErrnoException | null, value?: T) => void;
 
 function call<T>(start: (done: FsCallback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) => {
     start((error, value) => {
-      if (error === null) {
-        resolve(value);
-      } else {
+      if (error) {
         reject(error);
-      }
-    });
-  });
-}
-
-function callVoid(start: (done: (error: FsError) => void) => void): Promise<void> {
-  return new Promise((resolve, reject) => {
-    start((error) => {
-      if (error === null || error === undefined) {
-        resolve();
       } else {
-        reject(error);
+        resolve(value as T);
       }
     });
   });
@@ -84,15 +71,15 @@ class NodeFile implements File {
   }
 
   datasync(): Promise<void> {
-    return callVoid((done) => fs.fdatasync(this.#fd, done));
+    return call((done) => fs.fdatasync(this.#fd, done));
   }
 
   sync(): Promise<void> {
-    return callVoid((done) => fs.fsync(this.#fd, done));
+    return call((done) => fs.fsync(this.#fd, done));
   }
 
   truncate(size: number): Promise<void> {
-    return callVoid((done) => fs.ftruncate(this.#fd, size, done));
+    return call((done) => fs.ftruncate(this.#fd, size, done));
   }
 
   async stat(): Promise<FileStat> {
@@ -100,7 +87,7 @@ class NodeFile implements File {
   }
 
   close(): Promise<void> {
-    return callVoid((done) => fs.close(this.#fd, done));
+    return call((done) => fs.close(this.#fd, done));
   }
 }
 
@@ -197,11 +184,11 @@ export class NodeFileSystem implements FileSystem {
   }
 
   mkdir(path: string, mode: number): Promise<void> {
-    return callVoid((done) => fs.mkdir(path, { mode }, done));
+    return call((done) => fs.mkdir(path, { mode }, done));
   }
 
   rename(from: string, to: string): Promise<void> {
-    return callVoid((done) => fs.rename(from, to, done));
+    return call((done) => fs.rename(from, to, done));
   }
 
   link(from: string, to: string): Promise<void> {
@@ -210,19 +197,19 @@ export class NodeFileSystem implements FileSystem {
       const error = new Error("hard links are not used on Windows");
       return Promise.reject(Object.assign(error, { code: "ENOTSUP" }));
     }
-    return callVoid((done) => fs.link(from, to, done));
+    return call((done) => fs.link(from, to, done));
   }
 
   unlink(path: string): Promise<void> {
-    return callVoid((done) => fs.unlink(path, done));
+    return call((done) => fs.unlink(path, done));
   }
 
   remove(path: string): Promise<void> {
-    return callVoid((done) => fs.rm(path, { recursive: true, force: true }, done));
+    return call((done) => fs.rm(path, { recursive: true, force: true }, done));
   }
 
   removeEmptyDirectory(path: string): Promise<void> {
-    return callVoid((done) => fs.rmdir(path, done));
+    return call((done) => fs.rmdir(path, done));
   }
 
   space(path: string): Promise<DiskSpace> {
@@ -236,11 +223,11 @@ export class NodeFileSystem implements FileSystem {
   async syncDirectory(path: string): Promise<void> {
     const fd = await call<number>((done) => fs.open(path, fs.constants.O_RDONLY, done));
     try {
-      await callVoid((done) => fs.fsync(fd, done));
+      await call((done) => fs.fsync(fd, done));
     } catch (error) {
       if (!NO_DIRECTORY_SYNC.has(errorCode(error))) throw error;
     } finally {
-      await callVoid((done) => fs.close(fd, done));
+      await call((done) => fs.close(fd, done));
     }
   }
 }

@@ -1,13 +1,5 @@
 /** Describes the systemd service in which this process runs. systemd sets INVOCATION_ID for each one. */
-import { readFileSync } from "node:fs";
-
-function readOwn(name: string): string {
-  try {
-    return readFileSync(`/proc/self/${name}`, "latin1");
-  } catch {
-    return "";
-  }
-}
+import { readProc } from "@kvorum/proto/unix";
 
 /**
  * A unit's `SystemCallFilter=` kills the process for a denied call unless the unit has `SystemCallErrorNumber=`. A process
@@ -16,7 +8,7 @@ function readOwn(name: string): string {
 export function mayDeniedCallKill(): boolean {
   const { INVOCATION_ID, KVORUM_SECCOMP_ERRNO } = process.env;
   if (INVOCATION_ID === undefined || KVORUM_SECCOMP_ERRNO === "1") return false;
-  return !/^Seccomp:\s+0$/m.test(readOwn("status"));
+  return !/^Seccomp:\s+0$/m.test(readProc("self", "status"));
 }
 
 function readServiceName(): string | undefined {
@@ -27,7 +19,7 @@ function readServiceName(): string | undefined {
       ? process.ppid === 1
       : [process.pid, process.ppid].includes(Number(SYSTEMD_EXEC_PID));
   if (INVOCATION_ID === undefined || !isMain) return undefined;
-  return /\/([^/\n]+)\.service$/m.exec(readOwn("cgroup"))?.[1];
+  return /\/([^/\n]+)\.service$/m.exec(readProc("self", "cgroup"))?.[1];
 }
 
 /** A member that has replaced etcd keeps the name of etcd's service. */

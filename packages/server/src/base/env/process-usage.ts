@@ -5,6 +5,7 @@ import { availableParallelism, totalmem } from "node:os";
 import { performance } from "node:perf_hooks";
 
 import type * as V8 from "node:v8";
+import { readProc } from "@kvorum/proto/unix";
 import { Cgroup } from "./cgroup.ts";
 
 export interface ProcessUsage {
@@ -90,11 +91,7 @@ function readBytesField(status: string, name: string): number {
 
 /** See `SystemUsage.anonymousBytes`. Returns undefined without `/proc` or a free file descriptor. */
 export function readAnonymousBytes(): number | undefined {
-  try {
-    return readBytesField(readFileSync("/proc/self/status", "latin1"), "RssAnon") || undefined;
-  } catch {
-    return undefined;
-  }
+  return readBytesField(readProc("self", "status"), "RssAnon") || undefined;
 }
 
 function readSystemUsage(memoryLimit?: number | string): SystemUsage | undefined {
@@ -148,14 +145,10 @@ const DEFAULT_LIMIT = 1024;
 
 /** Returns the limit on open files for this process. Node.js has already raised it as far as it can. */
 export function openFilesMax(fallback: number = DEFAULT_LIMIT): number {
-  try {
-    const limits = readFileSync("/proc/self/limits", "latin1");
-    const soft = /^Max open files +(\d+|unlimited)/m.exec(limits)?.[1] ?? String(fallback);
-    return soft === "unlimited" ? Infinity : Number(soft);
-  } catch {
-    // Only Linux has this file.
-    return fallback;
-  }
+  // Only Linux has this file.
+  const limits = readProc("self", "limits");
+  const soft = /^Max open files +(\d+|unlimited)/m.exec(limits)?.[1] ?? String(fallback);
+  return soft === "unlimited" ? Infinity : Number(soft);
 }
 
 export function processVariables(): Readonly<Record<string, string | undefined>> {

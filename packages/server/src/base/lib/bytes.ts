@@ -56,6 +56,12 @@ export function putUint64(bytes: Uint8Array, offset: number, value: number): voi
   putUint32(bytes, offset + 4, value | 0);
 }
 
+export function encodeUint64(value: number): Buffer {
+  const bytes = Buffer.alloc(8);
+  putUint64(bytes, 0, value);
+  return bytes;
+}
+
 /** The inverse of `putUint64`. Returns `undefined` for a value above 2^53 - 1, which only corruption can cause. */
 export function tryGetUint64(bytes: Uint8Array, offset: number): number | undefined {
   const high = getUint32(bytes, offset);

@@ -18,7 +18,7 @@ import {
   type PurposeForm,
 } from "../../base/lib/certificate-purpose.ts";
 import { toError } from "../../base/lib/error-code.ts";
-import { failedPrecondition } from "../../base/lib/status-errors.ts";
+import { failedPrecondition, invalidArgument } from "../../base/lib/status-errors.ts";
 import { quoteInput } from "../../base/lib/value-error.ts";
 import { readCertificateRequest } from "../../transport/tls/certificate-request.ts";
 import { isIssuedBy } from "../../transport/tls/revocation.ts";
@@ -181,10 +181,6 @@ export async function signMember(
   if (isClientPortOnly === true) names.push(CLIENT_PORT_ONLY);
   const certificate = await sign(ca, request, names, form);
   return certificate + intermediates(ca.certificate, rotation);
-}
-
-function invalidArgument(reason: string): EtcdError {
-  return new EtcdError(GrpcCode.InvalidArgument, reason);
 }
 
 function toExpiry(clock: Clock, ttlSeconds: number): number {

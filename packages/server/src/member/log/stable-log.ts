@@ -2,6 +2,7 @@
  * The in-memory copy of the stable Raft log. All of its entries are also in the WAL. Entries older than the last
  * checkpoint are retained for slightly lagging followers; `RetainedLog` continues it on disk.
  */
+import { partitionPoint } from "../../base/lib/partition-point.ts";
 import { assert, fail } from "../../base/lib/assert.ts";
 import { RaftError } from "../../consensus/raft/errors.ts";
 import { entrySize, payloadsSize } from "../../consensus/raft/log/entry-size.ts";
@@ -171,13 +172,8 @@ export class StableLog implements LogStorage {
   /** Returns the lowest compaction index that leaves at most `bytes` bytes of payload in the log. */
   indexRetaining(bytes: number): number {
     const end = this.lastIndex() + 1;
-    let [low, high] = [this.firstIndex(), end];
-    while (low < high) {
-      const middle = Math.floor((low + high) / 2);
-      if (this.bytesIn(middle, end) > bytes) low = middle + 1;
-      else high = middle;
-    }
-    return low - 1;
+    const first = this.firstIndex();
+    return first - 1 + partitionPoint(end - first, (i) => this.bytesIn(first + i, end) > bytes);
   }
 
   /** Replaces the whole log with a received snapshot. */

@@ -5,7 +5,7 @@ import { errorCode, toError } from "../../base/lib/error-code.ts";
 import { formatId } from "../../store/membership/member.ts";
 import type { Dialer } from "./dialer.ts";
 import { clusterHeaders, type PeerIdentity } from "./identity.ts";
-import { HEADERS } from "./protocol.ts";
+import { HEADERS, readBody } from "./protocol.ts";
 
 /** The largest response that a member sends. */
 const RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
@@ -73,7 +73,7 @@ function readReply(request: ClientRequest): Promise<PeerReply> {
   return new Promise((resolve, reject) => {
     request.on("error", (error) => reject(isStale(request, error) ? toStaleError(error) : error));
     request.once("response", (response) => {
-      collectBody(response).then(
+      readBody(response, RESPONSE_BYTES_MAX, "peer response").then(
         (body) => resolve({ status: response.statusCode ?? 0, headers: response.headers, body }),
         reject,
       );
@@ -88,17 +88,6 @@ function isStale(request: ClientRequest, error: Error): boolean {
 
 function toStaleError(cause: Error): StaleConnectionError {
   return new StaleConnectionError(cause.message, { cause });
-}
-
-async function collectBody(response: IncomingMessage): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    bytes += chunk.length;
-    if (bytes > RESPONSE_BYTES_MAX) throw new RangeError("peer response too large");
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
 }
 
 /**

@@ -104,9 +104,24 @@ export const CONNECTIONS_MAX = 1024;
 /** Maximum number of pooled connections to one peer, which leaves room for the other members among its own. */
 export const POOLED_CONNECTIONS_MAX = 512;
 /** Maximum size of a request body on the peer port, except for snapshots. */
-export const REQUEST_BYTES_MAX: number = 1024 * 1024;
+const REQUEST_BYTES_MAX = 1024 * 1024;
 
 /** How long a healthy peer may be silent during a handshake or an exchange. This is etcd's timeout for dialing a peer. */
 export function peerTimeoutMs(electionTimeoutMs: number): number {
   return 1_000 + electionTimeoutMs;
+}
+
+export async function readBody(
+  message: AsyncIterable<Buffer>,
+  bytesMax: number = REQUEST_BYTES_MAX,
+  name = "request body",
+): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of message) {
+    bytes += chunk.length;
+    if (bytes > bytesMax) throw new RangeError(`${name} too large`);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
 }

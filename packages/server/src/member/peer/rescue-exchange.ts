@@ -12,8 +12,13 @@ import {
 } from "../../store/membership/rescue.ts";
 import { isOtherCluster, parseHex, type PeerIdentity } from "./identity.ts";
 import { callPeer, type PeerCall } from "./peer-client.ts";
-import { HEADERS, STATUS_MISMATCH, STATUS_NOT_FOUND, STATUS_REMOVED } from "./protocol.ts";
-import { readBody } from "./server-routes.ts";
+import {
+  HEADERS,
+  readBody,
+  STATUS_MISMATCH,
+  STATUS_NOT_FOUND,
+  STATUS_REMOVED,
+} from "./protocol.ts";
 
 const PATH = "/members/rescue";
 

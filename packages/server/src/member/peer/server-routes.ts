@@ -23,27 +23,13 @@ import { decodeMessage } from "../../consensus/raft/codec.ts";
 import { coalesceBody } from "./coalesce-body.ts";
 import { parseHex } from "./identity.ts";
 import { encodePeerError } from "./peer-error.ts";
-import { HEADERS, PATHS, REQUEST_BYTES_MAX, SNAPSHOT_MESSAGE_BYTES_MAX } from "./protocol.ts";
+import { HEADERS, PATHS, readBody, SNAPSHOT_MESSAGE_BYTES_MAX } from "./protocol.ts";
 import { formatVersionResponse } from "../../base/lib/version.ts";
 
 type Handler = (host: PeerHandler, request: IncomingMessage) => Promise<string | Uint8Array>;
 
 /** Serves an operation of the certificate service. The request and the result are JSON values. */
 export type CertificateHandler = (operation: string, request: unknown) => Promise<unknown>;
-
-export async function readBody(
-  request: IncomingMessage,
-  bytesMax: number = REQUEST_BYTES_MAX,
-): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    bytes += chunk.length;
-    if (bytes > bytesMax) throw new RangeError("request body too large");
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
-}
 
 /**
  * Reads the JSON body of a request that is restricted to current members, because it exposes values or is expensive.

@@ -2,7 +2,7 @@
  * The `auth` bucket, in etcd's format: the enabled flag and the auth revision. The `authUsers` and
  * `authRoles` buckets map names to authpb.User and authpb.Role.
  */
-import { getUint64, putUint64 } from "../../base/lib/bytes.ts";
+import { encodeUint64, getUint64 } from "../../base/lib/bytes.ts";
 
 export interface AuthRecord {
   readonly key: Uint8Array;
@@ -22,11 +22,9 @@ const ENABLED_KEY = Buffer.from("authEnabled");
 const REVISION_KEY = Buffer.from("authRevision");
 
 export function encodeAuth({ enabled, revision }: AuthState): AuthRecord[] {
-  const revisionBytes = Buffer.alloc(8);
-  putUint64(revisionBytes, 0, revision);
   return [
     { key: ENABLED_KEY, value: Buffer.of(enabled ? 1 : 0) },
-    { key: REVISION_KEY, value: revisionBytes },
+    { key: REVISION_KEY, value: encodeUint64(revision) },
   ];
 }
 

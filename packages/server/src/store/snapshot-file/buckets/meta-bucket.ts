@@ -6,7 +6,7 @@
  *     storageVersion                              text, "3.7.0"
  *     scheduledCompactRev, finishedCompactRev     revision keys; they differ during a compaction
  */
-import { putUint64 } from "../../../base/lib/bytes.ts";
+import { encodeUint64 } from "../../../base/lib/bytes.ts";
 import { encodeRevision } from "../../mvcc/revision.ts";
 import type { BucketEntry } from "../bolt/bucket-source.ts";
 
@@ -44,11 +44,11 @@ export interface MetaRecords {
 export function encodeMeta(records: MetaRecords): BucketEntry[] {
   const entries: [key: string, value: Uint8Array | undefined][] = [
     [META_KEY.confState, Buffer.from(encodeConfState(records.confState))],
-    [META_KEY.consistentIndex, bigEndian64(records.consistentIndex)],
+    [META_KEY.consistentIndex, encodeUint64(records.consistentIndex)],
     [META_KEY.finishedCompactRev, encodeOptionalRevision(records.finishedCompactRev)],
     [META_KEY.scheduledCompactRev, encodeOptionalRevision(records.scheduledCompactRev)],
     [META_KEY.storageVersion, encodeOptionalString(records.storageVersion)],
-    [META_KEY.term, bigEndian64(records.term)],
+    [META_KEY.term, encodeUint64(records.term)],
   ];
   return entries.flatMap(([key, value]) =>
     value === undefined ? [] : [{ key: Buffer.from(key), value }],
@@ -67,12 +67,6 @@ function encodeConfState(state: StoredConfState): string {
   addIds("learners_next", state.learnersNext);
   fields.push(`"auto_leave":${state.autoLeave}`);
   return `{${fields.join(",")}}`;
-}
-
-function bigEndian64(value: number): Uint8Array {
-  const bytes = Buffer.alloc(8);
-  putUint64(bytes, 0, value);
-  return bytes;
 }
 
 function encodeOptionalRevision(revision: number | undefined): Uint8Array | undefined {

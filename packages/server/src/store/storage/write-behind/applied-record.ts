@@ -53,12 +53,6 @@ export function ringKey(checkpoint: number): Uint8Array {
 export const ringStart: Uint8Array = Buffer.from("c");
 export const ringEnd: Uint8Array = Buffer.from("d");
 
-export function ringValue(checkpoint: number): Uint8Array {
-  const bytes = new Uint8Array(8);
-  putUint64(bytes, 0, checkpoint);
-  return bytes;
-}
-
 /** Throws `CorruptionError` unless the slots hold all of the most recent checkpoints up to `last`. */
 export function verifyRing(slots: readonly Uint8Array[], last: number): void {
   const numbers = new Set(slots.map((value) => getUint64(value, 0)));

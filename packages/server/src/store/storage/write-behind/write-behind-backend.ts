@@ -9,7 +9,7 @@
  */
 import type { FileDamage } from "../../../base/env/file-damage.ts";
 import { assert } from "../../../base/lib/assert.ts";
-import { bytesToKey, keyToBytes } from "../../../base/lib/bytes.ts";
+import { bytesToKey, encodeUint64, keyToBytes } from "../../../base/lib/bytes.ts";
 import { toError } from "../../../base/lib/error-code.ts";
 import { SlabArena } from "../../../base/lib/slab-arena.ts";
 import type { SlabPool } from "../../../base/lib/slab-pool.ts";
@@ -37,13 +37,7 @@ import {
   type EngineBatch,
   type FileExtent,
 } from "../engine.ts";
-import {
-  appliedKey,
-  encodeApplied,
-  ringKey,
-  ringValue,
-  type AppliedRecord,
-} from "./applied-record.ts";
+import { appliedKey, encodeApplied, ringKey, type AppliedRecord } from "./applied-record.ts";
 import { OverlayReader } from "./overlay-reader.ts";
 import { PendingChanges } from "./pending-changes.ts";
 import { readPacked } from "./read-packed.ts";
@@ -398,7 +392,7 @@ export class WriteBehindBackend implements Backend {
   /** Assigns the next batch its number, so that a missing batch is detected on open. */
   #addToRing(batch: ListBatch): number {
     const number = ++this.#lastBatchNumber;
-    addSealed(batch, buckets.backend, ringKey(number), ringValue(number));
+    addSealed(batch, buckets.backend, ringKey(number), encodeUint64(number));
     return number;
   }
 
