@@ -4,6 +4,7 @@ import { EtcdError, EtcdErrors, quorumSize } from "@kvorum/proto";
 import { hasAddress } from "./address.ts";
 import { ForeignWarnings } from "./foreign-warnings.ts";
 import type { MemberRecord } from "./member-record.ts";
+import type { ProbeSettings } from "./restore-conflict.ts";
 
 type ReportedIds = ReadonlyMap<string, bigint>;
 
@@ -31,13 +32,7 @@ export function isRestored(
   return named.length > 0;
 }
 
-export interface CheckOptions {
-  readonly name: string;
-  readonly given: readonly string[];
-  /** The options of the command's client. */
-  readonly options: ClientOptions;
-  readonly timeoutMs: number;
-  readonly warn: (text: string) => void;
+export interface CheckOptions extends ProbeSettings {
   /** The clusters that earlier commands have found running beside the context's own. */
   readonly foreignIds?: readonly bigint[] | undefined;
   /** True for a command that reports a second cluster by itself. */

@@ -9,9 +9,10 @@ import { commandError } from "../ctl-error.ts";
 import { hasAddress } from "./address.ts";
 import { Probe } from "./probe.ts";
 
-interface Settings {
+export interface ProbeSettings {
   readonly name: string;
   readonly given: readonly string[];
+  /** The options of the command's client. */
   readonly options: ClientOptions;
   readonly timeoutMs: number;
   readonly warn: (text: string) => void;
@@ -19,7 +20,7 @@ interface Settings {
 
 /** Sends no password or token. Resolves to undefined on failure. */
 async function ask<T>(
-  { options }: Settings,
+  { options }: ProbeSettings,
   endpoint: string,
   request: (probe: Probe) => Promise<T>,
 ): Promise<T | undefined> {
@@ -29,7 +30,7 @@ async function ask<T>(
     .finally(() => probe.close());
 }
 
-async function readTerm(settings: Settings, endpoint: string): Promise<number | undefined> {
+async function readTerm(settings: ProbeSettings, endpoint: string): Promise<number | undefined> {
   return (await ask(settings, endpoint, (probe) => probe.identify(settings.timeoutMs)))?.raftTerm;
 }
 
@@ -38,7 +39,7 @@ async function readTerm(settings: Settings, endpoint: string): Promise<number | 
  * address causes only a warning, because the user never chose it.
  */
 export async function checkNoLaterRestore(
-  settings: Settings,
+  settings: ProbeSettings,
   endpoint: string,
   rival: string,
 ): Promise<void> {
@@ -64,7 +65,7 @@ export async function checkNoLaterRestore(
 
 /** Rejects if `endpoint` leads back to the cluster from before the restore. A repeated restore has a higher term. */
 export async function checkNotReplaced(
-  settings: Settings,
+  settings: ProbeSettings,
   endpoint: string,
   restoredTerm: number,
 ): Promise<void> {

@@ -19,14 +19,15 @@ import type { ReportOf } from "../report.ts";
 import type { Output, Part } from "./output.ts";
 import { createPrinter, type Printer } from "./printer.ts";
 import {
+  ALARM_NAMES,
   endpointHashKvRows,
   endpointStatusRows,
   fileHashRows,
   hexId,
   leaseId,
   memberListRows,
-  type TableData,
   snapshotStatusRows,
+  type TableData,
 } from "./table-data.ts";
 import { prefixEnd, isOpenEnded } from "../input/key-range.ts";
 
@@ -187,15 +188,11 @@ function endpointHealth({ items }: ReportOf<"endpointHealth">, output: Output): 
   }
 }
 
-const alarmNames: ReadonlyMap<number, string> = new Map(
-  Object.entries(AlarmType).map(([name, value]) => [value, name]),
-);
-
 function alarm({ response }: ReportOf<"alarm">, output: Output): void {
   for (const { memberID, alarm: type } of response.alarms) {
     const fields: string[] = [];
     if (memberID !== 0n) fields.push(`memberID:${memberID}`);
-    if (type !== AlarmType.NONE) fields.push(`alarm:${alarmNames.get(type) ?? type}`);
+    if (type !== AlarmType.NONE) fields.push(`alarm:${ALARM_NAMES.get(type) ?? type}`);
     output.line(fields.join(" "));
   }
 }

@@ -1,5 +1,5 @@
 /** Tabular data shared by the simple and table formats. */
-import type { Member, StatusResponse } from "@kvorum/proto";
+import { AlarmType, type Member, type StatusResponse } from "@kvorum/proto";
 import { humanizeBytes } from "../go/humanize.ts";
 import type { FileHash, Report, ReportOf, SnapshotStatus } from "../report.ts";
 
@@ -151,3 +151,7 @@ export function reportRows(report: Report): TableData | undefined {
       return undefined;
   }
 }
+
+export const ALARM_NAMES: ReadonlyMap<number, string> = new Map(
+  Object.entries(AlarmType).map(([name, value]) => [value, name]),
+);

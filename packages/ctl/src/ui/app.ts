@@ -1,9 +1,8 @@
 /** The state of `kvorumctl ui`, independent of the terminal. Dispatches keys and composes frames from the pages. */
 import type { ClusterState } from "../diagnosis/observations.ts";
 import { isConnectionErrorOrTimeout, summarizeError } from "../session/error-summary.ts";
-import type { Session } from "../session/session.ts";
 import { ClusterPage } from "./cluster/cluster-page.ts";
-import type { Hint, Page, SuspendFor, UiContext } from "./context.ts";
+import type { Hint, Page, UiContext } from "./context.ts";
 import {
   type Cell,
   EMPTY_LINE,
@@ -22,22 +21,19 @@ import type { Key } from "./terminal/ink-renderer.tsx";
 import { UsersPage } from "./users-page.ts";
 import { wrapWords } from "./wrap.ts";
 import type { FoundMember } from "../diagnosis/traffic/member-finder.ts";
-import type { Decoder } from "../kubernetes/decoder.ts";
 import { TopPage } from "./top/top-page.ts";
 
-export interface AppOptions {
-  readonly session: Session;
+export interface AppOptions
+  extends Pick<UiContext, "session" | "prefix" | "separator" | "decoder" | "suspendFor"> {
   /** Queries the state of all members. */
   readonly collect: () => Promise<ClusterState>;
   readonly findMembers: () => Promise<readonly FoundMember[]>;
-  readonly prefix: string;
-  readonly separator: string;
+
   /** Undefined in read-only mode. */
   readonly edit: EditKey | undefined;
-  readonly decoder: Decoder | undefined;
+
   readonly redraw: () => void;
   readonly quit: () => void;
-  readonly suspendFor: SuspendFor;
 }
 
 const STATUS_HINTS: readonly Hint[] = [

@@ -57,12 +57,12 @@ export function memberDetailsMetrics(details: MemberDetails, pki: Pki | undefine
     gauge(
       "kvorum_member_faults",
       "The number of faults that fail this member's health checks, such as a stalled disk or a deleted data file.",
-      [[labels({}), details.health?.faults.length ?? 0]],
+      details.health?.faults.length ?? 0,
     ),
     gauge(
       "kvorum_old_members",
       "The number of members from before a restore that this member has heard from in the last few seconds.",
-      [[labels({}), details.restore?.oldMembers.length ?? 0]],
+      details.restore?.oldMembers.length ?? 0,
     ),
     gauge(
       "kvorum_certificate_days_left",

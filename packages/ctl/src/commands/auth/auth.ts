@@ -34,7 +34,6 @@ export const authEnable: Command = async ({ args, io, session }) => {
   const { client, call } = await session();
   await call((options) => enable(client, options));
   io.out("Authentication Enabled\n");
-  return undefined;
 };
 
 export const authDisable: Command = async ({ args, io, session }) => {
@@ -42,5 +41,4 @@ export const authDisable: Command = async ({ args, io, session }) => {
   const { client, call } = await session();
   await call((options) => client.auth.disable(options));
   io.out("Authentication Disabled\n");
-  return undefined;
 };

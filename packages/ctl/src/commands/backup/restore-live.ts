@@ -101,5 +101,4 @@ export async function restorePrefix(
     const resumeHint = `run the command again with --timeline ${timeline} --to ${revision}`;
     return writeBackPrefix(context, state, resumeHint);
   });
-  return undefined;
 }

@@ -114,5 +114,4 @@ export const backupStatus: Command = async ({ args, session, print }) => {
     }),
   });
   if (findings.length > 0) throw new SilentExit(ExitCode.attention);
-  return undefined;
 };

@@ -14,7 +14,7 @@ import { contextsPath } from "../../contexts/context-file.ts";
 import { badArguments, commandError, CtlError } from "../../ctl-error.ts";
 import { parseCallerCertificate } from "../../diagnosis/caller-certificate.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { FlagValues } from "../../grammar/flag-values.ts";
+import type { FlagValues } from "../../grammar/flag-values.ts";
 import { writeFiles } from "../../io/write-files.ts";
 import { withEnvironment } from "../../session/session.ts";
 import type { Issued } from "./sign.ts";

@@ -41,7 +41,6 @@ export const certNameList: Command = async ({ args, io, session, print }) => {
   const problems = listProblems(state, pending);
   for (const problem of problems) io.err(`Warning: ${problem}\n`);
   if (problems.length > 0) throw new SilentExit(ExitCode.attention);
-  return undefined;
 };
 
 async function changeNames(context: CommandContext, action: "add" | "remove"): Promise<Report> {

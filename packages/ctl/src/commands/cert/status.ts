@@ -20,5 +20,4 @@ export const certStatus: Command = async ({ args, session, print }) => {
   const summary = summarize(state, stale);
   await print(statusReport(summary));
   if (summary.needsAttention) throw new SilentExit(ExitCode.attention);
-  return undefined;
 };

@@ -70,5 +70,4 @@ export const checkDatascale: Command = async (context) => {
   if (printErrors(context, errors)) throw new SilentExit(ExitCode.error);
   const used = ((after - before) / MEGABYTE).toFixed(2);
   io.out(`PASS: Approximate system memory used : ${used} MB.\n`);
-  return undefined;
 };

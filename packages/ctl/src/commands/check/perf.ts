@@ -95,5 +95,4 @@ export const checkPerf: Command = async (context) => {
   const passed = printResults(context, stats, model.perSecond);
   io.out(passed ? "PASS\n" : "FAIL\n");
   if (!passed) throw new SilentExit(ExitCode.error);
-  return undefined;
 };

@@ -156,3 +156,6 @@ export function listMembers(session: Session): Promise<Observation<readonly Memb
     async (client, options) => (await client.cluster.memberList(options)).members,
   );
 }
+
+export const REPLICAS_UNSUPPORTED_MESSAGE =
+  "read replicas require Kvorum 0.4.0 or newer on all members; etcd does not support them";

@@ -21,7 +21,12 @@ import type { Report } from "../../report.ts";
 import type { Session } from "../../session/session.ts";
 import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
 import { adviseCertificate } from "./certificate-advice.ts";
-import { applyChange, outcomeFor, retryUnhealthy } from "./change-member.ts";
+import {
+  applyChange,
+  outcomeFor,
+  REPLICAS_UNSUPPORTED_MESSAGE,
+  retryUnhealthy,
+} from "./change-member.ts";
 import { dryRun } from "./dry-run.ts";
 import {
   countAfterChange,
@@ -33,7 +38,6 @@ import { type Addition, findAdded, roleOf } from "./find-added.ts";
 import { checkPeerUrls, NO_PEER_URLS_MESSAGE } from "./peer-urls.ts";
 import { ClusterView } from "./replacement/cluster-view.ts";
 import { countVoters, type VoterCounts } from "./replacement/plan.ts";
-import { REPLICAS_UNSUPPORTED_MESSAGE } from "./replicas-unsupported.ts";
 import { explainingRefusal } from "./explain-refusal.ts";
 
 interface Result {

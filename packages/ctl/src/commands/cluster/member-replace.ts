@@ -226,5 +226,4 @@ export const memberReplace: Command = explainingRefusal("replace", async (contex
       ? `${sanitize(replacement.old)} is replaced.`
       : `Once ${sanitize(replacement.name)} has started and caught up, ${finish}`,
   );
-  return undefined;
 });

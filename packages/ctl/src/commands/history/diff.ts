@@ -241,5 +241,4 @@ export const diff: Command = async (context) => {
   await (context.flags.bool("exit-code")
     ? withExitCode(context, compareStates)
     : compareStates(context));
-  return undefined;
 };

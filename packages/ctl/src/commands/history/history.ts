@@ -150,5 +150,4 @@ export const history: Command = async (context) => {
   }
   const note = io.stderrIsTTY || requested.isTruncated ? await coverageNote(keyHistory, range) : "";
   if (note !== "") io.err(`${note}\n`);
-  return undefined;
 };

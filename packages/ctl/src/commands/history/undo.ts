@@ -183,5 +183,4 @@ export const undo: Command = async (context) => {
       : { prefix: args[0], includeLeased: request.includeLeased, isAlwaysPrinted: isAllKeys },
   });
   for (const note of notes) io.err(`${note}\n`);
-  return undefined;
 };

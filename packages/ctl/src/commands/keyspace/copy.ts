@@ -48,7 +48,6 @@ async function copy(context: CommandContext, name: "cp" | "mv"): Promise<undefin
       json: () => ({ revision: Math.max(revision, readRevision), keys: changes + unchanged }),
     }),
   });
-  return undefined;
 }
 
 export const cp: Command = (context) => copy(context, "cp");

@@ -42,7 +42,6 @@ async function withKeyFile(
   } finally {
     await file.close();
   }
-  return undefined;
 }
 
 /** Rejects a file with keys outside `--prefix`, because the flag implies that no other keys are written. */

@@ -19,5 +19,4 @@ export const compaction: Command = async (context) => {
   await printResult(context, `compacted revision ${revision.value}`, {
     compactedRevision: request.revision,
   });
-  return undefined;
 };

@@ -4,15 +4,9 @@ import type { Command, CommandContext } from "../../command.ts";
 import { badArguments } from "../../ctl-error.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import type { Io } from "../../io/io.ts";
-import {
-  fromKeyRange,
-  type KeyRange,
-  singleKeyRange,
-  rangeBetween,
-  prefixRange,
-} from "../../input/key-range.ts";
+import type { KeyRange } from "../../input/key-range.ts";
 import { pause } from "../../io/pause.ts";
-import { PREFIX_FROM_KEY_CONFLICT, TOO_MANY_ARGUMENTS } from "../shared/arguments.ts";
+import { parseKeyRange, PREFIX_FROM_KEY_CONFLICT } from "../shared/arguments.ts";
 import { DECODE_FLAGS } from "../shared/flags.ts";
 
 /** Delay before a range is deleted without `--range`, so that the user can interrupt the command. */
@@ -25,13 +19,6 @@ async function warnAndWait(io: Io, from: string, to: string): Promise<void> {
       "You can provide `--range` flag to avoid the delay.\n",
   );
   await pause(RANGE_DELETE_DELAY_MS);
-}
-
-function parseKeyRange(args: readonly string[], flags: FlagValues): KeyRange {
-  const [key = "", end] = args;
-  if (flags.bool("prefix")) return prefixRange(key);
-  if (flags.bool("from-key")) return fromKeyRange(key);
-  return end === undefined ? singleKeyRange(key) : rangeBetween(key, end);
 }
 
 /**
@@ -50,19 +37,13 @@ export async function buildDeleteRequest(
       "del command needs one argument as key and an optional argument as range_end",
     );
   }
-  const [prefix, from] = [flags.bool("prefix"), flags.bool("from-key")];
-  if (prefix && from) throw badArguments(PREFIX_FROM_KEY_CONFLICT);
-  if (end !== undefined) {
-    if (prefix || from) throw badArguments(TOO_MANY_ARGUMENTS);
-    if (!flags.bool("range")) {
-      (await import("../../input/range-mistake.ts")).checkRangeWords(key, end);
-      await onUnconfirmedRange(io, key, end);
-    }
+  if (flags.bool("prefix") && flags.bool("from-key")) throw badArguments(PREFIX_FROM_KEY_CONFLICT);
+  const range = parseKeyRange(args, flags);
+  if (end !== undefined && !flags.bool("range")) {
+    (await import("../../input/range-mistake.ts")).checkRangeWords(key, end);
+    await onUnconfirmedRange(io, key, end);
   }
-  return DeleteRangeRequest.create({
-    ...parseKeyRange(args, flags),
-    prevKv: flags.bool("prev-kv"),
-  });
+  return DeleteRangeRequest.create({ ...range, prevKv: flags.bool("prev-kv") });
 }
 
 /** Scripts and etcdctl's users get only the count. */
@@ -77,7 +58,6 @@ async function runAsBulkChange(context: CommandContext, range: KeyRange): Promis
     plan: (plan, store) => planDeletion(plan, store, range),
     undo: showsUndo(context) ? {} : undefined,
   });
-  return undefined;
 }
 
 /** Like etcdctl, deletes a range atomically in one request. In scripts, it neither prompts nor reads first. */

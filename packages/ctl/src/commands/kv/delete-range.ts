@@ -4,7 +4,7 @@ import { kvorumctl } from "../../advice/suggested-command.ts";
 import { commonPrefix, formatUndoHint } from "../../bulk/undo-hint.ts";
 import { commandError } from "../../ctl-error.ts";
 import type { Io } from "../../io/io.ts";
-import type { KeyRange } from "../../input/key-range.ts";
+import { isOpenEnded, type KeyRange } from "../../input/key-range.ts";
 import { confirmDeletion, isInteractive, CONFIRM_THRESHOLD } from "../../io/confirm.ts";
 import { readPages, PinnedReader, type Store } from "../../keyspace/pages.ts";
 import type { Session } from "../../session/session.ts";
@@ -20,8 +20,7 @@ export async function planDeletion(
     { key, rangeEnd },
     { keysOnly: !plan.keepsPrevious },
   )) {
-    for (const kv of kvs) {
-      const { key, modRevision, value } = kv;
+    for (const { key, modRevision, value } of kvs) {
       await plan.add({ action: "delete", key, modRevision, previous: value });
     }
   }
@@ -33,8 +32,7 @@ export function formatUndo(
   prefix: string | undefined,
   revision: number,
 ): string[] {
-  const isOpenEnded = rangeEnd.length === 1 && rangeEnd[0] === 0;
-  const covering = prefix ?? (isOpenEnded ? "" : commonPrefix(key, rangeEnd));
+  const covering = prefix ?? (isOpenEnded(rangeEnd) ? "" : commonPrefix(key, rangeEnd));
   const previousRevision = revision - 1;
   const command = kvorumctl("undo", [covering], {
     prefix: true,

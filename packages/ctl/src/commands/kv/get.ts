@@ -9,22 +9,11 @@ import {
 import type { Command, CommandContext } from "../../command.ts";
 import { badArguments, badFeature } from "../../ctl-error.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
-import {
-  fromKeyRange,
-  type KeyRange,
-  singleKeyRange,
-  rangeBetween,
-  prefixRange,
-} from "../../input/key-range.ts";
 import type { Printer } from "../../printers/printer.ts";
 import type { ReportOf } from "../../report.ts";
 import { chooseDecoder } from "../../session/choose-decoder.ts";
 import { choosePrinter } from "../../session/choose-printer.ts";
-import {
-  isSerializable,
-  PREFIX_FROM_KEY_CONFLICT,
-  TOO_MANY_ARGUMENTS,
-} from "../shared/arguments.ts";
+import { isSerializable, parseKeyRange, PREFIX_FROM_KEY_CONFLICT } from "../shared/arguments.ts";
 import type { GlobSelection } from "./glob/glob-selection.ts";
 
 const SORT_ORDERS: Readonly<Record<string, number>> = {
@@ -40,15 +29,6 @@ const SORT_TARGETS: Readonly<Record<string, number>> = {
   VALUE: RangeRequest_SortTarget.VALUE,
   VERSION: RangeRequest_SortTarget.VERSION,
 };
-
-function parseKeyRange(args: readonly string[], flags: FlagValues): KeyRange {
-  const [key = "", end] = args;
-  const [prefix, from] = [flags.bool("prefix"), flags.bool("from-key")];
-  if (end !== undefined && (prefix || from)) throw badArguments(TOO_MANY_ARGUMENTS);
-  if (prefix) return prefixRange(key);
-  if (from) return fromKeyRange(key);
-  return end === undefined ? singleKeyRange(key) : rangeBetween(key, end);
-}
 
 /**
  * Omits the sort order for an ascending sort by key. The store already returns keys in that order, and an explicit
@@ -228,7 +208,6 @@ async function getMatching(context: CommandContext): Promise<undefined> {
   } finally {
     await selection.close();
   }
-  return undefined;
 }
 
 export const get: Command = async (context) => {

@@ -19,38 +19,24 @@ const SYNTAX_HINT =
   'a comparison has the form value("KEY") = "TEXT", with the quotes and spaces, and tests value, version, ' +
   "create, mod or lease; if there is none, start with an empty line";
 
-interface ScannedComparison {
-  key: string;
-  operator: string;
-  operand: string;
-  /** How many of key, operator and operand were parsed. */
-  count: number;
-  /** The text after the operand. */
-  rest: string;
-}
+const SPACE = /^[ \t\r\v\f]+/;
 
-const trimLeadingSpace = (text: string): string => text.replace(/^[ \t\r\v\f]+/, "");
-
-/** Reads `"key") operator "operand"` as Go's Sscanf does with the format `%q) %s %q`. */
-function scanComparison(text: string): ScannedComparison {
-  const scanned: ScannedComparison = { key: "", operator: "", operand: "", count: 0, rest: "" };
-  const start = trimLeadingSpace(text);
+/** Reads `"key") operator "operand"` as Go's Sscanf does with the format `%q) %s %q`. `rest` is undefined if that fails. */
+function scanComparison(text: string): {
+  key?: string;
+  operator?: string;
+  operand?: string;
+  rest?: string;
+} {
+  const start = text.replace(SPACE, "");
   const key = unquotePrefix(start);
-  if (key === undefined) return scanned;
-  scanned.key = key.value;
-  scanned.count = 1;
-  const rest = start.slice(key.end);
-  const operator = /^\)[ \t\r\v\f]+(\S+)/.exec(rest);
-  if (operator === null) return scanned;
-  scanned.operator = operator[1] ?? "";
-  scanned.count = 2;
-  const last = trimLeadingSpace(rest.slice(operator[0].length));
+  if (key === undefined) return {};
+  const [, operator, last = ""] =
+    /^\)[ \t\r\v\f]+(\S+)[ \t\r\v\f]*(.*)/s.exec(start.slice(key.end)) ?? [];
+  if (operator === undefined) return { key: key.value };
   const operand = unquotePrefix(last);
-  if (operand === undefined) return scanned;
-  scanned.operand = operand.value;
-  scanned.count = 3;
-  scanned.rest = last.slice(operand.end).trim();
-  return scanned;
+  if (operand === undefined) return { key: key.value, operator };
+  return { key: key.value, operator, operand: operand.value, rest: last.slice(operand.end).trim() };
 }
 
 export function invalidInput(message: string, hint?: string): CtlError {
@@ -93,25 +79,24 @@ export function parseCompare(line: string, warn?: (text: string) => void): Compa
   const paren = line.indexOf("(");
   if (paren < 0) throw invalidInput(`malformed comparison: ${line}`, SYNTAX_HINT);
   const target = line.slice(0, paren);
-  const scanned = scanComparison(line.slice(paren + 1));
-  if (scanned.count < 3) {
-    const { key, operator, operand } = scanned;
+  const { key = "", operator = "", operand = "", rest } = scanComparison(line.slice(paren + 1));
+  if (rest === undefined) {
     const got = `${target}(${quote(key)}) ${operator} ${quote(operand)}`;
     throw invalidInput(`malformed comparison: ${line}; got ${got}`, SYNTAX_HINT);
   }
-  const targetFields = parseTarget(target, scanned.operand, line);
+  const targetFields = parseTarget(target, operand, line);
   if (targetFields === undefined) {
     throw invalidInput(`malformed comparison: ${line} (unknown target ${target})`, SYNTAX_HINT);
   }
-  const result = OPERATORS[scanned.operator];
+  const result = OPERATORS[operator];
   if (result === undefined) {
-    const hint = `use =, !=, < or > in place of ${quote(scanned.operator)}`;
+    const hint = `use =, !=, < or > in place of ${quote(operator)}`;
     throw new CtlError(ExitCode.badConnection, "Unknown result op", { hint });
   }
-  if (scanned.rest !== "") {
+  if (rest !== "") {
     warn?.(
-      `the text after the comparison of ${quote(scanned.key)} is ignored; write each comparison on a line of its own`,
+      `the text after the comparison of ${quote(key)} is ignored; write each comparison on a line of its own`,
     );
   }
-  return Compare.create({ ...targetFields, result, key: toBytes(scanned.key) });
+  return Compare.create({ ...targetFields, result, key: toBytes(key) });
 }

@@ -29,7 +29,6 @@ export const defragOffline: Command = async ({ flags, io }) => {
     const message = `Failed to defragment etcd data[${path}] (${(error as Error).message})`;
     throw commandError(message, { cause: error });
   }
-  return undefined;
 };
 
 export const defrag: Command = async (context) => {

@@ -59,5 +59,4 @@ export const doctor: Command = async (context) => {
     json: () => ({ ...diagnosisJson(diagnosis), ...(roundTrips && { roundTrips }) }),
   });
   if (!isHealthy(diagnosis)) throw new SilentExit(ExitCode.attention);
-  return undefined;
 };

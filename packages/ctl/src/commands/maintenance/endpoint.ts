@@ -91,7 +91,6 @@ export const endpointHealth: Command = async ({ explain, session, print }) => {
   if (items.some((item) => item.error !== "")) {
     throw commandError("unhealthy cluster");
   }
-  return undefined;
 };
 
 interface EndpointResults<T> {
@@ -138,7 +137,6 @@ export const endpointStatus: Command = async ({ explain, io, session, print }) =
   const statuses = items.map((item) => ({ ...item, about: detailsByEndpoint.get(item.endpoint) }));
   await print({ kind: "endpointStatus", items: statuses });
   if (error !== undefined) throw new SilentExit(ExitCode.error);
-  return undefined;
 };
 
 export const endpointHashKv: Command = async ({ explain, flags, io, session, print }) => {
@@ -157,5 +155,4 @@ export const endpointHashKv: Command = async ({ explain, flags, io, session, pri
   );
   await print({ kind: "endpointHashKv", items });
   if (error !== undefined) throw error;
-  return undefined;
 };

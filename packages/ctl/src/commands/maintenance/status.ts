@@ -82,7 +82,6 @@ async function watch(context: CommandContext, checks: readonly Check[]): Promise
     const diagnosis = tracker.addStartTimes(diagnose(state, checks), state.now);
     return statusReport(state, diagnosis).lines(style);
   });
-  return undefined;
 }
 
 export const status: Command = async (context) => {

@@ -301,5 +301,4 @@ export const migrateCheck: Command = async (context) => {
     json: () => ({ ...fields, downtimeSeconds: route.downtimeSeconds, findings, notChecked }),
   });
   if (!isReady) throw new SilentExit(ExitCode.attention);
-  return undefined;
 };

@@ -123,5 +123,4 @@ export const migrateStatus: Command = async (context) => {
     json: () => ({ phase, ...diagnosisJson(diagnosis), healthy: isSafe, members, next }),
   });
   if (!isSafe) throw new SilentExit(ExitCode.attention);
-  return undefined;
 };

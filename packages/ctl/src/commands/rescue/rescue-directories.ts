@@ -260,5 +260,4 @@ export async function rescueDirectories(
       lines: () => ["", ...recovered, ...nextSteps(recoverable)],
       json: () => undefined,
     });
-  return undefined;
 }

@@ -1,8 +1,10 @@
+import type { KeyRange } from "@kvorum/proto";
 import { type Parsed, quote } from "@kvorum/proto/go";
 import type { CommandContext } from "../../command.ts";
-import { FlagValues } from "../../grammar/flag-values.ts";
+import type { FlagValues } from "../../grammar/flag-values.ts";
 import { badArguments, badFeature } from "../../ctl-error.ts";
 import { parseAnyLeaseId } from "../../input/ids.ts";
+import { fromKeyRange, prefixRange, rangeBetween, singleKeyRange } from "../../input/key-range.ts";
 
 /** Returns the parsed value. Otherwise throws a "bad arguments" error, with the reason in place of `%s`. */
 export function unwrapParsed<T>(parsed: Parsed<T>, message: string): T {
@@ -26,8 +28,18 @@ export function isSerializable(consistency: string, displayValue: string = consi
 
 export const PREFIX_FROM_KEY_CONFLICT =
   "`--prefix` and `--from-key` cannot be set at the same time, choose one";
-export const TOO_MANY_ARGUMENTS =
+
+const TOO_MANY_ARGUMENTS =
   "too many arguments, only accept one argument when `--prefix` or `--from-key` is set";
+
+/** Reads the range of `get` and `del`. */
+export function parseKeyRange([key = "", end]: readonly string[], flags: FlagValues): KeyRange {
+  const [prefix, from] = [flags.bool("prefix"), flags.bool("from-key")];
+  if (end !== undefined && (prefix || from)) throw badArguments(TOO_MANY_ARGUMENTS);
+  if (prefix) return prefixRange(key);
+  if (from) return fromKeyRange(key);
+  return end === undefined ? singleKeyRange(key) : rangeBetween(key, end);
+}
 
 /** Returns the optional prefix argument, or the empty prefix, which selects all keys. */
 export function optionalPrefix(command: string, args: readonly string[]): string {

@@ -49,5 +49,4 @@ export const shell: Command = async (context) => {
   } finally {
     state.cache.close();
   }
-  return undefined;
 };

@@ -227,5 +227,4 @@ export const snapshotSave: Command = withQuiet(async (context) => {
   } finally {
     await target.close();
   }
-  return undefined;
 });

@@ -51,7 +51,6 @@ export const snapshotStatus: Command = withQuiet(async (context) => {
       `  ${kvorumctl("snapshot restore", [path], { live: true, "dry-run": true, "skip-hash-check": !isVerified })}`,
     ]);
   });
-  return undefined;
 });
 
 export const hashKv: Command = async ({ args: [path = ""], flags, io, path: command, print }) => {
@@ -60,5 +59,4 @@ export const hashKv: Command = async ({ args: [path = ""], flags, io, path: comm
     withOffline((offline) => offline.hashKv(file, flags.number("rev"))),
   );
   await print({ kind: "hashKv", hash });
-  return undefined;
 };

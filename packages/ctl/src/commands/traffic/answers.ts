@@ -39,5 +39,4 @@ export async function printAnswers(
   const failures = failuresOf(answers);
   for (const { member, reason } of failures) io.err(`${member} is missing: ${reason}\n`);
   if (failures.length > 0) throw new SilentExit(ExitCode.attention);
-  return undefined;
 }

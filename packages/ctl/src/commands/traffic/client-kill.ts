@@ -82,7 +82,6 @@ async function finish(
     throw commandError(`${others}${rest} on ${formatFailures(failures)}`);
   }
   if (!hasEffect) throw commandError(noMatch);
-  return undefined;
 }
 
 /** A user or an address may cover more clients than the operator has in mind. */

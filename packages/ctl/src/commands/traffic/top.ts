@@ -83,7 +83,6 @@ async function showLive({ io, session }: CommandContext, order: Order): Promise<
   const { runTop } = await import("../../ui/top/run-top.ts");
   isOnScreen = true;
   await runTop(finder, order);
-  return undefined;
 }
 
 export const top: Command = async (context) => {

@@ -45,5 +45,4 @@ export const ui: Command = async ({ args, flags, io, session: open }) => {
   const isDumb = isDumbTerminal(io.env);
   isOnScreen = true;
   await runUi({ session, collect, findMembers, prefix, separator, edit, decoder, isDumb });
-  return undefined;
 };

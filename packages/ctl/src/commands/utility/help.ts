@@ -30,7 +30,6 @@ export const help: Command = async ({ args, io, path }) => {
   }
   const { strong } = await io.loadStyle("stdout");
   io.out(markLineBreaks(formatHelp(found.path, strong, getExamples(found.path))));
-  return undefined;
 };
 
 export const options: Command = ({ io, path }) => {

@@ -10,5 +10,4 @@ export const version: Command = async (context) => {
     `etcd compatibility: ${ETCD_VERSION}`;
   const fields = { version: VERSION, apiVersion: API_VERSION, etcdCompatibility: ETCD_VERSION };
   await printResult(context, markLineBreaks(text), fields);
-  return undefined;
 };

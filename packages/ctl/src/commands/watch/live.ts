@@ -65,5 +65,4 @@ export async function watchLive(
   } finally {
     watcher.cancel();
   }
-  return undefined;
 }

@@ -1,11 +1,8 @@
 /** Converts member, endpoint and alarm responses to plain data. */
-import { AlarmType, type Member, type ResponseHeader, type StatusResponse } from "@kvorum/proto";
+import type { Member, ResponseHeader, StatusResponse } from "@kvorum/proto";
 import type { EndpointStatus, MemberOutcome, ReportOf } from "../../report.ts";
+import { ALARM_NAMES } from "../table-data.ts";
 import type { Document, Fields } from "./document.ts";
-
-export const ALARM_NAMES: ReadonlyMap<number, string> = new Map(
-  Object.entries(AlarmType).map(([name, value]) => [value, name]),
-);
 
 function memberFields(member: Member): Fields {
   return {

@@ -7,7 +7,7 @@ import type { FlagSet } from "../../config/flags/flag-set.ts";
 import { findLoopbackAddress, isPortFree } from "../../base/env/free-ports.ts";
 import { isSocketUrl, joinHostPort, type MemberUrl, parseUrl } from "../../base/lib/member-url.ts";
 import { ValueError } from "../../base/lib/value-error.ts";
-import { URL_FLAGS } from "../../config/joined-settings.ts";
+import type { URL_FLAGS } from "../../config/joined-settings.ts";
 import type { InitOptions } from "./init-options.ts";
 
 export type MemberUrls = Readonly<Record<(typeof URL_FLAGS)[number], readonly MemberUrl[]>>;

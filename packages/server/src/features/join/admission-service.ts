@@ -7,7 +7,6 @@ import {
   EtcdError,
   EtcdErrors,
   findSharedUrl,
-  GrpcCode,
   InvitationChange,
   type JoinRequest,
   JoinResponse,
@@ -18,7 +17,7 @@ import { shellQuote } from "@kvorum/proto/text";
 import { MEMBER } from "../../store/auth/caller.ts";
 import type { Env } from "../../base/env/env.ts";
 import { formatTimestamp } from "../../base/env/timestamp.ts";
-import { failedPrecondition } from "../../base/lib/status-errors.ts";
+import { failedPrecondition, invalidArgument } from "../../base/lib/status-errors.ts";
 import {
   getStatus,
   type InvitationStatus,
@@ -295,8 +294,7 @@ function checkPeerTls(peerURLs: readonly string[], { cluster }: MembershipState)
 /** Throws an `EtcdError` if a new member cannot have this name. */
 export function checkName(name: string, { cluster }: MembershipState): void {
   if (!NAME_PATTERN.test(name)) {
-    throw new EtcdError(
-      GrpcCode.InvalidArgument,
+    throw invalidArgument(
       `invalid member name ${quoteInput(name)}: use only letters, digits, ".", "_" and "-"`,
     );
   }

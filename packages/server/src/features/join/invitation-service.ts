@@ -8,6 +8,7 @@ import {
   InvitationCreateResponse,
   type InvitationInfo,
 } from "@kvorum/proto";
+import { invalidArgument } from "../../base/lib/status-errors.ts";
 import type { GetCaller } from "../../store/auth/caller.ts";
 import {
   getStatus,
@@ -49,8 +50,7 @@ export class InvitationService {
   ): Promise<InvitationCreateResponse> {
     const { env, identity, proposals, reads } = this.#options;
     if (ttl < 0 || ttl > TTL_SECONDS_MAX) {
-      throw new EtcdError(
-        GrpcCode.InvalidArgument,
+      throw invalidArgument(
         `invitation TTL must be between 1 second and 30 days, got ${ttl} seconds`,
       );
     }

@@ -23,27 +23,15 @@ import {
   signMember,
 } from "./issuer.ts";
 import type { Keystore } from "./keystore.ts";
-import type { LocalMember } from "./local-member.ts";
 import { CA_KEY_FLAG, type Side, sideFlag, SIDES } from "./managed-files.ts";
 import { getPeerHosts, withoutSharedNames, withSharedNames } from "./member-hosts.ts";
-import type {
-  Applicant,
-  JoinerDescription,
-  PkiCluster,
-  PkiMember,
-  SignerOperations,
-} from "./peer-protocol.ts";
+import type { Applicant, JoinerDescription, PkiMember, SignerOperations } from "./peer-protocol.ts";
 import { choosePurposeForm, readsDirectoryName } from "./purpose-form.ts";
+import type { RenewerOptions } from "./renewer.ts";
 import { memberLabel } from "./rotator.ts";
-import type { SharedNames } from "./shared-names.ts";
 
-export interface AdmissionOptions {
-  readonly local: LocalMember;
-  readonly cluster: PkiCluster;
-  readonly names: SharedNames;
+export interface AdmissionOptions extends Omit<RenewerOptions, "env"> {
   readonly tls: Readonly<Record<Side, TlsSettings>>;
-  /** 0 if certificates expire with the CA. */
-  readonly ttlMs: number;
   readonly sharesCaKey: boolean;
   readonly env: Pick<Env, "clock" | "fs">;
 }

@@ -1,8 +1,8 @@
 /** The file of `kvorumctl cert save-ca`: JSON, encrypted with age. Certificates and keys are in PEM. */
-import { EtcdError, GrpcCode, SaveCaResponse } from "@kvorum/proto";
+import { SaveCaResponse } from "@kvorum/proto";
 import { createEncryptor } from "../../base/age/age.ts";
 import { toError } from "../../base/lib/error-code.ts";
-import { failedPrecondition } from "../../base/lib/status-errors.ts";
+import { failedPrecondition, invalidArgument } from "../../base/lib/status-errors.ts";
 import { ValueError } from "../../base/lib/value-error.ts";
 import { getFingerprint } from "../../transport/tls/fingerprint.ts";
 import { formatCertificates, formatKeys } from "./certificates.ts";
@@ -31,7 +31,7 @@ export async function createCaBackup(
   recipients: readonly string[],
 ): Promise<SaveCaResponse> {
   const encryptor = await createEncryptor(recipients).catch((error: unknown) => {
-    throw new EtcdError(GrpcCode.InvalidArgument, toError(error).message);
+    throw invalidArgument(toError(error).message);
   });
   const { sides, cas, state, rotation } = keystore;
   const ca = requireSigningCa(keystore, "peer");

@@ -79,12 +79,12 @@ export function pkiMetrics(
     gauge(
       "kvorum_member_certificate_renewal_overdue",
       "1 if this member's certificate has passed half of its lifetime without being renewed, 0 otherwise.",
-      [[labels({}), Number(isOverdue)]],
+      Number(isOverdue),
     ),
     gauge(
       "kvorum_member_is_signer",
       "1 if this member holds the CA key and can issue certificates, 0 otherwise.",
-      [[labels({}), Number(keystore.isSigner)]],
+      Number(keystore.isSigner),
     ),
   ];
 }

@@ -53,18 +53,13 @@ export interface SideCertificates {
   readonly isReplaceable: boolean;
 }
 
-interface KeystoreContents {
-  readonly sides: Readonly<Record<Side, SideCertificates>>;
-  readonly cas: readonly SigningCa[];
-  readonly ownKeys: readonly KeyObject[];
-  readonly state: PkiState;
-  readonly isManaged: boolean;
-  readonly keyError: string | undefined;
-  readonly obsoleteKeyError: string | undefined;
-}
+type KeystoreContents = Pick<
+  Keystore,
+  "sides" | "cas" | "ownKeys" | "state" | "isManaged" | "keyError" | "obsoleteKeyError"
+>;
 
 /** An immutable view of the files at one time. */
-export class Keystore implements KeystoreContents {
+export class Keystore {
   readonly sides: Readonly<Record<Side, SideCertificates>>;
   /** The trusted CAs whose key the member holds. */
   readonly cas: readonly SigningCa[];

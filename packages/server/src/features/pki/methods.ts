@@ -1,10 +1,5 @@
-import {
-  AddSignerResponse,
-  CertificateIssueResponse,
-  Certificates,
-  EtcdError,
-  GrpcCode,
-} from "@kvorum/proto";
+import { AddSignerResponse, CertificateIssueResponse, Certificates } from "@kvorum/proto";
+import { failedPrecondition } from "../../base/lib/status-errors.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import type { MethodRegistration } from "../../transport/rpc/service.ts";
 import { unaryWithHeader } from "../../api/caller-scope.ts";
@@ -22,7 +17,7 @@ export function certificateMethods(
     if (pki !== undefined) return pki;
     const reason =
       "this member has no certificate from a CA: create a cluster with TLS with kvorum init";
-    throw new EtcdError(GrpcCode.FailedPrecondition, reason);
+    throw failedPrecondition(reason);
   };
   // A partitioned member must not act on outdated permissions or an outdated member list.
   const authorizeChange = async (scoped: MemberInterface): Promise<CertificateService> => {

@@ -2,8 +2,6 @@
 import {
   BACKUP_SETTINGS,
   CLUSTER_SETTINGS,
-  EtcdError,
-  GrpcCode,
   isBackupSetting,
   type SettingsChangeRequest,
   SettingsChangeResponse,
@@ -13,6 +11,7 @@ import {
 import type { Clock, Log } from "../../base/env/env.ts";
 import { sleep } from "../../base/env/sleep.ts";
 import { toError } from "../../base/lib/error-code.ts";
+import { failedPrecondition } from "../../base/lib/status-errors.ts";
 import { checkAccess } from "../../store/archive/check-archive.ts";
 import type { BackupSource, BackupTarget } from "../../config/backup-target.ts";
 import { formatBackupValues, overrideBackupValues } from "../../config/backup-values.ts";
@@ -63,7 +62,7 @@ async function checkBackupChange(
     await Promise.race([checkAccess(target, backup, memberId), timeout]);
   } catch (error) {
     const reason = `the settings are unchanged, because this member cannot archive with them: ${toError(error).message}`;
-    throw new EtcdError(GrpcCode.FailedPrecondition, reason);
+    throw failedPrecondition(reason);
   } finally {
     target?.store.close();
   }

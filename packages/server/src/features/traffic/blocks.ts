@@ -1,5 +1,6 @@
 /** The clients whose requests this member rejects for a while after they were killed. */
-import { ClientBlock, EtcdError, GrpcCode } from "@kvorum/proto";
+import { ClientBlock } from "@kvorum/proto";
+import { failedPrecondition } from "../../base/lib/status-errors.ts";
 import { clientName, splitClientName } from "./usage-window.ts";
 
 export const BLOCK_MS_MAX = 3_600_000;
@@ -28,7 +29,7 @@ export class Blocks {
     const name = clientName(user, address);
     if (this.#ends.size >= BLOCKS_MAX && !this.#ends.has(name)) {
       const reason = `the member already blocks ${BLOCKS_MAX} clients: unblock one first`;
-      throw new EtcdError(GrpcCode.FailedPrecondition, reason);
+      throw failedPrecondition(reason);
     }
     this.#ends.set(name, nowMs + remainingMs);
     return ClientBlock.create({ user, address, remainingMs });

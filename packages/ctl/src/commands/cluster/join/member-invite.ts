@@ -2,7 +2,7 @@
 import type { Command } from "../../../command.ts";
 import { badArguments } from "../../../ctl-error.ts";
 import { withUnsupportedMessage } from "../../shared/with-unsupported-message.ts";
-import { REPLICAS_UNSUPPORTED_MESSAGE } from "../replicas-unsupported.ts";
+import { REPLICAS_UNSUPPORTED_MESSAGE } from "../change-member.ts";
 import { explainingRefusal } from "../explain-refusal.ts";
 
 const UNSUPPORTED_MESSAGE =

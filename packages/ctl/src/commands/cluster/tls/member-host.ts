@@ -50,7 +50,6 @@ export const tlsHostStep: Command = async ({ io }) => {
     );
   }
   io.out(`${MARK}${JSON.stringify(await execute(request))}\n`);
-  return undefined;
 };
 
 export class MemberHost {

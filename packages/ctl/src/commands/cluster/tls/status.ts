@@ -95,5 +95,4 @@ export const tlsStatus: Command = async ({ args, session: openSession, print }) 
   });
   if (members.some((member) => getMode(member) === "unknown"))
     throw new SilentExit(ExitCode.attention);
-  return undefined;
 };

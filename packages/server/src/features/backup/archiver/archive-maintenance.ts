@@ -33,16 +33,21 @@ import { RetryingTask } from "./retrying-task.ts";
 import { writeManifests } from "./timeline-manifests.ts";
 import type { UnarchivedLog } from "./unarchived-log.ts";
 
-export interface ArchiveMaintenanceOptions {
+/** What the archiver and its maintenance both work on. */
+export interface ArchiveContext {
   readonly env: Env;
   readonly clusterId: bigint;
   readonly state: StateMachine;
   readonly target: BackupTarget;
   readonly unarchived: UnarchivedLog;
+  /** Resolves when everything that was committed before the call has been applied. */
+  readonly catchUp: () => Promise<unknown>;
+}
+
+export interface ArchiveMaintenanceOptions extends ArchiveContext {
   readonly timeline: BackupTimeline;
   /** The archiver's progress, whose verification times and damage this class updates. */
   readonly progress: BackupProgress;
-  readonly catchUp: () => Promise<unknown>;
   /** Called before the first write of a log object or a snapshot, with the cluster's timelines. The current is last. */
   readonly onConnected: (timelines: readonly Timeline[]) => Promise<void>;
   readonly isChainWhole: () => boolean;

@@ -11,27 +11,19 @@ import { FrameEncoder, type LogBatch } from "../../../store/archive/log-frame.ts
 import { LogObjects } from "../../../store/archive/log-objects.ts";
 import { publishSnapshot, uploadSnapshot } from "../../../store/archive/snapshot-objects.ts";
 import { contiguousLogs, findSpans } from "../../../store/archive/spans.ts";
-import type { Env } from "../../../base/env/env.ts";
 import { sleep } from "../../../base/env/sleep.ts";
 import { formatId } from "../../../store/membership/member.ts";
 import { withGap } from "../../../store/state/backup-store.ts";
-import type { StateMachine } from "../../../store/state/state-machine.ts";
 import type { SnapshotFileStream } from "../../../member/interfaces.ts";
-import { type BackupTarget, getTargetSettings } from "../../../config/backup-target.ts";
-import { ArchiveMaintenance } from "./archive-maintenance.ts";
+import { getTargetSettings } from "../../../config/backup-target.ts";
+import { type ArchiveContext, ArchiveMaintenance } from "./archive-maintenance.ts";
 import { reportTiming } from "./report-timing.ts";
 import { RetryingTask } from "./retrying-task.ts";
-import { BATCH_BYTES, type UnarchivedLog } from "./unarchived-log.ts";
+import { BATCH_BYTES } from "./unarchived-log.ts";
 
-export interface ArchiverOptions {
-  readonly env: Env;
-  readonly clusterId: bigint;
-  readonly state: StateMachine;
-  readonly target: BackupTarget;
-  readonly unarchived: UnarchivedLog;
+export interface ArchiverOptions extends ArchiveContext {
   readonly openSnapshot: () => Promise<SnapshotFileStream>;
-  /** Resolves when everything that was committed before the call has been applied. */
-  readonly catchUp: () => Promise<unknown>;
+
   /** The age of the oldest write that cannot be restored. */
   readonly lagMs: () => number;
 }

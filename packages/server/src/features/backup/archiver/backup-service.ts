@@ -11,9 +11,8 @@ import {
   BackupState,
   BackupStatus,
   BackupStatusResponse,
-  EtcdError,
-  GrpcCode,
 } from "@kvorum/proto";
+import { failedPrecondition } from "../../../base/lib/status-errors.ts";
 import { type Caller, type GetCaller, MEMBER } from "../../../store/auth/caller.ts";
 import { deriveTimelineId } from "../../../store/archive/layout.ts";
 import { sleep } from "../../../base/env/sleep.ts";
@@ -236,8 +235,7 @@ export class BackupService {
 
   async requestSnapshot(getCaller: GetCaller): Promise<BackupSnapshotResponse> {
     if (!this.#isEnabled) {
-      throw new EtcdError(
-        GrpcCode.FailedPrecondition,
+      throw failedPrecondition(
         `continuous backup is not enabled; ${this.#options.recorder.remedy}`,
       );
     }

@@ -1,7 +1,5 @@
 /** Validates the steps of a live restore and proposes them. */
 import {
-  EtcdError,
-  GrpcCode,
   RESTORE_BUMP_MIN,
   type RestoreContents,
   RestoreRequest,
@@ -13,7 +11,7 @@ import { describeAccounts } from "../../../store/auth/account-digests.ts";
 import { ROOT } from "../../../store/auth/auth-store.ts";
 import { keyToBytes } from "../../../base/lib/bytes.ts";
 import type { GetCaller } from "../../../store/auth/caller.ts";
-import { invalidArgument } from "../../../base/lib/status-errors.ts";
+import { failedPrecondition, invalidArgument } from "../../../base/lib/status-errors.ts";
 import { hasDigest } from "../../../store/snapshot-file/digest.ts";
 import type { MemberRelease, Transport } from "../../../member/interfaces.ts";
 import type { StateMachine } from "../../../store/state/state-machine.ts";
@@ -70,7 +68,7 @@ export class RestoreService {
     const space = begin && (await this.#options.space.checkMembers(begin.totalBytes));
     const { abortReason } = this.#options.restorer;
     if (chunk !== undefined && abortReason !== undefined && id === state.restores.record.id) {
-      throw new EtcdError(GrpcCode.FailedPrecondition, abortReason);
+      throw failedPrecondition(abortReason);
     }
     if (commit !== undefined) await this.#requireProof(id);
     const response = await proposals.submit("liveRestore", step, getCaller());
@@ -136,8 +134,7 @@ export class RestoreService {
     const { name, release, isConnected } = silent;
     const problem = isConnected ? "has not prepared the restore" : "is down";
     const remedy = isConnected ? "upgrade it first" : "start it, preferably upgraded, or remove it";
-    throw new EtcdError(
-      GrpcCode.FailedPrecondition,
+    throw failedPrecondition(
       `member ${quote(name)} (${silent.id.toString(16)}) ${problem}, and may run a build of Kvorum ${release} ` +
         `that would skip the restore and diverge: ${remedy}`,
     );

@@ -14,7 +14,7 @@ import {
 } from "../../../store/archive/layout.ts";
 import { type DecodedFrame, FrameDecoder } from "../../../store/archive/log-frame.ts";
 import { LogObjects } from "../../../store/archive/log-objects.ts";
-import { readLog } from "../../../store/archive/log-reader.ts";
+import { type LogRange, readLog } from "../../../store/archive/log-reader.ts";
 import { checkIdentity, readStoredSnapshot } from "../../../store/archive/snapshot-objects.ts";
 import { SnapshotDigestError } from "../../../store/snapshot-file/digest.ts";
 import { CREATE_NEW, withFile, writeFully } from "../../../base/env/file-io.ts";
@@ -97,19 +97,13 @@ async function downloadSnapshot(
   });
 }
 
-export interface ReplayRange {
-  readonly timeline: string;
-  readonly logs: readonly LogObject[];
-  readonly afterIndex: number;
-  readonly afterStamp?: string | undefined;
-  readonly lastIndex: number;
+export interface ReplayRange extends Omit<LogRange, "objects" | "decoder" | "isNeeded"> {
   /** Replay stops at this revision, or before the first request that was received after this time. */
   readonly revision?: number | undefined;
   readonly timeMs?: number | undefined;
   /** Sees the frames up to the target, and a few after it. */
   readonly clocks?: ClockCheck | undefined;
-  readonly excluded: ReadonlySet<string>;
-  readonly onRead: (bytes: number) => void;
+
   /** True to compare the running cluster's hashes, each of which costs a scan of the store. */
   readonly comparesHashes?: boolean;
 }
