@@ -24,6 +24,9 @@ export function commandError(message: string, options?: CtlErrorOptions): CtlErr
   return new CtlError(ExitCode.error, message, options);
 }
 
+/** A failure before the first change. */
+export const refuse = (reason: string): CtlError => commandError(`${reason}; nothing was changed`);
+
 export function badArguments(message: string, hint?: string): CtlError {
   return new CtlError(ExitCode.badArgs, message, { hint });
 }

@@ -101,6 +101,11 @@ export interface Listing {
   readonly json: () => unknown;
 }
 
+/** A listing without a table, whose lines have no styles. */
+export function textListing(lines: readonly string[], json: unknown): Listing {
+  return { kind: "listing", lines: () => lines, json: () => json };
+}
+
 export type Report =
   | Listing
   | {

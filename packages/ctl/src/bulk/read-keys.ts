@@ -4,7 +4,7 @@ import type { KeyRange } from "../input/key-range.ts";
 import { PinnedReader, type Store } from "../keyspace/pages.ts";
 import { RequestWindow } from "./request-window.ts";
 import { sendWithSplitting, OPERATIONS_MAX } from "./txn-size.ts";
-import { commandError, type CtlError } from "../ctl-error.ts";
+import { type CtlError, refuse } from "../ctl-error.ts";
 import { formatKey } from "../printers/format-key.ts";
 
 /** Returns the latest version of each key, in the order of `keys`, or undefined for a key that does not exist. */
@@ -66,5 +66,5 @@ export const isPermissionDenied = (error: unknown): boolean =>
 /** Adds the key, which the server's error omits. The message starts with etcd's text, which scripts match. */
 export function permissionDeniedError(verb: "read" | "write", key: Uint8Array): CtlError {
   const reason = `${EtcdErrors.permissionDenied.message}: no ${verb} permission for ${formatKey(key)}`;
-  return commandError(`${reason}; nothing was changed`);
+  return refuse(reason);
 }

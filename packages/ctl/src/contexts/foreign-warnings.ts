@@ -1,12 +1,8 @@
 /** Warns of endpoints of other clusters, but never advises removing one that serves a restore of the cluster in use. */
-import type { ClientOptions } from "@kvorum/client";
 import { getScope } from "../advice/invocation-scope.ts";
+import type { ProbeSettings } from "./restore-conflict.ts";
 
-export interface WarningSettings {
-  readonly options: ClientOptions;
-  readonly timeoutMs: number;
-  readonly warn: (text: string) => void;
-}
+export type WarningSettings = Pick<ProbeSettings, "options" | "timeoutMs" | "warn">;
 
 interface ClusterInUse {
   readonly id: bigint;

@@ -1,20 +1,19 @@
 /** Prints one `"Name" : value` per line, for tools that read line by line. */
-import {
-  type MemberDetails,
-  AlarmType,
-  type DeleteRangeResponse,
-  type KeyValue,
-  type PutResponse,
-  type RangeResponse,
-  type ResponseHeader,
-  type TxnResponse,
-  type WatchResponse,
+import type {
+  DeleteRangeResponse,
+  KeyValue,
+  MemberDetails,
+  PutResponse,
+  RangeResponse,
+  ResponseHeader,
+  TxnResponse,
+  WatchResponse,
 } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
 import type { ReportOf } from "../report.ts";
 import type { Output } from "./output.ts";
 import { createPrinter, type Printer } from "./printer.ts";
-import { hexId } from "./table-data.ts";
+import { ALARM_NAMES, hexId } from "./table-data.ts";
 
 const PERMISSION_NAMES: readonly string[] = ["READ", "WRITE", "READWRITE"];
 
@@ -161,8 +160,7 @@ class FieldFormatter {
     this.header(output, response.header);
     for (const { memberID, alarm } of response.alarms) {
       this.id(output, "MemberID", memberID);
-      const name = Object.entries(AlarmType).find(([, value]) => value === alarm)?.[0];
-      this.field(output, "AlarmType", name ?? alarm);
+      this.field(output, "AlarmType", ALARM_NAMES.get(alarm) ?? alarm);
       output.line();
     }
   }

@@ -85,10 +85,9 @@ function txn(response: TxnResponse): string {
 }
 
 function watch(response: WatchResponse): string {
-  const events = response.events.map((event) => jsonMessage(Event, event));
   return jsonObject({
     Header: header(response.header) ?? "null",
-    Events: events.length === 0 ? "null" : jsonArray(events),
+    Events: arrayOrNull(response.events.map((event) => jsonMessage(Event, event))),
     CompactRevision: String(response.compactRevision),
     Canceled: String(response.canceled),
     Created: String(response.created),
@@ -97,12 +96,11 @@ function watch(response: WatchResponse): string {
 }
 
 function formatTimeToLive(response: LeaseTimeToLiveResponse): string {
-  const keys = response.keys.map(jsonBytes);
   return withInlinedHeader(response.header, {
     id: String(response.ID),
     ttl: String(response.TTL),
     "granted-ttl": String(response.grantedTTL),
-    keys: keys.length === 0 ? "null" : jsonArray(keys),
+    keys: arrayOrNull(response.keys.map(jsonBytes)),
   });
 }
 
@@ -130,11 +128,7 @@ function formatSnapshotStatus(status: SnapshotStatus): string {
 }
 
 function formatFileHash({ hash, hashRevision, compactRevision }: FileHash): string {
-  return jsonObject({
-    hash: String(hash),
-    hashRevision: String(hashRevision),
-    compactRevision: String(compactRevision),
-  });
+  return JSON.stringify({ hash, hashRevision, compactRevision });
 }
 
 function formatHexHeader(value: ResponseHeader | undefined): string {

@@ -1,9 +1,7 @@
 /** Prints a document whose last field is an arbitrarily long list, without holding the list in memory. */
 import type { Io } from "../io/io.ts";
-import { toSafeJson } from "../plain-json.ts";
+import { type Fields, toSafeJson } from "../plain-json.ts";
 import { formatJson } from "./plain/json-text.ts";
-
-type Fields = Readonly<Record<string, unknown>>;
 
 export interface StreamedList {
   /** The fields before the list. All data must be JSON-serializable. */

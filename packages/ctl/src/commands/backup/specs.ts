@@ -1,7 +1,7 @@
 /** The commands of continuous backup. */
 import type { CommandDeclaration, FlagSpec } from "../../grammar/command-spec.ts";
 import { DATA_DIR_FLAGS, LIVE_FLAGS, LIVE_HELP } from "../shared/restore/restore-flags.ts";
-import { IDENTITY_FLAG } from "../shared/flags.ts";
+import { IDENTITY_FLAG, YES_FLAG } from "../shared/flags.ts";
 
 const FROM: FlagSpec = {
   name: "from",
@@ -90,7 +90,7 @@ ${FROM_HELP}`,
     },
     { name: "drop-timeline", kind: "string", usage: "delete this timeline (an ID or its prefix)" },
     { name: "dry-run", kind: "bool", usage: "show what would be deleted without deleting it" },
-    { name: "yes", shorthand: "y", kind: "bool", usage: "skip the confirmation prompt" },
+    YES_FLAG,
   ],
   load: async () => (await import("./prune.ts")).backupPrune,
 };

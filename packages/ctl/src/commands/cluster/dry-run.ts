@@ -2,7 +2,7 @@
 import type { CallOptions, Client } from "@kvorum/client";
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import type { Io } from "../../io/io.ts";
-import type { Listing } from "../../report.ts";
+import { type Listing, textListing } from "../../report.ts";
 import type { Session } from "../../session/session.ts";
 import { retryUnhealthy } from "./change-member.ts";
 import { formatToleranceWarning } from "./fault-tolerance.ts";
@@ -39,12 +39,11 @@ export async function dryRun(
     );
   }
   io.err(formatToleranceWarning(after));
-  return {
-    kind: "listing",
-    lines: () => [
+  return textListing(
+    [
       `Would ${action}.`,
       `Quorum would require ${after.quorum} of ${after.voters} voters, with ${after.running} running. Nothing was changed.`,
     ],
-    json: () => ({ member, ...after, dryRun: true, changed: false }),
-  };
+    { member, ...after, dryRun: true, changed: false },
+  );
 }

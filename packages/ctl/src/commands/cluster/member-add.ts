@@ -17,7 +17,7 @@ import { sanitize } from "../../diagnosis/format-findings.ts";
 import { confirmOrAbort, isInteractive } from "../../io/confirm.ts";
 import type { Io } from "../../io/io.ts";
 import { hexId } from "../../printers/table-data.ts";
-import type { Report } from "../../report.ts";
+import { type Report, textListing } from "../../report.ts";
 import type { Session } from "../../session/session.ts";
 import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
 import { adviseCertificate } from "./certificate-advice.ts";
@@ -65,11 +65,11 @@ export const memberAdd: Command = explainingRefusal("add", async (context) => {
 
 function previewExisting({ name }: Addition, { response }: Result): Report {
   const id = (response.member?.ID ?? 0n).toString(16);
-  return {
-    kind: "listing",
-    lines: () => [`Would add nothing: ${name} is already member ${id}.`],
-    json: () => ({ member: { id, name }, dryRun: true, changed: false }),
-  };
+  return textListing([`Would add nothing: ${name} is already member ${id}.`], {
+    member: { id, name },
+    dryRun: true,
+    changed: false,
+  });
 }
 
 function parseAddition({ args, flags }: CommandContext): Addition {

@@ -5,7 +5,7 @@ import type { Command, CommandContext } from "../../command.ts";
 import { badArguments, commandError } from "../../ctl-error.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { hexId } from "../../printers/table-data.ts";
-import type { Report } from "../../report.ts";
+import { type Report, textListing } from "../../report.ts";
 import { summarizeError } from "../../session/error-summary.ts";
 import type { Session } from "../../session/session.ts";
 import { prepareRemoval } from "./member-remove.ts";
@@ -181,14 +181,10 @@ function describeTransient(
 function toReport(members: readonly MemberInfo[], isDryRun: boolean): Report {
   const verb = isDryRun ? "Would remove" : "Removed";
   const lines = members.map((member) => `${verb} ${displayName(member)} (${hexId(member.id)})`);
-  return {
-    kind: "listing",
-    lines: () => (lines.length === 0 ? ["No member to remove: nothing was changed"] : lines),
-    json: () => ({
-      changed: !isDryRun && members.length > 0,
-      members: members.map(({ id, name }) => ({ id: hexId(id), name })),
-    }),
-  };
+  return textListing(lines.length === 0 ? ["No member to remove: nothing was changed"] : lines, {
+    changed: !isDryRun && members.length > 0,
+    members: members.map(({ id, name }) => ({ id: hexId(id), name })),
+  });
 }
 
 export const memberPrune: Command = explainingRefusal("prune", async (context) => {

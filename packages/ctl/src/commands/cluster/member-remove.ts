@@ -15,7 +15,7 @@ import { sanitize } from "../../diagnosis/format-findings.ts";
 import { parseDecimalMemberId } from "../../input/ids.ts";
 import type { Io } from "../../io/io.ts";
 import { hexId } from "../../printers/table-data.ts";
-import type { Report } from "../../report.ts";
+import { type Report, textListing } from "../../report.ts";
 import type { Session } from "../../session/session.ts";
 import { MEMBER_ID } from "../shared/find-members.ts";
 import {
@@ -174,7 +174,7 @@ function reportAbsent(
     return { kind: "memberRemove", id: 0n, response: { header, members }, outcome };
   }
   const line = `Member ${sanitize(argument)} is not in cluster ${hexId(header?.clusterId ?? 0n)}: nothing was changed`;
-  return { kind: "listing", lines: () => [line], json: () => ({ changed: false }) };
+  return textListing([line], { changed: false });
 }
 
 /** Has the member pass on the CA key if necessary. Returns the advice to print once it has been removed. */

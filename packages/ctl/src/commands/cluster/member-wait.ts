@@ -10,6 +10,7 @@ import { formatFault, isLocalFault } from "../../diagnosis/checks/faults.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { pause, POLL_MS } from "../../io/pause.ts";
 import { hexId } from "../../printers/table-data.ts";
+import { textListing } from "../../report.ts";
 import { summarizeError } from "../../session/error-summary.ts";
 import { findMembers, rejectAmbiguous } from "../shared/find-members.ts";
 import { ClusterView, type MemberInfo } from "./replacement/cluster-view.ts";
@@ -190,18 +191,15 @@ export const memberWait: Command = async ({ args, flags, io, session }) => {
         "and only Kvorum 0.4.0 and later report through a peer\n",
     );
   }
-  return {
-    kind: "listing",
-    lines: () => [
-      `${sanitize(name)} (${id}) is a running ${member.isReadReplica ? "read replica" : "voter"}.`,
-    ],
-    json: () => ({
+  return textListing(
+    [`${sanitize(name)} (${id}) is a running ${member.isReadReplica ? "read replica" : "voter"}.`],
+    {
       id,
       name,
       peerUrls,
       clientUrls,
       isReadReplica: member.isReadReplica || undefined,
       changed: false,
-    }),
-  };
+    },
+  );
 };

@@ -6,6 +6,7 @@ import { badArguments } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { explainRejectedRecipient, parseRecipientLists } from "../../input/recipients.ts";
 import type { Io } from "../../io/io.ts";
+import { textListing } from "../../report.ts";
 import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
 
 export const SETTINGS_UNSUPPORTED =
@@ -41,16 +42,15 @@ export const configSet: Command = async ({ args, io, session }) => {
     call((options) => client.cluster.changeSettings({ set: sent }, options)),
     SETTINGS_UNSUPPORTED,
   ).catch(explainRejectedRecipient);
-  return {
-    kind: "listing",
-    lines: () => [
+  return textListing(
+    [
       ...pairs.map(([name, value]) => `${name} is ${value} for all members`),
       ...("backup-to" in set
         ? [`To see the result on every member: ${kvorumctl("backup status")}`]
         : []),
     ],
-    json: () => ({ set }),
-  };
+    { set },
+  );
 };
 
 export const configUnset: Command = async ({ args: unset, session }) => {
@@ -60,9 +60,8 @@ export const configUnset: Command = async ({ args: unset, session }) => {
     call((options) => client.cluster.changeSettings({ unset }, options)),
     SETTINGS_UNSUPPORTED,
   );
-  return {
-    kind: "listing",
-    lines: () => unset.map((name) => `${name}: each member goes by its own flag`),
-    json: () => ({ unset }),
-  };
+  return textListing(
+    unset.map((name) => `${name}: each member goes by its own flag`),
+    { unset },
+  );
 };

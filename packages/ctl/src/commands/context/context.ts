@@ -22,7 +22,7 @@ import type { FlagValue } from "../../grammar/command-spec.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { CONTEXT_FLAGS } from "../../grammar/global-flags.ts";
 import { alignLines } from "../../printers/columns.ts";
-import type { Report } from "../../report.ts";
+import { textListing } from "../../report.ts";
 import { withEnvironment } from "../../session/session.ts";
 import { singleArgument } from "../shared/arguments.ts";
 
@@ -41,12 +41,6 @@ function loadContexts({ io }: CommandContext): { path: string; contexts: Context
 function parseName({ args }: CommandContext, command: string): string {
   return singleArgument(args, `context ${command} takes one name`);
 }
-
-const createReport = (text: string, fields: Readonly<Record<string, unknown>>): Report => ({
-  kind: "listing",
-  lines: () => [text],
-  json: () => fields,
-});
 
 /** Returns the credentials from variables if another variable shows that they are for other endpoints. */
 function findForeignCredentials(flags: FlagValues, env: NodeJS.ProcessEnv): string[] {
@@ -143,7 +137,7 @@ export const contextAdd: Command = async (command) => {
   if (previous !== undefined) forgetMembers(command.io.env, previous, all);
   await recordClusterId(command, context);
   const text = formatAdded(name, previous, flags);
-  return createReport(text, {
+  return textListing([text], {
     context: name,
     file: path,
     ...(staysReadOnly && { staysReadOnly: true }),
@@ -159,7 +153,7 @@ export const contextUse: Command = async (command) => {
   await writeContexts(path, { ...contexts, current });
   if (context !== undefined) await recordClusterId(command, context);
   const text = current === undefined ? "no context is in use" : `context ${current} is in use`;
-  return createReport(text, { context: current ?? null });
+  return textListing([text], { context: current ?? null });
 };
 
 export const contextRemove: Command = async (command) => {
@@ -173,7 +167,7 @@ export const contextRemove: Command = async (command) => {
   pruneCachedIds(command.io.env, all.values());
   forgetMembers(command.io.env, context, all);
   const text = `context ${name} removed${wasInUse ? "; no context is in use" : ""}`;
-  return createReport(text, { context: name, wasInUse });
+  return textListing([text], { context: name, wasInUse });
 };
 
 /** Returns the fields of a context with secrets redacted. */
@@ -234,12 +228,13 @@ export const contextShow: Command = (command) => {
   const members = readRecord(io.env, context)?.endpoints;
   const hasLearned = members !== undefined && members.join() !== contextEndpoints(context).join();
   const fields = { ...redactedFields(context), ...(hasLearned && { members }) };
-  return Promise.resolve({
-    kind: "listing",
-    lines: () => [
-      `name: ${context.name}`,
-      ...Object.entries(fields).map(([field, value]) => `${field}: ${text(value)}`),
-    ],
-    json: () => ({ name: context.name, ...fields }),
-  });
+  return Promise.resolve(
+    textListing(
+      [
+        `name: ${context.name}`,
+        ...Object.entries(fields).map(([field, value]) => `${field}: ${text(value)}`),
+      ],
+      { name: context.name, ...fields },
+    ),
+  );
 };

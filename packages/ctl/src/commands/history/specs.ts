@@ -5,6 +5,7 @@ import {
   IDENTITY_FLAG,
   NOOP_PREFIX_FLAG,
   WRITE_BACK_FLAGS,
+  YES_FLAG,
 } from "../shared/flags.ts";
 
 const group = "Key-value commands";
@@ -47,7 +48,7 @@ archive of continuous backup are never modified.`,
       kind: "bool",
       usage: "list the keys and count their historical versions without purging",
     },
-    { name: "yes", shorthand: "y", kind: "bool", usage: "skip the confirmation prompt" },
+    YES_FLAG,
   ],
   load: async () => (await import("./purge.ts")).historyPurge,
 };

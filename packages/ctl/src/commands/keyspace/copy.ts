@@ -1,5 +1,6 @@
 import { toBytes } from "@kvorum/proto/go";
 import { badArguments, commandError } from "../../ctl-error.ts";
+import { textListing } from "../../report.ts";
 import { planCopy } from "./plan-copy.ts";
 import { checkPreviewFlags, runBulkChange } from "../../bulk/run-bulk-change.ts";
 import type { Command, CommandContext } from "../../command.ts";
@@ -42,11 +43,11 @@ async function copy(context: CommandContext, name: "cp" | "mv"): Promise<undefin
       await rejectIfPrefix(store, source);
       throw commandError(`key ${formatKey(toBytes(source))} not found`);
     },
-    summary: ({ changes, unchanged, revision }) => ({
-      kind: "listing",
-      lines: () => [`${formatKeyCount(changes + unchanged)} ${isMove ? "moved" : "copied"}`],
-      json: () => ({ revision: Math.max(revision, readRevision), keys: changes + unchanged }),
-    }),
+    summary: ({ changes, unchanged, revision }) =>
+      textListing([`${formatKeyCount(changes + unchanged)} ${isMove ? "moved" : "copied"}`], {
+        revision: Math.max(revision, readRevision),
+        keys: changes + unchanged,
+      }),
   });
 }
 

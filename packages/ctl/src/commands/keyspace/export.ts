@@ -14,6 +14,7 @@ import { retryOnCompaction, type Page, readPages } from "../../keyspace/pages.ts
 import { openHistory } from "../../history/open-history.ts";
 import { IncompleteRanges } from "../../history/incomplete-ranges.ts";
 import { unsupportedFormatError } from "../../printers/printer.ts";
+import { textListing } from "../../report.ts";
 import { optionalPrefix } from "../shared/arguments.ts";
 import { optionalTimeFlag } from "../shared/time-flag.ts";
 
@@ -121,9 +122,9 @@ export const exportKeys: Command = async (context) => {
     ? writeStream(context, stream)
     : retryOnCompaction(writeFile));
   if (stream?.isStdout === true) return undefined;
-  return {
-    kind: "listing",
-    lines: () => [`${formatKeyCount(keys)} exported to ${path}`],
-    json: () => ({ revision, keys, file: path }),
-  };
+  return textListing([`${formatKeyCount(keys)} exported to ${path}`], {
+    revision,
+    keys,
+    file: path,
+  });
 };

@@ -3,7 +3,7 @@ import { quote, toBytes } from "@kvorum/proto/go";
 import { badArguments } from "../../ctl-error.ts";
 import { startsWith } from "../../input/key-range.ts";
 import { type KeyFile, readKeyFile } from "../../keyspace/files/key-file.ts";
-import { formatKey, formatKeyCount } from "../../printers/format-key.ts";
+import { formatKey, formatKeyCount, formatPrefix } from "../../printers/format-key.ts";
 import { singleArgument } from "../shared/arguments.ts";
 import { planFileSync } from "./plan-file-sync.ts";
 import { checkPreviewFlags, runBulkChange, type Totals } from "../../bulk/run-bulk-change.ts";
@@ -11,7 +11,7 @@ import type { Command, CommandContext } from "../../command.ts";
 import { withProgressBar } from "../../io/progress.ts";
 import { INPUT_FORMATS } from "../../keyspace/files/formats.ts";
 import { MAP_HINT } from "../../keyspace/files/shapes/shape.ts";
-import type { Report } from "../../report.ts";
+import { type Report, textListing } from "../../report.ts";
 
 const prefixFlag = ({ flags }: CommandContext): Uint8Array | undefined =>
   flags.changed("prefix") ? toBytes(flags.string("prefix")) : undefined;
@@ -59,11 +59,12 @@ async function rejectKeysOutside(file: KeyFile, prefix: Uint8Array | undefined):
 
 function importReport({ changes: written, unchanged, revision, undoHint }: Totals): Report {
   const text = `${formatKeyCount(written)} imported`;
-  return {
-    kind: "listing",
-    lines: () => [unchanged === 0 ? text : `${text}, ${unchanged} unchanged`],
-    json: () => ({ ...(written === 0 ? {} : { revision }), written, unchanged, ...undoHint }),
-  };
+  return textListing([unchanged === 0 ? text : `${text}, ${unchanged} unchanged`], {
+    ...(written === 0 ? {} : { revision }),
+    written,
+    unchanged,
+    ...undoHint,
+  });
 }
 
 export const importKeys: Command = (context) =>
@@ -81,9 +82,6 @@ export const importKeys: Command = (context) =>
       undo: request.overwrites ? {} : undefined,
     });
   });
-
-const formatPrefix = (prefix: Uint8Array): string =>
-  prefix.length === 0 ? '""' : formatKey(prefix);
 
 async function hasKeyUnder(file: KeyFile, prefix: Uint8Array): Promise<boolean> {
   for await (const records of file.records()) {

@@ -35,13 +35,12 @@ export const defrag: Command = async (context) => {
   const { explain, flags, io, session } = context;
   if (flags.changed("data-dir")) return defragOffline(context);
   const openSession = await session();
+  const { client, call } = openSession;
   let failures = 0;
   for (const endpoint of await clusterEndpoints(openSession)) {
     const start = process.hrtime.bigint();
     try {
-      await openSession.call((options) =>
-        openSession.client.maintenance.defragment(endpoint, options),
-      );
+      await call((options) => client.maintenance.defragment(endpoint, options));
       const took = elapsedSince(start);
       const text = `Finished defragmenting etcd member[${endpoint}]. took ${took}`;
       await printResult(context, text, { endpoint, took });

@@ -1,3 +1,4 @@
+import type { CallOptions, Client } from "@kvorum/client";
 import { type MemberDetails, AlarmType, EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
 import { commandError, SilentExit } from "../../ctl-error.ts";
@@ -99,60 +100,44 @@ interface EndpointResults<T> {
   readonly error: Error | undefined;
 }
 
-/** Queries the endpoints sequentially. A failure is passed to `onError` and does not stop the remaining queries. */
+/** Queries the endpoints sequentially. A failure is reported, and does not stop the remaining queries. */
 async function queryEach<T>(
-  endpoints: readonly string[],
-  query: (endpoint: string) => Promise<T>,
-  onError: (endpoint: string, error: Error) => Promise<void>,
+  { explain, io, session }: CommandContext,
+  subject: "status" | "hash",
+  query: (client: Client, endpoint: string, options: CallOptions) => Promise<T>,
 ): Promise<EndpointResults<T>> {
+  const openSession = await session();
+  const { client, call } = openSession;
   const items: { endpoint: string; response: T }[] = [];
   let error: Error | undefined;
-  for (const endpoint of endpoints) {
+  for (const endpoint of await clusterEndpoints(openSession)) {
     try {
-      items.push({ endpoint, response: await query(endpoint) });
+      items.push({ endpoint, response: await call((options) => query(client, endpoint, options)) });
     } catch (thrown) {
       error = thrown as Error;
-      await onError(endpoint, error);
+      await explain(error);
+      io.err(`Failed to get the ${subject} of endpoint ${endpoint} (${formatError(error)})\n`);
     }
   }
   return { items, error };
 }
 
-export const endpointStatus: Command = async ({ explain, io, session, print }) => {
-  const openSession = await session();
+export const endpointStatus: Command = async (context) => {
   const detailsByEndpoint = new Map<string, MemberDetails>();
-  const { items, error } = await queryEach(
-    await clusterEndpoints(openSession),
-    (endpoint) => {
-      const onAbout = (about: MemberDetails): void => void detailsByEndpoint.set(endpoint, about);
-      return openSession.call((options) =>
-        openSession.client.maintenance.status(endpoint, { ...options, onAbout }),
-      );
-    },
-    async (endpoint, failure) => {
-      await explain(failure);
-      io.err(`Failed to get the status of endpoint ${endpoint} (${formatError(failure)})\n`);
-    },
-  );
+  const { items, error } = await queryEach(context, "status", (client, endpoint, options) => {
+    const onAbout = (about: MemberDetails): void => void detailsByEndpoint.set(endpoint, about);
+    return client.maintenance.status(endpoint, { ...options, onAbout });
+  });
   const statuses = items.map((item) => ({ ...item, about: detailsByEndpoint.get(item.endpoint) }));
-  await print({ kind: "endpointStatus", items: statuses });
+  await context.print({ kind: "endpointStatus", items: statuses });
   if (error !== undefined) throw new SilentExit(ExitCode.error);
 };
 
-export const endpointHashKv: Command = async ({ explain, flags, io, session, print }) => {
-  const openSession = await session();
-  const revision = flags.number("rev");
-  const { items, error } = await queryEach(
-    await clusterEndpoints(openSession),
-    (endpoint) =>
-      openSession.call((options) =>
-        openSession.client.maintenance.hashKV(endpoint, revision, options),
-      ),
-    async (endpoint, failure) => {
-      await explain(failure);
-      io.err(`Failed to get the hash of endpoint ${endpoint} (${formatError(failure)})\n`);
-    },
+export const endpointHashKv: Command = async (context) => {
+  const revision = context.flags.number("rev");
+  const { items, error } = await queryEach(context, "hash", (client, endpoint, options) =>
+    client.maintenance.hashKV(endpoint, revision, options),
   );
-  await print({ kind: "endpointHashKv", items });
+  await context.print({ kind: "endpointHashKv", items });
   if (error !== undefined) throw error;
 };

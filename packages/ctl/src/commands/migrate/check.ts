@@ -37,7 +37,7 @@ import { ExitCode } from "../../exit-codes.ts";
 import type { Style } from "../../io/style.ts";
 import { resultReport } from "../shared/result.ts";
 import { chooseRoute, routeSteps } from "./route.ts";
-import { isAuthEnabled, observeCluster, type ObservedCluster } from "./observe.ts";
+import { isAuthEnabled, isUnpromoted, observeCluster, type ObservedCluster } from "./observe.ts";
 import { findStricterSettings } from "./stricter-settings.ts";
 
 /** No client can see such a tool, so every cluster gets this warning. */
@@ -93,9 +93,7 @@ function findMemberProblems(state: ClusterState, { findings, gaps }: Diagnosis):
     ...hidden,
     // The roll waits after each conversion until every member votes.
     ...state.members
-      .filter(
-        ({ isLearner, isReadReplica, hasStarted }) => isLearner && !isReadReplica && hasStarted,
-      )
+      .filter(isUnpromoted)
       .map(({ name }) => `${name} is still a learner: promote or remove it before you switch`),
     ...listUnsafe({ findings: [], gaps }),
     ...(isUpgrading ? ["an upgrade or downgrade of etcd is in progress: complete it"] : []),

@@ -2,7 +2,7 @@
 import { EtcdError, EtcdErrors, GrpcCode, Migration } from "@kvorum/proto";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
-import { commandError } from "../../ctl-error.ts";
+import { commandError, refuse } from "../../ctl-error.ts";
 import { listEtcdMembers } from "../../diagnosis/checks/migration.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { isMigrating, type MemberState } from "../../diagnosis/observations.ts";
@@ -55,9 +55,7 @@ async function cleanUp(
 export const migrateCleanup: Command = async (context) => {
   const { session, state } = await observeCluster(context);
   if (isMigrating(state) || listEtcdMembers(state).length > 0) {
-    throw commandError(
-      `the migration is not finalized: run ${kvorumctl("migrate finalize")} first; nothing was changed`,
-    );
+    throw refuse(`the migration is not finalized: run ${kvorumctl("migrate finalize")} first`);
   }
   await session.checkWritable();
   if (!context.flags.bool("yes")) {

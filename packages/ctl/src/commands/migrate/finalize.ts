@@ -2,7 +2,7 @@
 import { EtcdError, EtcdErrors, Migration } from "@kvorum/proto";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
-import { commandError, type CtlError } from "../../ctl-error.ts";
+import { refuse } from "../../ctl-error.ts";
 import { isMigrating, responsiveMembers } from "../../diagnosis/observations.ts";
 import { confirmOrAbort, requireInteractive } from "../../io/confirm.ts";
 import { FAST_POLL_MS, pause } from "../../io/pause.ts";
@@ -12,8 +12,6 @@ import { observeCluster, type ObservedCluster, requireSafe } from "./observe.ts"
 const HASH_ATTEMPTS = 9;
 /** Hashing reads the whole store, which can take longer than `--command-timeout`. */
 const HASH_TIMEOUT_MS = 600_000;
-
-const refuse = (reason: string): CtlError => commandError(`${reason}; nothing was changed`);
 
 function checkMembers({ state }: ObservedCluster): void {
   for (const { name, status, about } of state.members) {
@@ -87,9 +85,8 @@ export const migrateFinalize: Command = async (context) => {
   await checkHashes(cluster);
   const question = "After this, no etcd member can join the cluster. Continue?";
   if (!isConfirmed) await confirmOrAbort(context.io, question);
-  const { changed } = await session.call((options) =>
-    session.client.call(Migration.finalize, {}, options),
-  );
+  const { client, call } = session;
+  const { changed } = await call((options) => client.call(Migration.finalize, {}, options));
   const lines = ["The migration is finalized: all of Kvorum's features are available"];
   if (state.members.some(({ about }) => about?.etcdFiles !== undefined)) {
     lines.push(

@@ -3,7 +3,7 @@ import { Auth, EtcdError, EtcdErrors } from "@kvorum/proto";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { CommandContext } from "../../command.ts";
 import { tlsOptions } from "../../connection/client-options.ts";
-import { badArguments, commandError, CtlError } from "../../ctl-error.ts";
+import { badArguments, commandError, CtlError, refuse } from "../../ctl-error.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
 import { diagnose, listUnsafe, QUICK_CHECKS } from "../../diagnosis/diagnose.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
@@ -28,6 +28,9 @@ export interface ObservedCluster {
 }
 
 export class NoMemberListError extends CtlError {}
+
+export const isUnpromoted = ({ isLearner, isReadReplica, hasStarted }: MemberState): boolean =>
+  isLearner && !isReadReplica && hasStarted;
 
 /** Rejects unless the member list can be read. `isDeep` adds the observations of `doctor`. */
 export async function observeCluster(
@@ -64,9 +67,7 @@ export async function observeCluster(
 export function requireSafe({ state }: ObservedCluster): void {
   const [reason] = listUnsafe(diagnose(state, QUICK_CHECKS));
   if (reason === undefined) return;
-  throw commandError(
-    `${sanitize(reason)}; run ${kvorumctl("migrate status")} for the remedy; nothing was changed`,
-  );
+  throw refuse(`${sanitize(reason)}; run ${kvorumctl("migrate status")} for the remedy`);
 }
 
 export async function isAuthEnabled({ client, call }: Session): Promise<boolean> {

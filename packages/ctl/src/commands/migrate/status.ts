@@ -16,10 +16,10 @@ import {
 import { type MemberRow, memberRows } from "../../diagnosis/member-rows.ts";
 import { type ClusterState, isMigrating, valueOf } from "../../diagnosis/observations.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { alignCells, COLUMN_GAP } from "../../printers/columns.ts";
+import { alignLines } from "../../printers/columns.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { DOWN_ADVICE, listNextCommands } from "./next-commands.ts";
-import { NoMemberListError, observeCluster } from "./observe.ts";
+import { isUnpromoted, NoMemberListError, observeCluster } from "./observe.ts";
 
 const HEADER = ["member", "role", "version", "behind", "revision", "verified"];
 
@@ -27,16 +27,12 @@ const HEADER = ["member", "role", "version", "behind", "revision", "verified"];
 const unpromoted: Check = {
   name: "learners",
   examine: ({ members }) =>
-    members
-      .filter(
-        ({ isLearner, isReadReplica, hasStarted }) => isLearner && !isReadReplica && hasStarted,
-      )
-      .map(({ id, name }) => ({
-        where: name,
-        severity: "warning",
-        problem: "is still a learner",
-        next: [step`send this to the leader: ${kvorumctl("member promote", [hexId(id)])}`],
-      })),
+    members.filter(isUnpromoted).map(({ id, name }) => ({
+      where: name,
+      severity: "warning",
+      problem: "is still a learner",
+      next: [step`send this to the leader: ${kvorumctl("member promote", [hexId(id)])}`],
+    })),
 };
 
 function getPhase(
@@ -109,9 +105,7 @@ export const migrateStatus: Command = async (context) => {
   await context.print({
     kind: "listing",
     lines: (style) => [
-      ...alignCells(cells, (column) => column >= HEADER.indexOf("behind")).map((row) =>
-        row.join(COLUMN_GAP),
-      ),
+      ...alignLines(cells, (column) => column >= HEADER.indexOf("behind")),
       "",
       text,
       ...next,

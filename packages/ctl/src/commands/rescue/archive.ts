@@ -6,6 +6,7 @@ import type { CommandContext } from "../../command.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { withOffline } from "../../offline.ts";
 import { readIdentities } from "../../input/identities.ts";
+import { pluralize } from "../../printers/format-key.ts";
 import { readArchiveUrl } from "../shared/archive-flags.ts";
 
 export async function compareStopped(
@@ -64,9 +65,7 @@ export async function compareRunning(
   return { state: missingWrites === 0 ? "current" : "ahead", url, ...newest, missingWrites };
 }
 
-export function formatWrites(count: number): string {
-  return `${count} acknowledged ${count === 1 ? "write" : "writes"}`;
-}
+export const formatWrites = (count: number): string => pluralize(count, "acknowledged write");
 
 /** `name` must be sanitized. */
 export function describeArchive(comparison: ArchiveComparison, name: string): readonly string[] {

@@ -6,7 +6,7 @@ import type { CommandContext } from "../../command.ts";
 import { commandError } from "../../ctl-error.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { confirmOrAbort, requireInteractive } from "../../io/confirm.ts";
-import type { Listing } from "../../report.ts";
+import { type Listing, textListing } from "../../report.ts";
 import { withOffline } from "../../offline.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { choosePrinter } from "../../session/choose-printer.ts";
@@ -254,10 +254,5 @@ export async function rescueDirectories(
   const recovered =
     recoveredWrites === 0 ? [] : [`Recovered ${formatWrites(recoveredWrites)} from the archive.`];
   if (!isText) await print(toReport({ rescued: true }));
-  else
-    await print({
-      kind: "listing",
-      lines: () => ["", ...recovered, ...nextSteps(recoverable)],
-      json: () => undefined,
-    });
+  else await print(textListing(["", ...recovered, ...nextSteps(recoverable)], undefined));
 }

@@ -1,5 +1,5 @@
 import type { CommandDeclaration } from "../../grammar/command-spec.ts";
-import { IDENTITY_FLAG } from "../shared/flags.ts";
+import { IDENTITY_FLAG, YES_FLAG } from "../shared/flags.ts";
 
 export const rescue: CommandDeclaration = {
   use: "rescue [options] <data directory>... | <endpoint>...",
@@ -29,7 +29,7 @@ rehearse on a copy without affecting them, delete member/RESCUES in the rescued 
   kvorumctl cluster rescue 10.0.0.1:2379 10.0.0.2:2379`,
   extension: true,
   flags: [
-    { name: "yes", shorthand: "y", kind: "bool", usage: "skip the confirmation prompt" },
+    YES_FLAG,
     {
       name: "dry-run",
       kind: "bool",

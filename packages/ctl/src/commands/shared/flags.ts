@@ -1,5 +1,12 @@
 import type { FlagSpec } from "../../grammar/command-spec.ts";
 
+export const YES_FLAG: FlagSpec = {
+  name: "yes",
+  shorthand: "y",
+  kind: "bool",
+  usage: "skip the confirmation prompt",
+};
+
 /** A no-op `--prefix` for commands whose argument is always a prefix, because users pass it out of habit. */
 export const NOOP_PREFIX_FLAG: FlagSpec = {
   name: "prefix",
@@ -36,7 +43,7 @@ export const BULK_CHANGE_FLAGS: readonly FlagSpec[] = [
     usage: "with --dry-run, also show line-by-line diffs of the values",
   },
   ...DECODE_FLAGS,
-  { name: "yes", shorthand: "y", kind: "bool", usage: "skip the confirmation prompt" },
+  YES_FLAG,
 ];
 
 /** The flags of commands that write an earlier state back. */

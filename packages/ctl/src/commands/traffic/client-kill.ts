@@ -15,7 +15,7 @@ import { withoutPort } from "../../diagnosis/traffic/observe-traffic.ts";
 import { confirmOrAbort, isInteractive } from "../../io/confirm.ts";
 import { tableLines } from "../../printers/columns.ts";
 import { pluralize } from "../../printers/format-key.ts";
-import type { Listing } from "../../report.ts";
+import { type Listing, textListing } from "../../report.ts";
 import { formatFailures, requireAnyAnswer } from "./answers.ts";
 import { type ClientSelection, hasPort, parseClientSelection } from "./arguments.ts";
 import { listConnections } from "./client-list.ts";
@@ -183,11 +183,10 @@ export const blockSet: Command = (context) => closeConnections(context, "for");
 
 function unblockReport(answers: Answers): Listing {
   const blocks = blocksOf(responsesOf(answers));
-  return {
-    kind: "listing",
-    lines: () => blockLines(blocks, { hasEnded: true }),
-    json: () => ({ unblocked: blocks.map(blockJson), missing: failuresOf(answers) }),
-  };
+  return textListing(blockLines(blocks, { hasEnded: true }), {
+    unblocked: blocks.map(blockJson),
+    missing: failuresOf(answers),
+  });
 }
 
 export const blockUnset: Command = async (context) => {

@@ -4,7 +4,7 @@ import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
 import { badArguments } from "../../ctl-error.ts";
 import { pluralize } from "../../printers/format-key.ts";
-import type { Listing } from "../../report.ts";
+import { textListing } from "../../report.ts";
 import type { Session } from "../../session/session.ts";
 import { type Invocation, parseByteRate, parseLimitTarget, parseRequestRate } from "./arguments.ts";
 import { formatExactSize, formatTarget, limitJson, targetJson } from "./format-limit.ts";
@@ -58,11 +58,7 @@ async function findLimit(
 
 export const limitSet: Command = async (context) => {
   const limit = parseLimit(context);
-  const report: Listing = {
-    kind: "listing",
-    lines: () => [describeLimit(limit)],
-    json: () => limitJson(limit),
-  };
+  const report = textListing([describeLimit(limit)], limitJson(limit));
   const session = await prepareChange(context, report);
   const previous = await findLimit(session, limit.target);
   await awaitRuleResponse(
@@ -81,11 +77,9 @@ export const limitSet: Command = async (context) => {
 export const limitUnset: Command = async (context) => {
   const target = parseLimitTarget(context);
   const name = formatTarget(target);
-  const report: Listing = {
-    kind: "listing",
-    lines: () => [`Removed the limit of ${name}`],
-    json: () => ({ unset: targetJson(target) }),
-  };
+  const report = textListing([`Removed the limit of ${name}`], {
+    unset: targetJson(target),
+  });
   const { client, call } = await prepareChange(context, report);
   await awaitRuleResponse(
     call((options) => client.traffic.limitUnset(target, options)),

@@ -8,7 +8,7 @@ import { leafCommand } from "../../grammar/command-spec.ts";
 import { prefixRange } from "../../input/key-range.ts";
 import { tableLines } from "../../printers/columns.ts";
 import { formatKeyCount, formatPrefix, textField } from "../../printers/format-key.ts";
-import type { Listing } from "../../report.ts";
+import { textListing } from "../../report.ts";
 import { singleArgument } from "../shared/arguments.ts";
 import { prepareChange } from "./prepare-change.ts";
 import { awaitRuleResponse, lookupOptions } from "./rules.ts";
@@ -53,11 +53,10 @@ export const protectSet: Command = async (context) => {
   if (protection.keysMax < 1) throw badArguments("--max-deletes must be at least 1");
   const name = formatPrefix(protection.prefix);
   const allowed = formatKeyCount(protection.keysMax);
-  const report: Listing = {
-    kind: "listing",
-    lines: () => [`${name} is protected: one request may delete at most ${allowed} there`],
-    json: () => protectionJson(protection),
-  };
+  const report = textListing(
+    [`${name} is protected: one request may delete at most ${allowed} there`],
+    protectionJson(protection),
+  );
   const session = await prepareChange(context, report);
   const { client, call } = session;
   await awaitRuleResponse(call((options) => client.traffic.protectionSet(protection, options)));
@@ -74,11 +73,9 @@ export const protectUnset: Command = async (context) => {
   const usage = `protect ${leafCommand(context.path).name} takes one prefix`;
   const text = singleArgument(context.args, usage);
   const prefix = toBytes(text);
-  const report: Listing = {
-    kind: "listing",
-    lines: () => [`Removed the protection of ${formatPrefix(prefix)}`],
-    json: () => ({ removed: textField("prefix", prefix) }),
-  };
+  const report = textListing([`Removed the protection of ${formatPrefix(prefix)}`], {
+    removed: textField("prefix", prefix),
+  });
   const { client, call } = await prepareChange(context, report);
   await awaitRuleResponse(
     call((options) => client.traffic.protectionUnset(prefix, options)),

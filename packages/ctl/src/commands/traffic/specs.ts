@@ -1,5 +1,6 @@
 import { SECOND } from "@kvorum/proto/go";
-import type { CommandDeclaration, FlagSpec } from "../../grammar/command-spec.ts";
+import type { CommandDeclaration } from "../../grammar/command-spec.ts";
+import { YES_FLAG } from "../shared/flags.ts";
 
 const group = "Cluster maintenance commands";
 
@@ -36,13 +37,6 @@ clients and the keys that you may read are listed. Not supported by etcd servers
 
 const CLIENT_SELECTORS = { user: "user", address: undefined, connection: undefined } as const;
 
-const YES: FlagSpec = {
-  name: "yes",
-  shorthand: "y",
-  kind: "bool",
-  usage: "skip the confirmation prompt",
-};
-
 const blockUnset: CommandDeclaration = {
   use: "unset [user <name>] [address <ip>]",
   short: "End a block before it expires",
@@ -77,7 +71,7 @@ Fails if a member could not be asked. On a terminal, asks for confirmation if mo
           default: 600 * SECOND,
           usage: "how long the block lasts, at most 1h",
         },
-        YES,
+        YES_FLAG,
       ],
       load: async () => (await import("./client-kill.ts")).blockSet,
     },
@@ -143,7 +137,7 @@ if more than one client matches.`,
           kind: "duration",
           usage: 'also block the client for this long, like "block set --for"',
         },
-        YES,
+        YES_FLAG,
       ],
       load: async () => (await import("./client-kill.ts")).clientKill,
     },

@@ -8,6 +8,7 @@ import { AtomicFile } from "../../io/atomic-file.ts";
 import { runOnExit } from "../../io/run-on-exit.ts";
 import { formatOsError } from "../../io/os-error.ts";
 import type { KeyRange } from "../../input/key-range.ts";
+import { parseJson } from "../../plain-json.ts";
 
 const SAVE_DELAY_MIN_MS = 100;
 /** Saving takes at most a tenth of a busy watch's time, however slow the disk is. */
@@ -131,11 +132,7 @@ export class PositionFile {
 }
 
 function parse(text: string): Readonly<Record<string, unknown>> | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    const isObject = typeof value === "object" && value !== null && "revision" in value;
-    return isObject && Number.isSafeInteger(value.revision) ? { ...value } : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = parseJson(text);
+  const isObject = typeof value === "object" && value !== null && "revision" in value;
+  return isObject && Number.isSafeInteger(value.revision) ? { ...value } : undefined;
 }

@@ -2,7 +2,7 @@
 import type { Member, ResponseHeader, StatusResponse } from "@kvorum/proto";
 import type { EndpointStatus, MemberOutcome, ReportOf } from "../../report.ts";
 import { ALARM_NAMES } from "../table-data.ts";
-import type { Document, Fields } from "./document.ts";
+import { type Document, type Fields, listDocument } from "./document.ts";
 
 function memberFields(member: Member): Fields {
   return {
@@ -43,7 +43,7 @@ export function healthDocument({ items }: ReportOf<"endpointHealth">): Document 
     took,
     error: error === "" ? undefined : error,
   }));
-  return { fields: { endpoints }, listField: "endpoints" };
+  return listDocument("endpoints", endpoints);
 }
 
 function storageFields(status: StatusResponse): Fields {
@@ -78,7 +78,7 @@ function statusFields({ endpoint, response: status, about }: EndpointStatus): Fi
 }
 
 export function statusDocument({ items }: ReportOf<"endpointStatus">): Document {
-  return { fields: { endpoints: items.map(statusFields) }, listField: "endpoints" };
+  return listDocument("endpoints", items.map(statusFields));
 }
 
 export function endpointHashDocument({ items }: ReportOf<"endpointHashKv">): Document {
@@ -88,7 +88,7 @@ export function endpointHashDocument({ items }: ReportOf<"endpointHashKv">): Doc
     hashRevision: response.hashRevision,
     compactRevision: response.compactRevision,
   }));
-  return { fields: { endpoints }, listField: "endpoints" };
+  return listDocument("endpoints", endpoints);
 }
 
 export function alarmDocument({ response }: ReportOf<"alarm">): Document {
@@ -96,5 +96,5 @@ export function alarmDocument({ response }: ReportOf<"alarm">): Document {
     memberId: memberID,
     alarm: ALARM_NAMES.get(alarm) ?? alarm,
   }));
-  return { fields: { alarms }, listField: "alarms" };
+  return listDocument("alarms", alarms);
 }

@@ -1,5 +1,6 @@
 /** A response as plain data, from which all `--output` formats are rendered. */
 import { textField } from "../format-key.ts";
+import { hexId } from "../table-data.ts";
 import { parseKubernetesObject } from "./kubernetes.ts";
 import { JsonText, formatJson } from "./json-text.ts";
 import { StoredValue } from "./stored-value.ts";
@@ -16,12 +17,18 @@ export interface Document {
   readonly listField?: string;
 }
 
+export function listDocument(
+  listField: string,
+  entries: readonly Fields[],
+  head?: Fields,
+): Document {
+  return { fields: { ...head, [listField]: entries }, listField };
+}
+
 /** Returns the entries of the list field, or the whole document as one entry if it has no list. */
 export function getEntries({ fields, listField }: Document): readonly Fields[] {
   return listField === undefined ? [fields] : ((fields[listField] ?? []) as readonly Fields[]);
 }
-
-const formatId = (id: bigint): string => BigInt.asUintN(64, id).toString(16);
 
 function valueFields(name: string, value: StoredValue): Fields {
   const { json } = value;
@@ -35,7 +42,7 @@ function valueFields(name: string, value: StoredValue): Fields {
  * in hexadecimal.
  */
 export function toJsonData(value: unknown): unknown {
-  if (typeof value === "bigint") return formatId(value);
+  if (typeof value === "bigint") return hexId(value);
   if (typeof value === "number") {
     // Readers round a larger integer, and JSON has no NaN or infinity.
     return Math.abs(value) <= Number.MAX_SAFE_INTEGER ? value : String(value);

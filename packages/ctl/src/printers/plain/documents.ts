@@ -8,7 +8,7 @@ import {
   membersDocument,
   statusDocument,
 } from "./cluster-documents.ts";
-import type { Document, Fields } from "./document.ts";
+import { type Document, type Fields, listDocument } from "./document.ts";
 import {
   delDocument,
   getDocument,
@@ -18,6 +18,7 @@ import {
 } from "./key-documents.ts";
 
 const toDocument = (fields: Fields): Document => ({ fields });
+const named = (name: string): Fields => ({ name });
 
 const PERMISSION_NAMES: ReadonlyMap<number, string> = new Map(
   Object.entries(Permission_Type).map(([name, value]) => [value, name.toLowerCase()]),
@@ -58,12 +59,11 @@ const CONVERTERS: Converters = {
     return toDocument({ ...fields, keys: keys ? attached.map((key) => ({ key })) : undefined });
   },
   leaseLost: ({ id }) => toDocument({ id, exists: false }),
-  leaseList: ({ response }) => {
-    return {
-      fields: { leases: response.leases.map(({ ID }) => ({ id: ID })) },
-      listField: "leases",
-    };
-  },
+  leaseList: ({ response }) =>
+    listDocument(
+      "leases",
+      response.leases.map(({ ID }) => ({ id: ID })),
+    ),
   memberAdd: membersDocument,
   memberRemove: membersDocument,
   memberUpdate: membersDocument,
@@ -78,19 +78,11 @@ const CONVERTERS: Converters = {
   authChange: ({ text, response }) =>
     toDocument({ done: text, revision: response.header?.revision }),
   authStatus: ({ response: { enabled, authRevision } }) => toDocument({ enabled, authRevision }),
-  roleGet: ({ role, response }) => {
-    return {
-      fields: { role, permissions: response.perm.map(permission) },
-      listField: "permissions",
-    };
-  },
-  roleList: ({ response }) => {
-    return { fields: { roles: response.roles.map((name) => ({ name })) }, listField: "roles" };
-  },
+  roleGet: ({ role, response }) =>
+    listDocument("permissions", response.perm.map(permission), { role }),
+  roleList: ({ response }) => listDocument("roles", response.roles.map(named)),
   userGet: ({ name, response }) => toDocument({ name, roles: response.roles }),
-  userList: ({ response }) => {
-    return { fields: { users: response.users.map((name) => ({ name })) }, listField: "users" };
-  },
+  userList: ({ response }) => listDocument("users", response.users.map(named)),
   snapshotStatus: ({ status }) => toDocument({ ...status }),
   hashKv: ({ hash }) => toDocument({ ...hash }),
 };

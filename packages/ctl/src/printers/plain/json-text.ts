@@ -1,5 +1,5 @@
 /** JSON kept in its original text form, because parsing it would round large numbers. */
-import { CONTROL_CHARACTERS, escapeControl } from "../../plain-json.ts";
+import { CONTROL_CHARACTERS, escapeControl, isJson } from "../../plain-json.ts";
 
 const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|[[\]{}:,]|[^\s"[\]{}:,]+/g;
 const INDENT = "  ";
@@ -15,12 +15,7 @@ export class JsonText {
 
   /** Returns undefined if the text is not valid JSON. */
   static parse(text: string): JsonText | undefined {
-    try {
-      JSON.parse(text);
-      return new JsonText(text);
-    } catch {
-      return undefined;
-    }
+    return isJson(text) ? new JsonText(text) : undefined;
   }
 
   /** The literals and punctuation, without whitespace. */

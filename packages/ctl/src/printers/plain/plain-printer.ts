@@ -57,26 +57,21 @@ async function tablePrinter(): Promise<Printer> {
   );
 }
 
-async function rawPrinter(): Promise<Printer> {
-  const { writeValues } = await import("./write-values.ts");
-  return plainPrinter(writeValues);
-}
-
 const TEMPLATE = /^(?:template|go-template)=/;
 
 /** Throws CtlError for an unknown format or an invalid template. */
-export function loadPlainPrinter(name: string): Promise<Printer> {
+export async function loadPlainPrinter(name: string): Promise<Printer> {
   const template = TEMPLATE.exec(name);
   if (template !== null) return templatePrinter(name.slice(template[0].length));
   switch (name) {
     case "json":
-      return Promise.resolve(jsonPrinter());
+      return jsonPrinter();
     case "yaml":
       return yamlPrinter();
     case "table":
       return tablePrinter();
     case "raw":
-      return rawPrinter();
+      return plainPrinter((await import("./write-values.ts")).writeValues);
     case "template":
       throw badFeature("the template is missing; for example: -o template='{{.key}}'");
     default: {

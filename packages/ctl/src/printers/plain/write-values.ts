@@ -33,8 +33,7 @@ function collectKvs(report: Report): readonly KeyValue[] | undefined {
 export function writeValues(report: Report, output: Output): void {
   const kvs = collectKvs(report);
   if (kvs === undefined) {
-    const message = "-o raw prints key values, but this command returns none; use -o json";
-    throw badFeature(message);
+    throw badFeature("-o raw prints key values, but this command returns none; use -o json");
   }
   for (const { value } of kvs) output.writeRaw(value);
 }

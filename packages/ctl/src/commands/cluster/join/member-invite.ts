@@ -1,6 +1,7 @@
 /** `member invite`: prints the command that starts a new member. */
 import type { Command } from "../../../command.ts";
 import { badArguments } from "../../../ctl-error.ts";
+import { textListing } from "../../../report.ts";
 import { withUnsupportedMessage } from "../../shared/with-unsupported-message.ts";
 import { REPLICAS_UNSUPPORTED_MESSAGE } from "../change-member.ts";
 import { explainingRefusal } from "../explain-refusal.ts";
@@ -43,18 +44,14 @@ export const memberInvite: Command = explainingRefusal(
     const command = ["kvorum --join", token, ...neededFlags.map(formatNeededFlag)].join(" ");
     const hints = neededFlags.map((flag) => HOST_FLAGS[flag]?.hint ?? CERTIFICATES_HINT);
     for (const hint of new Set(hints)) io.err(hint);
-    return {
-      kind: "listing",
-      lines: () => [command],
-      json: () => ({
-        id,
-        command,
-        token,
-        name,
-        expires: new Date(expires).toISOString(),
-        isReadReplica: readReplica || undefined,
-        changed: true,
-      }),
-    };
+    return textListing([command], {
+      id,
+      command,
+      token,
+      name,
+      expires: new Date(expires).toISOString(),
+      isReadReplica: readReplica || undefined,
+      changed: true,
+    });
   },
 );

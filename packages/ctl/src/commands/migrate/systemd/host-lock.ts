@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, open } from "node:fs/promises";
 import { dirname } from "node:path";
-import { commandError } from "../../../ctl-error.ts";
+import { refuse } from "../../../ctl-error.ts";
 import { withOsError } from "../../../io/os-error.ts";
 
 /** Can be called more than once. */
@@ -20,5 +20,5 @@ export async function tryLock(path: string): Promise<Unlock | undefined> {
   if (code === 0) return () => file.close();
   await file.close();
   if (code === 1) return undefined;
-  throw commandError(`cannot lock ${path}: install flock, from util-linux; nothing was changed`);
+  throw refuse(`cannot lock ${path}: install flock, from util-linux`);
 }

@@ -36,8 +36,6 @@ export class StepError extends CtlError {
 export const REVERT_TOGETHER =
   "all must go back together: use cluster roll --all-at-once --allow-downtime, or run migrate revert --all-at-once on every host";
 
-export const refuse = (message: string): CtlError =>
-  commandError(`${message}; nothing was changed`);
 export const logOf = (unit: string): string => `journalctl -u ${unit}`;
 
 export async function openHost(unit: string): Promise<Host> {

@@ -5,7 +5,7 @@ import {
   findEtcdConversionProblem,
   findEtcdVersionProblem,
 } from "@kvorum/proto";
-import { commandError } from "../../../ctl-error.ts";
+import { commandError, refuse } from "../../../ctl-error.ts";
 import { filterByAccess } from "./anonymous-access.ts";
 import type { CommitRecord, Direction } from "./commit-files.ts";
 import {
@@ -13,7 +13,6 @@ import {
   type Identity,
   inspect,
   type Inspection,
-  refuse,
   REVERT_TOGETHER,
   StepError,
 } from "./host.ts";
@@ -85,9 +84,9 @@ function checkSameFlags({ etcdCommand, kvorumCommand = "" }: Host): void {
   const normalize = (command = ""): string =>
     command.replace(ALL_AT_ONCE, "").replaceAll(/\s+/g, " ");
   if (normalize(kvorumCommand) === normalize(replaceEtcd(etcdCommand, PROGRAM))) return;
-  throw commandError(
+  throw refuse(
     "the ExecStart of Kvorum's drop-in has other flags than etcd's own: give both the same " +
-      "(systemctl cat shows them), and run systemctl daemon-reload; nothing was changed",
+      "(systemctl cat shows them), and run systemctl daemon-reload",
   );
 }
 
@@ -100,9 +99,9 @@ async function checkEtcdVersion(host: Host, needed: string | undefined): Promise
     );
   }
   if (installed?.startsWith(needed === undefined ? "" : `${needed}.`) === true) return installed;
-  throw commandError(
+  throw refuse(
     `the service's own program is ${installed ? `etcd ${installed}` : "not etcd"}: ` +
-      `install etcd${needed ? ` ${needed}` : ""} there; nothing was changed`,
+      `install etcd${needed ? ` ${needed}` : ""} there`,
   );
 }
 

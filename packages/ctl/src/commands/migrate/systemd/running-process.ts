@@ -1,8 +1,9 @@
 /** Compares the running etcd with the process that its service would start now, whose settings Kvorum will get. */
 import { readdir, readFile, readlink, realpath, stat } from "node:fs/promises";
 import { uptime } from "node:os";
+import { refuse } from "../../../ctl-error.ts";
 import { tryStat } from "../../../io/file-identity.ts";
-import { type Host, refuse } from "./host.ts";
+import { type Host } from "./host.ts";
 import { findEtcd, replaceEtcd } from "./unit-file.ts";
 
 export interface Invocation {
