@@ -10,7 +10,7 @@ import {
 } from "@kvorum/proto";
 import { assert } from "../../base/lib/assert.ts";
 import type { SelfChecking } from "../../base/lib/invariants.ts";
-import type { Backend } from "../storage/backend.ts";
+import { type Backend, readJson } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { isMigratingStore } from "../membership/cluster.ts";
 
@@ -41,8 +41,7 @@ export interface LiveRestoreFork {
 }
 
 export function readBackupOrigin(backend: Pick<Backend, "get">): BackupOrigin | undefined {
-  const stored = backend.get(buckets.cluster, backupOriginKey);
-  return stored && (JSON.parse(Buffer.from(stored).toString()) as BackupOrigin);
+  return readJson(backend, buckets.cluster, backupOriginKey) as BackupOrigin | undefined;
 }
 
 /** Returns the cluster's backup settings after a change, which may name other settings too. */

@@ -1,5 +1,5 @@
 /** Each checkpoint records its revision and time, so that a backup's position comes from the data that it holds. */
-import type { Backend, FrozenView } from "../storage/backend.ts";
+import { type Backend, type FrozenView, readJson } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 
 /** The state after a log entry. */
@@ -20,7 +20,6 @@ export function writeCheckpointPosition(backend: Pick<Backend, "put">, position:
 
 /** Returns undefined if the checkpoint was written without a position. */
 export function readCheckpointPosition(view: FrozenView): Position | undefined {
-  const stored = view.get(buckets.meta, KEY);
-  const position = stored && (JSON.parse(Buffer.from(stored).toString()) as Position);
+  const position = readJson(view, buckets.meta, KEY) as Position | undefined;
   return position?.index === view.applied.index ? position : undefined;
 }

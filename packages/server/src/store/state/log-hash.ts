@@ -11,7 +11,7 @@
  */
 import { crc32c } from "../../base/lib/crc32c.ts";
 import type { Entry } from "../../consensus/raft/messages.ts";
-import type { Backend } from "../storage/backend.ts";
+import { type Backend, readJson } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { withoutEtcdMark } from "./etcd-mark.ts";
 
@@ -54,8 +54,8 @@ export class LogHash {
 
   /** Adopts the backend's hash, if it has one for `appliedIndex`. Otherwise the next entry shows whether any is missing. */
   load(backend: Pick<Backend, "get">, appliedIndex: number): void {
-    const stored = readJson(backend, HASH_KEY) as StoredHash | undefined;
-    const marks = readJson(backend, MARKS_KEY) as Mark[] | undefined;
+    const stored = readJson(backend, buckets.meta, HASH_KEY) as StoredHash | undefined;
+    const marks = readJson(backend, buckets.meta, MARKS_KEY) as Mark[] | undefined;
     if (stored?.index !== appliedIndex || marks === undefined) return;
     this.#index = this.#recentFirst = appliedIndex;
     this.#hash = this.#recent[appliedIndex % RECENT_HASHES] = stored.hash;
@@ -155,9 +155,4 @@ export class LogHash {
     if (this.#marks.length > MARKS_MAX) this.#marks.shift();
     this.#savedTo = undefined;
   }
-}
-
-function readJson(backend: Pick<Backend, "get">, key: Uint8Array): unknown {
-  const stored = backend.get(buckets.meta, key);
-  return stored && JSON.parse(Buffer.from(stored).toString());
 }

@@ -1,5 +1,5 @@
 /** `backup restore` leaves the point that it restored in the store, for the manifest of the new cluster's timeline. */
-import type { Backend } from "../storage/backend.ts";
+import { type Backend, readJson } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 
 /** In the `cluster` bucket, which snapshot files include. */
@@ -11,8 +11,7 @@ export interface TimelinePoint {
 }
 
 export function readRestoredPoint(backend: Pick<Backend, "get">): TimelinePoint | undefined {
-  const stored = backend.get(buckets.cluster, restoredPointKey);
-  return stored && (JSON.parse(Buffer.from(stored).toString()) as TimelinePoint);
+  return readJson(backend, buckets.cluster, restoredPointKey) as TimelinePoint | undefined;
 }
 
 export function writeRestoredPoint(

@@ -3,7 +3,7 @@
  * They agree on the final one through the log, before any of them serves clients.
  */
 import type { RevisionBump } from "@kvorum/proto";
-import type { Backend } from "../storage/backend.ts";
+import { type Backend, readJson } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import type { StateMachine } from "./state-machine.ts";
 
@@ -19,8 +19,7 @@ export interface ProvisionalRevision {
 export function readProvisionalRevision(
   backend: Pick<Backend, "get">,
 ): ProvisionalRevision | undefined {
-  const stored = backend.get(buckets.meta, KEY);
-  return stored && (JSON.parse(Buffer.from(stored).toString()) as ProvisionalRevision);
+  return readJson(backend, buckets.meta, KEY) as ProvisionalRevision | undefined;
 }
 
 export function writeProvisionalRevision(

@@ -4,7 +4,7 @@
  */
 import { decodeMember } from "../membership/member-codec.ts";
 import { formatId } from "../membership/member.ts";
-import type { Backend } from "../storage/backend.ts";
+import { type Backend, readJson } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { ClusterSettings, TRUST_RECORD_PREFIX } from "./cluster-settings.ts";
 
@@ -31,8 +31,7 @@ export const UNKNOWN_SOURCE: SourceCluster = { members: [], cas: [] };
 
 /** Returns undefined unless the cluster was restored by 0.7.0 or later. */
 export function readSourceCluster(backend: Pick<Backend, "get">): SourceCluster | undefined {
-  const stored = backend.get(buckets.meta, sourceClusterKey);
-  return stored && (JSON.parse(Buffer.from(stored).toString()) as SourceCluster);
+  return readJson(backend, buckets.meta, sourceClusterKey) as SourceCluster | undefined;
 }
 
 function write(backend: Pick<Backend, "put">, source: SourceCluster): void {

@@ -182,3 +182,9 @@ export interface Backend {
   /** Waits for a running checkpoint, discards pending changes and closes the engine. */
   close(): Promise<void>;
 }
+
+/** Reads a record that is stored as JSON. Returns undefined if there is none. */
+export function readJson(from: Pick<Backend, "get">, bucket: Bucket, key: Uint8Array): unknown {
+  const stored = from.get(bucket, key);
+  return stored && JSON.parse(Buffer.from(stored).toString());
+}

@@ -4,7 +4,7 @@
  * the etcd API, so history readers skip them until a compaction drops them and records a gap in its segment. Until
  * then, the purge is stored in the `meta` bucket so that it survives restarts and is included in peer snapshots.
  */
-import type { Backend } from "../../storage/backend.ts";
+import { type Backend, readJson } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { contains, hasKey, isSingleKey, type KeyInterval, singleKey } from "./key-ranges.ts";
 
@@ -116,6 +116,5 @@ function keepNewest<T>(newestFirst: readonly T[], bytesOf: (item: T) => number):
 }
 
 function readList(backend: Backend, key: Uint8Array): unknown[] {
-  const stored = backend.get(buckets.meta, key);
-  return stored === undefined ? [] : (JSON.parse(Buffer.from(stored).toString()) as unknown[]);
+  return (readJson(backend, buckets.meta, key) ?? []) as unknown[];
 }

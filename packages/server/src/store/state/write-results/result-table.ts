@@ -10,7 +10,7 @@
  */
 import { EMPTY_BYTES } from "../../../consensus/raft/messages.ts";
 import { formatPosition, mix32 } from "../../../base/lib/write-id.ts";
-import type { Backend } from "../../storage/backend.ts";
+import { type Backend, readJson } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { type MarkPosition, readKeyWord, readMarkIndex } from "./write-mark.ts";
 
@@ -186,8 +186,7 @@ export class ResultTable {
 
   /** Adopts the backend's table if it is complete up to `appliedIndex`. Otherwise there is no epoch. */
   load(backend: Pick<Backend, "get">, appliedIndex: number): void {
-    const json = backend.get(buckets.meta, TABLE_KEY);
-    const stored = json && (JSON.parse(Buffer.from(json).toString()) as StoredTable);
+    const stored = readJson(backend, buckets.meta, TABLE_KEY) as StoredTable | undefined;
     this.endEpoch();
     this.#stored = stored;
     this.#firstUnsavedPage = Infinity;
