@@ -96,7 +96,11 @@ export class NameLookupError extends CtlError {
   /** True if the members could not be listed. */
   readonly isUnanswered: boolean;
 
-  constructor(etcdctlMessage: string, reason: string, { isUnanswered = false } = {}) {
+  constructor(
+    etcdctlMessage: string,
+    reason: string,
+    { isUnanswered = false }: { isUnanswered?: boolean } = {},
+  ) {
     super(ExitCode.badArgs, etcdctlMessage, { cause: new Explanation(reason) });
     this.reason = reason;
     this.isUnanswered = isUnanswered;

@@ -96,7 +96,7 @@ export class ClusterObserver {
     return state;
   }
 
-  async sample({ withRecords = false } = {}): Promise<Sample> {
+  async sample({ withRecords = false }: { withRecords?: boolean } = {}): Promise<Sample> {
     const collector = await this.#collector;
     const state = await (withRecords ? collector.collectWithRecords() : collector.collect());
     return { state, diagnosis: diagnose(state, this.#checks) };
