@@ -58,6 +58,13 @@ test("--config does not pass for --config-file, and stops no member that has dat
   assert.ok(restart.notices.some(({ msg }) => msg.endsWith("use --config-file")));
 });
 
+test("a new member starts with ETCD_CONFIG, and with --config that names no file", () => {
+  assert.equal(parse([], { env: { ETCD_CONFIG: "/etc/etcd/etcd.conf" } }).kind, "run");
+  for (const flag of ["--config", "--config=", "--config=false"]) {
+    assert.equal(parse([flag]).kind, "run", flag);
+  }
+});
+
 test("a corrupt saved join file is rejected with a one-line error", () => {
   const record = {
     invitation: "ab",

@@ -181,7 +181,8 @@ function resolve(commandLine: FlagSet, input: ConfigInput): ConfigResult {
     const tlsMode = applyTlsMode(flags, input.readSaved, explicit);
     const config = { ...buildConfig(flags, hasConfigFile, joining), tlsMode };
     // etcd ignores this flag. A member that has data still starts, but none is created without the intended settings.
-    if (!hasConfigFile && !["true", "", undefined].includes(commandLine.getRaw("config"))) {
+    // ETCD_CONFIG does not count, because startup scripts have variables of their own with that name.
+    if (onCommandLine.has("config") && !/^(true|false|)$/.test(flags.getRaw("config") ?? "")) {
       if (input.exists?.(`${config.dataDir}/member`) !== true)
         throw new ValueError(USE_CONFIG_FILE);
       notices.push(warn(USE_CONFIG_FILE));
