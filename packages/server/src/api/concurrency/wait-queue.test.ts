@@ -67,6 +67,18 @@ test("a waiter whose lease expires fails immediately, before reaching the head",
   assert.deepEqual(local.keys(), ["q/1"]);
 });
 
+test("calls that share a key report the expiry of their lease, as in etcd", async () => {
+  const local = await openLocalMember(1n, 2n);
+  await new Contender(local, 1n).held;
+  const first = new Contender(local, 2n);
+  await local.watch.settle();
+  const repeated = new Contender(local, 2n);
+  await local.watch.settle();
+  local.revokeLease(2n);
+  await assert.rejects(first.held, { message: "mutex: session is expired" });
+  await assert.rejects(repeated.held, { message: "mutex: session is expired" });
+});
+
 test("a server-granted lease is revoked if the call is aborted", async () => {
   const local = await openLocalMember(1n);
   await new Contender(local, 1n).held;

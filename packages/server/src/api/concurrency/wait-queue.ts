@@ -126,8 +126,11 @@ export class WaitQueue {
       // A client that cancels a call and repeats it has two calls with one key. A stalled member can deliver the canceled
       // one last, so either may have created the key. Its cleanup has deleted the key, so enqueue this call again.
       const wasSharedKey = waiter.isShared && this.#isLostError(error);
-      if (wasSharedKey && !signal.aborted) return this.#acquire(params, signal);
-      throw error;
+      if (!wasSharedKey || signal.aborted) throw error;
+      return this.#acquire(params, signal).catch((next: unknown) => {
+        // The key has expired with its lease after all.
+        throw next instanceof EtcdError && next.is(EtcdErrors.leaseNotFound) ? error : next;
+      });
     }
   }
 
