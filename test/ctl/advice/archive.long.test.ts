@@ -50,24 +50,36 @@ test("archiving resumes once the location is writable again", async () => {
   await assertRestorable("resumed.db");
 });
 
-test("a failed verification ends with a new chain", async () => {
-  await ctl.out("put", "before", "the damage");
-  const names = readdirSync(archive, { recursive: true, encoding: "utf8" });
-  const path = join(archive, names.find((name) => name.endsWith(".db"))!);
-  writeFileSync(path, readFileSync(path).fill(7, 100, 110));
-  assert.notEqual((await ctl.run(["backup", "verify"], WAIT)).code, 0);
-  const advice = await waitForFinding(ctl, /the last verification of the backup failed/);
-  assert.match(await paste(advice, "backup verify", 1), /\.db is corrupt/);
-  await paste(advice, "backup now");
-  await waitForFinding(ctl, /verify again .* "backup prune --retention-count"/);
-  // Retention keeps all that precedes the last snapshot that the archiver has read back.
-  const prune = async (): Promise<boolean> => {
-    await ctl.out("backup", "prune", "--retention-count=1", "--yes");
-    return !existsSync(path);
-  };
-  await waitFor(prune, "the removal of the corrupt snapshot", WAIT);
-  await paste(advice, "backup verify");
-  // The gap is still reported for a day.
-  await waitUntilGone(/the last verification|the archive is damaged/);
-  await assertRestorable("repaired.db");
-});
+for (const suffix of ["db", "json"]) {
+  test(`a corrupt snapshot .${suffix} ends with a new chain`, async () => {
+    await ctl.out("put", "before", "the damage");
+    // Retention now spares the chain that is about to be damaged.
+    await ctl.out("backup", "verify");
+    const names = readdirSync(archive, { recursive: true, encoding: "utf8" });
+    const path = join(
+      archive,
+      names.find((name) => name.includes("/snapshots/") && name.endsWith(suffix))!,
+    );
+    writeFileSync(path, readFileSync(path).fill(7, 100, 110));
+    assert.notEqual((await ctl.run(["backup", "verify"], WAIT)).code, 0);
+    const advice = await waitForFinding(ctl, /the last verification of the backup failed/);
+    assert.match(await paste(advice, "backup verify", 1), new RegExp(`${suffix} is corrupt`));
+    await paste(advice, "backup now");
+    await waitForFinding(
+      ctl,
+      /verify again .* "backup verify --latest" and then "backup prune --retention-count"/,
+    );
+    await ctl.out("backup", "verify", "--latest");
+    assert.match((await ctl.run(["backup", "list"], WAIT)).stdout, /is corrupt/);
+    // Retention keeps all that precedes the last snapshot that the archiver has read back.
+    const prune = async (): Promise<boolean> => {
+      await ctl.out("backup", "prune", "--retention-count=1", "--yes");
+      return !existsSync(path);
+    };
+    await waitFor(prune, "the removal of the corrupt snapshot", WAIT);
+    await paste(advice, "backup verify");
+    // The gap is still reported for a day.
+    await waitUntilGone(/the last verification|the archive is damaged/);
+    await assertRestorable(`repaired-${suffix}.db`);
+  });
+}

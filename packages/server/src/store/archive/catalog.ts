@@ -56,7 +56,7 @@ const TIMELINE_ID = /^[0-9a-f]{16}$/;
 
 export class Catalog {
   readonly #store: ObjectStore;
-  /** Manifests are immutable, so each is read once. */
+  /** Documents are immutable, so each is read again only after a verification has failed. */
   readonly #documents = new Map<string, Map<string, unknown>>();
 
   constructor(store: ObjectStore) {
@@ -106,11 +106,19 @@ export class Catalog {
     const snapshotNames = names.filter(isSnapshotManifestName);
     const verifications = names.flatMap((name) => parseVerificationName(name) ?? []);
     const failures = verifications.filter(({ hasPassed }) => !hasPassed).map(({ name }) => name);
-    const { documents, problems } = await this.#readAll(id, [
+    if (failures.some((name) => !this.#documents.get(id)?.has(name))) this.#documents.delete(id);
+    const standing = verifications.filter(
+      (each) => !verifications.some((later) => refutes(later, each)),
+    );
+    const passes = standing.filter(isPassedReplay).map(({ name }) => name);
+    const { documents, problems: unreadable } = await this.#readAll(id, [
       ...(sizes.has(manifestName) ? [manifestName] : []),
       ...snapshotNames,
       ...failures,
+      ...passes,
     ]);
+    // Only another pass replaces such a record, and a problem would prevent that.
+    const problems = unreadable.filter(({ objectName }) => !passes.includes(objectName));
     if (objects.length > 0 && !sizes.has(manifestName)) {
       problems.push(new BadObjectError(manifestName, "is missing"));
     }
@@ -140,8 +148,7 @@ export class Catalog {
         new BadObjectError(data?.replace(/\.db(\.age)?$/, ".json") ?? `${prefix}*`, "is missing"),
       );
     }
-    const corrupt = verifications
-      .filter((each) => !verifications.some((later) => refutes(later, each)))
+    const corrupt = standing
       .flatMap((each) => findingsOf(each).corrupt ?? [])
       .filter((name) => sizes.has(name));
     const parts = { snapshots, verifications, objects, problems, corrupt: new Set(corrupt) };
@@ -185,8 +192,13 @@ export class Catalog {
   }
 }
 
+function isPassedReplay({ method, hasPassed }: VerificationObject): boolean {
+  return method === "replay" && hasPassed;
+}
+
+/** A replay repeats the findings about the objects that it has not read. */
 function refutes(later: VerificationObject, earlier: VerificationObject): boolean {
-  return later.method === "replay" && later.hasPassed && later.timeMs > earlier.timeMs;
+  return isPassedReplay(later) && later.timeMs > earlier.timeMs;
 }
 
 /** Leaves out the objects within a conflict, whose gap then starts with the first of them. */

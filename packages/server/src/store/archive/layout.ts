@@ -97,10 +97,10 @@ export interface Verification {
   readonly hasPassed: boolean;
 }
 
-/** The fields of a failed verification's document that its name does not have. */
+/** The fields of a verification's document that its name does not have. */
 export interface Findings {
   readonly problems?: readonly string[];
-  /** The names of the corrupt objects. */
+  /** The names of the corrupt objects. A replay includes those found earlier that it has not read, even if it passes. */
   readonly corrupt?: readonly string[];
   /** True if the snapshot was published, and is gone. */
   readonly isSnapshotLost?: boolean;

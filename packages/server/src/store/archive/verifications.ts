@@ -21,9 +21,9 @@ export async function recordVerification(
   const misdated = verifications.filter(
     ({ timeMs, method, snapshotIndex, hasPassed }) =>
       timeMs > verification.timeMs &&
-      hasPassed !== verification.hasPassed &&
       method === verification.method &&
-      (method === "replay" || snapshotIndex === verification.snapshotIndex),
+      (method === "replay" ||
+        (snapshotIndex === verification.snapshotIndex && hasPassed !== verification.hasPassed)),
   );
   if (misdated.length > 0) await store.delete(misdated.map((each) => each.name));
   return [...verifications.filter((each) => !misdated.includes(each)), { ...verification, name }];

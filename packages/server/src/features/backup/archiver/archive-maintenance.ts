@@ -378,8 +378,10 @@ export class ArchiveMaintenance {
   #reportDamage(timeline: Timeline): void {
     const { env, progress } = this.#options;
     const found = describeDamage(timeline) ?? this.#cleaner.earlierDamage;
+    // Pruning spares the chain that last passed a replay, which may be the damaged one.
     const remedy =
-      'put back the objects that "backup verify" names, or accept the loss with "backup prune --retention-count"';
+      'put back the objects that "backup verify" names and run it again, ' +
+      'or accept the loss with "backup verify --latest" and then "backup prune --retention-count"';
     const damage = found === undefined ? "" : `${found}; ${remedy}`;
     if (damage !== "" && damage !== progress.damage) {
       env.log.error("the backup archive is damaged", { damage });

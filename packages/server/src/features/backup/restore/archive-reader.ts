@@ -233,11 +233,16 @@ export class ArchiveReader implements BackupArchive {
         const isPruned = relisted.snapshots[0]?.name !== listed.snapshots[0]?.name;
         if (isPruned) [result, last] = await check(relisted);
       }
+      const findings = { problems: result.problems, corrupt: [...corrupt] };
+      // A timeline that only awaits its first snapshot is not damaged.
+      if (last !== undefined || result.problems.length > 0) {
+        await this.#record(listed, last, findings, options).catch((error: unknown) =>
+          options.warn(`the result was not recorded: ${toError(error).message}`),
+        );
+      }
       if (last === undefined && (id !== undefined || branches.isCurrent(listed))) {
         result = { ...result, problems: [...result.problems, "there is no full snapshot"] };
       }
-      const findings = { problems: result.problems, corrupt: [...corrupt] };
-      if (last !== undefined) await this.#record(listed, last, findings, options);
       results.push(result);
     }
     return results;
@@ -343,20 +348,25 @@ export class ArchiveReader implements BackupArchive {
 
   async #record(
     timeline: Timeline,
-    { snapshot, lastIndex }: Chain,
-    findings: Required<Pick<Findings, "problems" | "corrupt">>,
-    { warn }: ArchiveProgress,
+    last: Chain | undefined,
+    { problems, corrupt }: Required<Pick<Findings, "problems" | "corrupt">>,
+    { isLatestOnly }: VerifyOptions,
   ): Promise<void> {
     const { store, deps } = this.#source;
-    const timeMs = Math.floor(deps.env.clock.wallMs());
-    const outcome = {
-      timeMs,
+    const chain = last === undefined ? [] : [last.snapshot, ...last.logs];
+    const read = new Set((isLatestOnly ? chain : timeline.objects).map(({ name }) => name));
+    // This record replaces the earlier findings, including those that were made during the verification.
+    const known = (await this.#catalog.timeline(timeline.id)).corrupt;
+    const verification = {
+      timeMs: Math.floor(deps.env.clock.wallMs()),
       method: "replay",
-      hasPassed: findings.problems.length === 0,
+      hasPassed: problems.length === 0,
+      snapshotIndex: last?.snapshot.index ?? 0,
+      lastIndex: last?.lastIndex ?? 0,
     } as const;
-    const verification = { ...outcome, snapshotIndex: snapshot.index, lastIndex };
-    await recordVerification(store, timeline, verification, findings).catch((error: unknown) =>
-      warn(`the result was not recorded: ${toError(error).message}`),
-    );
+    await recordVerification(store, timeline, verification, {
+      problems,
+      corrupt: [...corrupt, ...[...known].filter((name) => !read.has(name))],
+    });
   }
 }

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { AuthRoleAddRequest, CompactionRequest } from "@kvorum/proto";
+import { Catalog } from "../../../store/archive/catalog.ts";
+import { describeDamage } from "../../../store/archive/summary.ts";
 import {
   createTestKey,
   FIRST_ID,
@@ -91,10 +93,11 @@ test("a lost log object fails verification, unless only the chain after it is ve
   assert.deepEqual(await test.verify({ isLatestOnly: true }), []);
 });
 
-test("a current timeline without a snapshot fails verification", async () => {
+test("a timeline that awaits its first snapshot fails verification, which is not recorded", async () => {
   const { archive } = await ArchivedCluster.start();
   await archive.addTimeline({ id: SECOND_ID, replaces: FIRST_ID });
   assert.deepEqual(await new TestReader(archive).verify(), ["there is no full snapshot"]);
+  assert.deepEqual((await new Catalog(archive.store).timeline(SECOND_ID)).verifications, []);
 });
 
 test("verification passes while the archiver merges and prunes", async () => {
@@ -173,4 +176,68 @@ test("what verification finds corrupt is not listed as restorable until it passe
   assert.deepEqual(await check(), [3, false]);
   archive.nowMs -= 1e9;
   assert.deepEqual(await check(), [7, true]);
+});
+
+for (const end of ["repaired", "repaired after the clock has gone back", "pruned"]) {
+  test(`verifying the latest chain leaves an older object corrupt until it is ${end}`, async () => {
+    const cluster = await ArchivedCluster.start();
+    const { archive, writer } = cluster;
+    const { name } = (await cluster.fill(3))[1]!;
+    const test = new TestReader(archive);
+    const damageAfter = async (isLatestOnly: boolean): Promise<string | undefined> => {
+      archive.nowMs += 1000;
+      await test.verify({ isLatestOnly });
+      return describeDamage(await writer.load());
+    };
+    const prune = async (count: number): Promise<void> =>
+      (await test.reader.planPrune({ policy: { ageMs: 0, count } })).execute();
+    assert.equal(await damageAfter(false), undefined);
+    await archive.flipByte(name);
+    assert.equal(await damageAfter(false), `${name} is corrupt`);
+    await cluster.snapshot();
+    for (let round = 0; round < 2; round++) {
+      assert.equal(await damageAfter(true), `${name} is corrupt`);
+      await prune(2);
+    }
+    assert.equal((await test.reader.timelines())[0]!.lastReplay?.hasPassed, true);
+
+    await (end === "pruned" ? prune(1) : archive.flipByte(name));
+    if (end.endsWith("back")) archive.nowMs -= 10_000;
+    assert.equal(await damageAfter(end === "pruned"), undefined);
+  });
+}
+
+test("a verification does not clear what is found corrupt in newer objects while it runs", async (t) => {
+  const cluster = await ArchivedCluster.start();
+  const { archive, writer } = cluster;
+  const stale = await archive.store.list("");
+  const { name } = (await cluster.fill(1))[0]!;
+  await archive.flipByte(name);
+  const test = new TestReader(archive);
+  await test.verify();
+  archive.nowMs += 1000;
+  t.mock.method(archive.store, "list", () => Promise.resolve(stale), { times: 1 });
+  assert.deepEqual(await test.verify(), []);
+  assert.equal(describeDamage(await writer.load()), `${name} is corrupt`);
+});
+
+test("a corrupt record of a passed verification does not keep the next from replacing it", async () => {
+  const { archive, writer } = await ArchivedCluster.start();
+  const test = new TestReader(archive);
+  await test.verify();
+  await archive.flipByte((await writer.load()).verifications[0]!.name);
+  assert.deepEqual(await test.verify({ isLatestOnly: true }), []);
+});
+
+test("a corrupt manifest of the only snapshot is recorded, and seen by a catalog that has read it before", async () => {
+  const { archive } = await ArchivedCluster.start();
+  const catalog = new Catalog(archive.store);
+  const { manifestName } = (await catalog.timeline(FIRST_ID)).snapshots[0]!;
+  await archive.flipByte(manifestName);
+  await new TestReader(archive).verify();
+  const timeline = await catalog.timeline(FIRST_ID);
+  assert.equal(timeline.verifications.at(-1)?.hasPassed, false);
+  assert.match(describeDamage(timeline) ?? "", /\.json is corrupt .* nothing in the timeline/);
+  await archive.flipByte(manifestName);
+  assert.equal(describeDamage(await catalog.timeline(FIRST_ID)), undefined);
 });
