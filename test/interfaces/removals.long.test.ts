@@ -45,8 +45,8 @@ const REMOVALS: readonly (readonly [string, string, string, string])[] = [
   ],
   [
     "packages/ctl/src",
-    'name: "du"',
-    'name: "usage"',
+    'use: "du ',
+    'use: "usage ',
     "command kvorumctl du: --depth --separator --top (since 0.2.0)",
   ],
   [

@@ -128,7 +128,11 @@ function formatSnapshotStatus(status: SnapshotStatus): string {
 }
 
 function formatFileHash({ hash, hashRevision, compactRevision }: FileHash): string {
-  return JSON.stringify({ hash, hashRevision, compactRevision });
+  return jsonObject({
+    hash: String(hash),
+    hashRevision: String(hashRevision),
+    compactRevision: String(compactRevision),
+  });
 }
 
 function formatHexHeader(value: ResponseHeader | undefined): string {
