@@ -64,6 +64,8 @@ export class ChangeReader {
   /** Sorted changes that have not been returned yet. Valid only for the view version in `#version`. */
   #queue: ChangeQueue | undefined;
   #version = -1;
+  /** Twice the revisions that the last full queue has covered. Scanning all that remain would take quadratic time. */
+  #windowRevisions = Infinity;
   /** The head of `#queue`, whose records in segments have been prefetched. */
   #prefetched: FoundChange[] = [];
   #records = new Map<HistoryVersion, Uint8Array>();
@@ -147,7 +149,6 @@ export class ChangeReader {
   }
 
   async #find(view: HistoryView): Promise<ChangeQueue> {
-    const { keys, from, to, newestFirst, withPrevious } = this.#query;
     this.#queue = undefined;
     this.#prefetched = [];
     if (
@@ -158,13 +159,33 @@ export class ChangeReader {
       this.#largeSlots.free--;
       this.#budget = LARGE_BUDGET;
     }
+    let queue = await this.#scan(view, this.#windowRevisions);
+    // Only a window that overflows the queue is certain to have held the next changes.
+    if (queue.isComplete && this.#windowRevisions < Infinity)
+      queue = await this.#scan(view, Infinity);
+    await queue.sort(() => view.slicer.pause());
+    if (!queue.isComplete) {
+      const span = Math.abs(queue.at(0).version.main - queue.at(queue.length - 1).version.main);
+      this.#windowRevisions = 2 * (span + 1);
+    }
+    this.#queue = queue;
+    this.#version = view.version;
+    return queue;
+  }
+
+  /** Selects the first changes among those within `revisions` of the cursor. */
+  async #scan(view: HistoryView, revisions: number): Promise<ChangeQueue> {
+    const { keys, newestFirst, withPrevious } = this.#query;
+    let { from, to } = this.#query;
+    if (this.#after !== undefined) {
+      from = Math.max(from, this.#after.main - (newestFirst ? revisions : 0));
+      to = Math.min(to, this.#after.main + (newestFirst ? 0 : revisions));
+    }
     const capacity = Math.min(this.#budget.changes, this.#remaining + 1);
     const queue = new ChangeQueue(capacity, newestFirst, view.readers);
-    const upTo = newestFirst ? Math.min(to, this.#after?.main ?? to) : to;
     let last: HistoryVersion | undefined;
-    // Skip segments that end before `from`: a version written at revision R can only be dropped by a compaction to R or
-    // later.
-    for await (const versions of mergeVersions(view.sources(keys, from - 1, upTo))) {
+    // A change at `from` needs the version that it replaced, which was current one revision earlier.
+    for await (const versions of mergeVersions(view.sources(keys, from - 1, to))) {
       for (const version of versions) {
         // The placeholder for a corrupt record is not a change, because the key was never deleted.
         const isChange = version.segment?.isPlaceholder(version) !== true;
@@ -178,9 +199,6 @@ export class ChangeReader {
       view.slicer.count(versions.length);
       await view.slicer.pause();
     }
-    await queue.sort(() => view.slicer.pause());
-    this.#queue = queue;
-    this.#version = view.version;
     return queue;
   }
 

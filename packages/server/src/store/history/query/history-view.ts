@@ -67,7 +67,7 @@ export class HistoryView {
   sources(keys: KeyInterval, from: number, to: number): VersionStream[] {
     const upTo = Math.min(to, this.state.currentRevision);
     return [
-      liveVersions(this, keys, upTo),
+      liveVersions(this, keys, from, upTo),
       ...this.#readersAbove(from).map((reader) => reader.versions(keys, upTo)),
     ];
   }

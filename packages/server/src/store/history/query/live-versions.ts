@@ -32,13 +32,14 @@ export function getEndRevision(keyIndex: KeyIndex, position: number): number {
 }
 
 /**
- * Yields the uncompacted, unpurged versions up to `revision`, ordered by key and revision. A purge always hides a key's
- * oldest versions, so skipping a hidden version never exposes an older one.
+ * Yields each key's uncompacted, unpurged versions from the one at revision `from` up to `to`, ordered by key and revision. A
+ * purge always hides a key's oldest versions, so skipping a hidden version never exposes an older one.
  */
 export async function* liveVersions(
   { state, purges, slicer }: LiveSource,
   keys: KeyInterval,
-  revision: number,
+  from: number,
+  to: number,
 ): VersionStream {
   const overlapping = purges.filter((purge) => intersection(purge, keys) !== undefined);
   let next: string | undefined = keys.start;
@@ -52,8 +53,11 @@ export async function* liveVersions(
     next = state.index.visitSlice(next, keys.end, SLICE_KEYS, (key, keyIndex) => {
       if (cut !== undefined) return;
       const keyPurges = purgesForKey(overlapping, key);
-      const last = keyIndex.positionAt(revision);
-      const first = key === resumed?.key ? keyIndex.positionAt(resumed.main) + 1 : 0;
+      const last = keyIndex.positionAt(to);
+      const first =
+        key === resumed?.key
+          ? keyIndex.positionAt(resumed.main) + 1
+          : Math.max(0, keyIndex.positionAt(from));
       for (let position = first; position <= last; position++) {
         if (++visited > SLICE_VERSIONS && position > first) {
           const main = keyIndex.mainAt(position - 1);

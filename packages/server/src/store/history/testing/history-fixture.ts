@@ -1,4 +1,11 @@
-import { CompactionRequest, DeleteRangeRequest, PurgeRequest, PutRequest } from "@kvorum/proto";
+import {
+  CompactionRequest,
+  DeleteRangeRequest,
+  PurgeRequest,
+  PutRequest,
+  RequestOp,
+  TxnRequest,
+} from "@kvorum/proto";
 import { Prng } from "../../../base/lib/testing/prng.ts";
 import { finishedCompactKey, writeCompactRevision } from "../../mvcc/compaction/compact-marks.ts";
 import type { RaftRequest } from "../../state/raft-request.ts";
@@ -37,6 +44,15 @@ export class Fixture {
   async put(key: string, value: string): Promise<number> {
     const message = PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) });
     return this.#apply({ kind: "put", message });
+  }
+
+  /** Writes all the keys in one revision. */
+  putAll(keys: readonly string[], value: string): Promise<number> {
+    const success = keys.map((key) => {
+      const requestPut = PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) });
+      return RequestOp.create({ requestPut });
+    });
+    return this.#apply({ kind: "txn", message: TxnRequest.create({ success }) });
   }
 
   /** Deletes all keys from `key` up to `end`. */
