@@ -26,24 +26,33 @@ const SCRIPTS: Readonly<Record<ServerKind, string>> = {
 interface Cli {
   readonly kind: ServerKind;
   readonly argv: readonly string[];
+  readonly rootArgv: readonly string[];
   readonly bareArgv: readonly string[];
 }
 
 function toCli({ cluster, deployment, tlsFlags = [] }: SecureTarget, program: string[]): Cli {
   const url = `https://${cluster.members[0]!.endpoint}`;
-  const { caFile, appFiles } = deployment;
+  const { caFile, appFiles, rootFiles } = deployment;
+  const urls = cluster.members.map(({ endpoint }) => `https://${endpoint}`);
+  const root = [`--cacert=${caFile}`, `--cert=${rootFiles.certFile}`, `--key=${rootFiles.keyFile}`];
   return {
     kind: cluster.kind,
     argv: [...program, `--endpoints=${url}`, ...tlsFlags],
+    rootArgv: [...program, `--endpoints=${urls.join()}`, ...root],
     bareArgv: [process.execPath, BARE_REQUEST, url, caFile, appFiles.certFile, appFiles.keyFile],
   };
 }
 
-async function time([program = "", ...args]: readonly string[]): Promise<Sample> {
+async function run([program = "", ...args]: readonly string[]): Promise<string> {
   const options = { env: minimalEnv(), timeoutMs: TIMEOUT_MS };
-  const startMs = performance.now();
-  const { code, stderr } = await runCommand(program, args, options);
+  const { code, stdout, stderr } = await runCommand(program, args, options);
   if (code !== 0) throw new Error(`${program} ${args.join(" ")} exited with ${code}: ${stderr}`);
+  return stdout;
+}
+
+async function time(argv: readonly string[]): Promise<Sample> {
+  const startMs = performance.now();
+  await run(argv);
   return { value: performance.now() - startMs };
 }
 
@@ -60,6 +69,20 @@ async function measureCommand(clis: readonly Cli[], line: string, runs: number):
   const goals = [{ of: "value", atMost: 1.25, comparedWith: "base" }] as const;
   const title = `\`${line}\` as a process, mTLS`;
   return { title, unit: "ms", goals, samples, base, baseName: "bare Node.js request" };
+}
+
+/** Each round adds a learner that never starts, and times its removal. */
+async function measureRemoval(clis: readonly Cli[], runs: number): Promise<Metric> {
+  const samples = emptySamples();
+  for (let round = 0; round < runs * STARTS_PER_RUN; round++) {
+    for (const { kind, rootArgv } of clis) {
+      const add = ["member", "add", "new", "--learner", "--peer-urls=https://127.0.0.1:1"];
+      const [, id = ""] = (await run([...rootArgv, ...add])).split(/ +/);
+      samples[kind].push(await time([...rootArgv, "member", "remove", id]));
+    }
+  }
+  const goals = [{ of: "value", atMost: 150, comparedWith: "unit" }] as const;
+  return { title: "`member remove` as a process, mTLS", unit: "ms", goals, samples };
 }
 
 async function measureScript(clis: readonly Cli[], runs: number): Promise<Metric> {
@@ -82,7 +105,7 @@ async function measure({ runs }: RunConfig): Promise<Metric[]> {
     const clis = targets.map((target) => toCli(target, programs[target.cluster.kind]));
     const metrics: Metric[] = [];
     for (const line of COMMANDS) metrics.push(await measureCommand(clis, line, runs));
-    return [...metrics, await measureScript(clis, runs)];
+    return [...metrics, await measureRemoval(clis, runs), await measureScript(clis, runs)];
   });
 }
 

@@ -1,6 +1,7 @@
 /** Tells how many voters can fail after a membership change. */
 import { type MemberListResponse, quorumSize } from "@kvorum/proto";
 import type { CommandContext } from "../../command.ts";
+import type { Prober } from "../../diagnosis/prober.ts";
 import type { Session } from "../../session/session.ts";
 import { ClusterView, type MemberInfo } from "./replacement/cluster-view.ts";
 import type { VoterCounts } from "./replacement/plan.ts";
@@ -35,10 +36,11 @@ export const printsWarnings = ({ path }: CommandContext): boolean => path[0].isD
 export async function countAfterChange(
   session: Session,
   list: MemberListResponse,
+  prober?: Prober,
 ): Promise<VoterCounts> {
   const listed = countRunning(list.members);
   if (listed.running <= listed.quorum) return listed;
-  const probed = countRunning(await new ClusterView(session).inspect(list));
+  const probed = countRunning(await new ClusterView(session, prober).inspect(list));
   // A quorum has just committed the change, so a lower count shows only that this host cannot reach the members.
   return probed.running < probed.quorum ? listed : probed;
 }

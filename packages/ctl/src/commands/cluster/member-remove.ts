@@ -12,6 +12,7 @@ import type { Command } from "../../command.ts";
 import { badArguments, commandError, CtlError } from "../../ctl-error.ts";
 import { AddedNames, type NamedMember, nameOf } from "../../diagnosis/added-names.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
+import { Prober } from "../../diagnosis/prober.ts";
 import { parseDecimalMemberId } from "../../input/ids.ts";
 import type { Io } from "../../io/io.ts";
 import { hexId } from "../../printers/table-data.ts";
@@ -79,20 +80,22 @@ export const memberRemove: Command = explainingRefusal("remove", async (context)
   let rotateCa: RotationAdvice | undefined;
   let rejoins = false;
   let warns = false;
+  // Its connections serve every step, which would otherwise each cost a TLS handshake with every member.
+  const prober = new Prober(session);
   try {
     const { id, response } = await changeMember(session, argument, {
       invalidIdMessage: INVALID_ID_MESSAGE,
       apply: async (ID) => {
         [{ rotateCa, rejoins }, warns] = await Promise.all([
-          prepareRemoval(session, io, ID, isForced),
-          printsWarnings(context) && mayBeVoter(session, ID),
+          prepareRemoval(session, io, ID, { isForced, prober }),
+          printsWarnings(context) && mayBeVoter(session, ID, prober),
         ]);
         return isExtension ? retryUnhealthy(() => remove(session, ID)) : remove(session, ID);
       },
     });
     if (rotateCa !== undefined) io.err(`Warning: ${rotateCa.message}\n`);
     if (rejoins) io.err(`${formatRejoinWarning(argument)}\n`);
-    if (warns) io.err(formatToleranceWarning(await countAfterChange(session, response)));
+    if (warns) io.err(formatToleranceWarning(await countAfterChange(session, response, prober)));
     const outcome = outcomeFor(session, isExtension || rotateCa !== undefined);
     return { kind: "memberRemove", id, response, outcome: outcome && { ...outcome, rotateCa } };
   } catch (error) {
@@ -106,8 +109,8 @@ export const memberRemove: Command = explainingRefusal("remove", async (context)
   }
 });
 
-async function mayBeVoter(session: Session, id: bigint): Promise<boolean> {
-  const members = (await readLocalMembers(session))?.members ?? [];
+async function mayBeVoter(session: Session, id: bigint, prober: Prober): Promise<boolean> {
+  const members = (await readLocalMembers(session, prober))?.members ?? [];
   return !members.some(({ ID, isLearner }) => ID === id && isLearner);
 }
 
@@ -182,15 +185,15 @@ export async function prepareRemoval(
   session: Session,
   io: Io,
   id: bigint,
-  isForced = false,
+  { isForced = false, prober = new Prober(session) }: { isForced?: boolean; prober?: Prober } = {},
 ): Promise<{ readonly rotateCa?: RotationAdvice | undefined; readonly rejoins: boolean }> {
-  const details = await readDetails(session);
+  const details = await readDetails(session, prober);
   const rejoins = "value" in details && details.value?.autoJoin === true;
   // Only Kvorum with TLS has signers. Other clusters are spared the probes, which take seconds if a member is down. One
   // that does not respond may come back in time for the removal, which must not skip the handover.
   if ("value" in details && !details.value?.certificates.length) return { rejoins };
   await session.checkWritable();
-  const members = await new ClusterView(session).read();
+  const members = await new ClusterView(session, prober).read();
   const leaving = members.find((member) => member.id === id);
   if (leaving === undefined) return { rejoins };
   const handOver = await handOverKey(session, members, { leaving, isForced });

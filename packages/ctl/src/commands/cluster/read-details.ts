@@ -6,8 +6,8 @@ import type { Session } from "../../session/session.ts";
 /** Returns the details of the first endpoint that responds. etcd has none. */
 export async function readDetails(
   session: Session,
+  prober: Prober = new Prober(session),
 ): Promise<Observation<MemberDetails | undefined>> {
-  const prober = new Prober(session);
   const done = new AbortController();
   const reads = session.endpoints.map(async (endpoint) => {
     let value: MemberDetails | undefined;
@@ -26,8 +26,11 @@ export async function readDetails(
 }
 
 /** Needs no quorum. Returns undefined if no endpoint responds. */
-export async function readLocalMembers(session: Session): Promise<MemberListResponse | undefined> {
-  const list = await new Prober(session).probe(undefined, (client, options) =>
+export async function readLocalMembers(
+  session: Session,
+  prober: Prober = new Prober(session),
+): Promise<MemberListResponse | undefined> {
+  const list = await prober.probe(undefined, (client, options) =>
     client.cluster.memberList({ ...options, linearizable: false }),
   );
   return valueOf(list);

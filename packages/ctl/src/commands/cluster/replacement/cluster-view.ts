@@ -55,9 +55,9 @@ export class ClusterView {
   readonly #probeTimeoutMs: number;
   #isKvorum = false;
 
-  constructor(session: Session) {
+  constructor(session: Session, prober: Prober = new Prober(session)) {
     this.#session = session;
-    this.#prober = new Prober(session);
+    this.#prober = prober;
     this.#probeTimeoutMs = Math.min(
       session.flags.milliseconds("dial-timeout") + RESPONSE_MS,
       session.flags.milliseconds("command-timeout"),
