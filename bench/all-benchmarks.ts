@@ -20,6 +20,7 @@ import { manyKeysBenchmark } from "./rows/many-keys.ts";
 import { millionKeysBenchmark } from "./rows/million.ts";
 import { noisyClientsBenchmark } from "./rows/noisy-clients.ts";
 import { putAmongWatchersBenchmark } from "./rows/put-among-watchers.ts";
+import { requestThreadBenchmark } from "./rows/request-thread.ts";
 import { requestBenchmarks } from "./rows/requests.ts";
 import { secureRequestBenchmarks } from "./rows/secure-requests.ts";
 import { snapshotsBenchmark } from "./rows/snapshots.ts";
@@ -38,6 +39,7 @@ export const benchmarks: readonly Benchmark[] = [
   distanceBenchmark,
   fleetBenchmark,
   ...secureRequestBenchmarks,
+  requestThreadBenchmark,
   ...steadyStateBenchmarks,
   kubeApiserverBenchmark,
   secureListBenchmark,
