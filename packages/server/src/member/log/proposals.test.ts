@@ -225,11 +225,16 @@ test("pending proposals count as foreground work", async () => {
   assert.equal(scheduler.isBusy, false);
 });
 
-for (const place of ["in the queue", "at the gate", "after Raft dropped it", "after it was lost"]) {
+for (const place of [
+  "in the queue",
+  "before admission",
+  "after Raft dropped it",
+  "after it was lost",
+]) {
   for (const ticks of [false, true]) {
     test(`a canceled proposal is dropped ${place}, ${ticks ? "on" : "before"} the next tick`, async () => {
       const { proposals } = setUp();
-      if (place === "at the gate") {
+      if (place === "before admission") {
         void proposals.submit("put", put("x"), ANONYMOUS, { cost: 5000 });
       }
       const ahead = proposals.takeQueued(1);

@@ -19,7 +19,7 @@ import {
 import { encodeMarkedRequest } from "../../store/state/write-results/marked-request.ts";
 import { clearEpoch, isSameWrite } from "../../store/state/write-results/write-mark.ts";
 import type { LinearizableReads } from "./linearizable-reads.ts";
-import { isUrgent, ProposalGate, Ticket } from "./proposal-gate.ts";
+import { isUrgent, AdmissionControl, Admission } from "./admission-control.ts";
 import type { RequestIds } from "./request-ids.ts";
 import type { ClusterRules } from "../cluster-rules.ts";
 
@@ -33,8 +33,8 @@ export interface PendingProposal {
   /** True if this member made the proposal as the leader. It is invalid once the member loses leadership. */
   readonly asLeader: boolean;
   readonly reply: Reply<ApplyResponse | undefined>;
-  /** Undefined if the proposal bypasses the gate. */
-  readonly ticket: Ticket | undefined;
+  /** Undefined if the proposal bypasses admission control. */
+  readonly admission: Admission | undefined;
   /** The only term in which the entry can be appended, or 0 while Raft does not have the proposal. */
   term: number;
 }
@@ -76,7 +76,7 @@ const PENDING_MAX = 65_536;
 const PENDING_RESERVE = 4_096;
 const PENDING_RESERVE_BYTES = 8 * 1024 * 1024;
 /**
- * A proposal that has waited at the gate for this fraction of its timeout is rejected. Otherwise sustained overload
+ * A proposal that has waited for admission for this fraction of its timeout is rejected. Otherwise sustained overload
  * would propose each one just before it times out, and leave its outcome unknown.
  */
 const WAIT_FRACTION_MAX = 0.75;
@@ -112,14 +112,14 @@ function isAppliedFromMemory({ request }: PendingProposal): boolean {
  *                    ↑                       │
  *                    └──requeue: certainly in no log──┘
  *
- * A proposal is *waiting* at the `ProposalGate`, *queued* in `#queue` with `term` 0, and *proposed* once Raft has it for
+ * A proposal is *waiting* in `AdmissionControl`, *queued* in `#queue` with `term` 0, and *proposed* once Raft has it for
  * `term`. A timeout or `stop` settles it in any state.
  *
  * Invariants:
  *
- * 1. An unsettled proposal is in exactly one of the gate, `#inOrder` and `#outOfOrder`. `expire` visits all three, so each
+ * 1. An unsettled proposal is in exactly one of `#control`, `#inOrder` and `#outOfOrder`. `expire` visits all three, so each
  *    proposal is settled by its deadline. Settled ones may linger in `#inOrder` and `#queue`, and are skipped.
- * 2. Only `settle` ends a proposal, and only once. `#count`, `#bytes`, the gate's window and the scheduler's count of writes
+ * 2. Only `settle` ends a proposal, and only once. `#count`, `#bytes`, the admission window and the scheduler's count of writes
  *    therefore describe exactly the unsettled proposals. A leak in any of them would reject or stall all later writes.
  * 3. A proposal is in `#queue` at most once, and only while no log can hold its entry. So it is applied at most once.
  * 4. Only a proposal with `term` 0 fails with an error that means "not applied": `no leader`, `too many requests` or a
@@ -133,15 +133,15 @@ export class Proposals implements SelfChecking {
   /** While this is set, it rejects the proposals of clients. */
   refusal: EtcdError | undefined = undefined;
   readonly #options: ProposalsOptions;
-  readonly #gate = new ProposalGate<PendingProposal>();
-  /** Proposals that have passed the gate, and that Raft has not taken yet. */
+  readonly #control = new AdmissionControl<PendingProposal>();
+  /** Proposals that have been admitted, and that Raft has not taken yet. */
   #queue: PendingProposal[] = [];
   /** Total size and count of pending proposals, whether queued or already passed to Raft. */
   #bytes = 0;
   #count = 0;
   #failedTotal = 0;
   /**
-   * In the order in which they passed the gate. Entries are usually applied in this order too. Settled proposals are
+   * In the order in which they were admitted. Entries are usually applied in this order too. Settled proposals are
    * removed when they reach the head.
    */
   readonly #inOrder = new RingBuffer<PendingProposal>(PENDING_MAX);
@@ -203,19 +203,19 @@ export class Proposals implements SelfChecking {
     const { authorize, clock, scheduler, onQueued, timeoutMs } = this.#options;
     const { kind, caller } = request;
     this.#options.rules.checkRequest(request);
-    const ticket = isUrgent(kind, caller)
+    const admission = isUrgent(kind, caller)
       ? undefined
-      : new Ticket(kind, caller, data.length, cost + authorize(request));
-    const rejection = this.#makeRoom(data.length, ticket);
+      : new Admission(kind, caller, data.length, cost + authorize(request));
+    const rejection = this.#makeRoom(data.length, admission);
     if (rejection !== undefined) return Reply.rejected(EtcdError.from(rejection));
     const nowMs = clock.monotonicMs();
     const reply = new Reply<ApplyResponse | undefined>();
     const deadlineMs = nowMs + timeoutMs;
-    const pending = { id, data, request, deadlineMs, asLeader, reply, ticket, term: 0 };
+    const pending = { id, data, request, deadlineMs, asLeader, reply, admission, term: 0 };
     this.#count += 1;
     scheduler.begin();
     this.#bytes += data.length;
-    if (ticket === undefined || this.#gate.enter(pending, nowMs)) this.#enqueue(pending);
+    if (admission === undefined || this.#control.enter(pending, nowMs)) this.#enqueue(pending);
     onQueued();
     return reply;
   }
@@ -226,7 +226,13 @@ export class Proposals implements SelfChecking {
     const rejection = this.#makeRoom(0, undefined);
     if (rejection !== undefined) return Reply.rejected(EtcdError.from(rejection));
     const reply = new Reply<ApplyResponse | undefined>();
-    const parts = { data: NO_DATA, request: undefined, asLeader: false, reply, ticket: undefined };
+    const parts = {
+      data: NO_DATA,
+      request: undefined,
+      asLeader: false,
+      reply,
+      admission: undefined,
+    };
     this.#count += 1;
     this.#options.scheduler.begin();
     this.#outOfOrder.set(id, { id, ...parts, deadlineMs: this.#deadlineMs(), term: 0 });
@@ -250,8 +256,8 @@ export class Proposals implements SelfChecking {
   takeQueued(term = 0): PendingProposal[] {
     const { clock, timeoutMs } = this.#options;
     const nowMs = clock.monotonicMs();
-    while (this.#gate.hasNext) {
-      const pending = this.#gate.next(nowMs);
+    while (this.#control.hasNext) {
+      const pending = this.#control.next(nowMs);
       const isLate = pending.deadlineMs - nowMs < timeoutMs * (1 - WAIT_FRACTION_MAX);
       if (isAbandoned(pending)) this.#drop(pending);
       else if (isLate) this.#rejectAsOverload(pending);
@@ -309,7 +315,7 @@ export class Proposals implements SelfChecking {
   }
 
   get hasQueued(): boolean {
-    return this.#queue.length > 0 || this.#gate.hasNext;
+    return this.#queue.length > 0 || this.#control.hasNext;
   }
 
   get pendingCount(): number {
@@ -344,7 +350,7 @@ export class Proposals implements SelfChecking {
    */
   findById(id: bigint, data: Uint8Array, caller: Caller = ANONYMOUS): PendingProposal | undefined {
     if (!this.#options.ids.isOwn(id)) {
-      this.#gate.onRemoteEntry(caller, data.length);
+      this.#control.onRemoteEntry(caller, data.length);
       return undefined;
     }
     const pending = this.#outOfOrder.get(id) ?? this.#advanceTo(this.#findPosition(id));
@@ -368,9 +374,10 @@ export class Proposals implements SelfChecking {
   /** Settles a proposal if it is still pending. */
   settle(pending: PendingProposal, response: ApplyResponse | undefined, error: unknown): void {
     if (pending.reply.isSettled) return;
-    const { ticket } = pending;
-    if (ticket !== undefined) {
-      if (error === undefined) this.#gate.onApplied(ticket, this.#options.clock.monotonicMs());
+    const { admission } = pending;
+    if (admission !== undefined) {
+      if (error === undefined)
+        this.#control.onApplied(admission, this.#options.clock.monotonicMs());
       this.#leaveWindow(pending);
     }
     this.#count -= 1;
@@ -381,11 +388,11 @@ export class Proposals implements SelfChecking {
     else pending.reply.reject(error);
   }
 
-  /** Frees the window of the proposals that passed the gate before `beforeMs`. They can still be applied. */
+  /** Frees the window of the proposals that were admitted before `beforeMs`. They can still be applied. */
   releaseWindow(beforeMs: number): void {
     for (let position = 0; position < this.#inOrder.size; position++) {
       const pending = this.#inOrder.at(position)!;
-      if ((pending.ticket?.admittedMs ?? -Infinity) >= beforeMs) return;
+      if ((pending.admission?.admittedMs ?? -Infinity) >= beforeMs) return;
       this.#leaveWindow(pending);
     }
   }
@@ -395,19 +402,19 @@ export class Proposals implements SelfChecking {
     if (this.#queue.length === 0) this.releaseWindow(nowMs - LOST_MS);
   }
 
-  #leaveWindow({ ticket }: PendingProposal): void {
-    if (ticket === undefined) return;
-    this.#gate.leave(ticket);
-    if (this.#gate.hasNext) this.#options.onQueued();
+  #leaveWindow({ admission }: PendingProposal): void {
+    if (admission === undefined) return;
+    this.#control.leave(admission);
+    if (this.#control.hasNext) this.#options.onQueued();
   }
 
   /** Call on every tick. */
   expire(nowMs: number): void {
-    this.#gate.tick(nowMs);
+    this.#control.tick(nowMs);
     const isDue = ({ deadlineMs }: PendingProposal): boolean => deadlineMs <= nowMs;
-    for (const pending of this.#gate.removeWhile(isAbandoned)) this.#drop(pending);
+    for (const pending of this.#control.removeWhile(isAbandoned)) this.#drop(pending);
     const admitted = this.#inOrder.size === 0 ? [] : this.#listInOrder().filter(isDue);
-    for (const pending of admitted.concat(this.#gate.removeWhile(isDue))) this.#timeOut(pending);
+    for (const pending of admitted.concat(this.#control.removeWhile(isDue))) this.#timeOut(pending);
     while (this.#inOrder.at(0)?.reply.isSettled === true) this.#inOrder.shift();
     for (const pending of this.#outOfOrder.values()) {
       if (pending.deadlineMs <= nowMs) this.#timeOut(pending);
@@ -437,7 +444,7 @@ export class Proposals implements SelfChecking {
   /** Rejects all pending proposals, whose outcome is unknown, and rejects future ones with `reason`. */
   stop(reason: EtcdStatus = EtcdErrors.stopped): void {
     this.#stopReason = reason;
-    const all = [...this.#listPending(), ...this.#gate.removeWhile(() => true)];
+    const all = [...this.#listPending(), ...this.#control.removeWhile(() => true)];
     this.#inOrder.clear();
     this.#queue = [];
     for (const pending of all) this.settle(pending, undefined, EtcdError.from(EtcdErrors.stopped));
@@ -445,7 +452,7 @@ export class Proposals implements SelfChecking {
 
   checkInvariants(): void {
     const passed = this.#listPending();
-    const all = [...passed, ...this.#gate.waiting];
+    const all = [...passed, ...this.#control.waiting];
     assert(new Set(all).size === all.length, "Proposals: a proposal is in two collections");
     assert(!all.some(({ reply }) => reply.isSettled), "Proposals: a settled proposal is kept");
     checkCounter("Proposals.count", this.#count, all.length);
@@ -460,7 +467,7 @@ export class Proposals implements SelfChecking {
       queued.every(({ term }) => term === 0),
       "Proposals: a queued proposal is in a log",
     );
-    this.#gate.checkWindow(passed.flatMap(({ ticket }) => ticket ?? []));
+    this.#control.checkWindow(passed.flatMap(({ admission }) => admission ?? []));
   }
 
   outstanding(): Amounts {
@@ -469,11 +476,11 @@ export class Proposals implements SelfChecking {
   }
 
   /** Returns the error for a proposal that does not fit, even after evicting those of a heavier client. */
-  #makeRoom(bytes: number, ticket: Ticket | undefined): EtcdStatus | undefined {
-    const countMax = PENDING_MAX - (ticket === undefined ? 0 : PENDING_RESERVE);
-    const bytesMax = PENDING_BYTES_MAX + (ticket === undefined ? PENDING_RESERVE_BYTES : 0);
+  #makeRoom(bytes: number, admission: Admission | undefined): EtcdStatus | undefined {
+    const countMax = PENDING_MAX - (admission === undefined ? 0 : PENDING_RESERVE);
+    const bytesMax = PENDING_BYTES_MAX + (admission === undefined ? PENDING_RESERVE_BYTES : 0);
     while (this.#count >= countMax || this.#bytes + bytes > bytesMax) {
-      const evicted = ticket === undefined ? undefined : this.#gate.evictFor(ticket);
+      const evicted = admission === undefined ? undefined : this.#control.evictFor(admission);
       if (evicted === undefined) return EtcdErrors.tooManyRequests;
       this.#rejectAsOverload(evicted);
     }
@@ -484,7 +491,7 @@ export class Proposals implements SelfChecking {
     this.settle(pending, undefined, EtcdError.from(EtcdErrors.tooManyRequests));
   }
 
-  /** Lists the pending proposals that are not waiting at the gate. */
+  /** Lists the pending proposals that are not waiting for admission. */
   #listPending(): PendingProposal[] {
     return [...this.#outOfOrder.values(), ...this.#listInOrder()];
   }

@@ -44,8 +44,8 @@ function getWeight(bytes: number, keys: number): number {
   return 1 + Math.floor(bytes / BYTES_PER_WEIGHT + keys / KEYS_PER_WEIGHT);
 }
 
-/** A proposal's state in the gate. */
-export class Ticket {
+/** A proposal's state in admission control. */
+export class Admission {
   readonly weight: number;
   readonly isExpensive: boolean;
   readonly #kind: RaftRequestKind;
@@ -72,7 +72,7 @@ export class Ticket {
   }
 }
 
-export class ProposalGate<T extends { readonly ticket: Ticket | undefined }> {
+export class AdmissionControl<T extends { readonly admission: Admission | undefined }> {
   readonly #window = new ProposalWindow();
   readonly #waiting = new FairQueue<T>(CREDIT);
   readonly #lightClients = new LightClients();
@@ -89,28 +89,28 @@ export class ProposalGate<T extends { readonly ticket: Ticket | undefined }> {
 
   /** Returns true if the proposal may go to Raft now. Otherwise it waits for `next`. */
   enter(proposal: T, nowMs: number): boolean {
-    const ticket = proposal.ticket!;
+    const admission = proposal.admission!;
     if (this.#waiting.size > 0 || !this.#window.isOpen) {
-      const { share } = ticket;
-      if (ticket.weight > SMALL_WEIGHT || this.#extra >= this.#getExtraMax(share)) {
-        this.#waiting.push(share, proposal, ticket.weight);
+      const { share } = admission;
+      if (admission.weight > SMALL_WEIGHT || this.#extra >= this.#getExtraMax(share)) {
+        this.#waiting.push(share, proposal, admission.weight);
         return false;
       }
-      ticket.isExtra = true;
+      admission.isExtra = true;
     }
-    this.#admit(ticket, nowMs);
+    this.#admit(admission, nowMs);
     return true;
   }
 
   /** Admits the next waiting proposal. Call only if `hasNext`. */
   next(nowMs: number): T {
     const proposal = this.#waiting.shift()!;
-    this.#admit(proposal.ticket!, nowMs);
+    this.#admit(proposal.admission!, nowMs);
     return proposal;
   }
 
   /** Call when the proposal's entry has been applied, before `leave`. */
-  onApplied({ admittedMs, caller, weight, isExpensive }: Ticket, nowMs: number): void {
+  onApplied({ admittedMs, caller, weight, isExpensive }: Admission, nowMs: number): void {
     this.#lightClients.record(caller, weight, "local");
     if (admittedMs === undefined || isExpensive) return;
     this.#window.onApplied(weight, nowMs - admittedMs, nowMs, this.#waiting.size > 0);
@@ -127,16 +127,16 @@ export class ProposalGate<T extends { readonly ticket: Ticket | undefined }> {
   }
 
   /** Frees the proposal's room in the window. Idempotent. */
-  leave(ticket: Ticket): void {
-    if (ticket.admittedMs === undefined) return;
-    ticket.admittedMs = undefined;
-    if (ticket.isExtra) this.#extra -= 1;
-    else this.#window.add(-ticket.windowWeight);
+  leave(admission: Admission): void {
+    if (admission.admittedMs === undefined) return;
+    admission.admittedMs = undefined;
+    if (admission.isExtra) this.#extra -= 1;
+    else this.#window.add(-admission.windowWeight);
   }
 
-  /** Removes a waiting proposal of a client that has many more waiting than the client of `ticket`, if there is one. */
-  evictFor(ticket: Ticket): T | undefined {
-    return this.#waiting.evictFor(ticket.share, ticket.weight);
+  /** Removes a waiting proposal of a client that has many more waiting than the client of `admission`, if there is one. */
+  evictFor(admission: Admission): T | undefined {
+    return this.#waiting.evictFor(admission.share, admission.weight);
   }
 
   /** Removes and returns the oldest waiting proposals of each connection for as long as they match. */
@@ -144,13 +144,13 @@ export class ProposalGate<T extends { readonly ticket: Ticket | undefined }> {
     return this.#waiting.removeWhile(matches);
   }
 
-  /** `tickets` are those of the unsettled proposals that have passed the gate. */
-  checkWindow(tickets: readonly Ticket[]): void {
-    const admitted = tickets.filter(({ admittedMs }) => admittedMs !== undefined);
-    const weight = sumOf(admitted, (ticket) => (ticket.isExtra ? 0 : ticket.windowWeight));
-    checkCounter("ProposalGate.window", this.#window.used, weight);
+  /** `admissions` are those of the unsettled proposals that have been admitted. */
+  checkWindow(admissions: readonly Admission[]): void {
+    const admitted = admissions.filter(({ admittedMs }) => admittedMs !== undefined);
+    const weight = sumOf(admitted, (admission) => (admission.isExtra ? 0 : admission.windowWeight));
+    checkCounter("AdmissionControl.window", this.#window.used, weight);
     checkCounter(
-      "ProposalGate.extra",
+      "AdmissionControl.extra",
       this.#extra,
       sumOf(admitted, ({ isExtra }) => isExtra),
     );
@@ -161,9 +161,9 @@ export class ProposalGate<T extends { readonly ticket: Ticket | undefined }> {
     return this.#waiting.hasConnection(share) ? 0 : EXTRA_MAX / 2;
   }
 
-  #admit(ticket: Ticket, nowMs: number): void {
-    ticket.admittedMs = nowMs;
-    if (ticket.isExtra) this.#extra += 1;
-    else this.#window.add(ticket.windowWeight);
+  #admit(admission: Admission, nowMs: number): void {
+    admission.admittedMs = nowMs;
+    if (admission.isExtra) this.#extra += 1;
+    else this.#window.add(admission.windowWeight);
   }
 }
