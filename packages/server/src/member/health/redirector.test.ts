@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LocalReport, MemberFault } from "@kvorum/proto";
 import { silentLog } from "../../base/env/testing/silent-log.ts";
-import type { Member } from "../../store/membership/member.ts";
+import type { ClusterMember } from "../../store/membership/member.ts";
 import type { PeerRequests } from "../interfaces.ts";
 import { Redirector } from "./redirector.ts";
 
@@ -22,7 +22,7 @@ function diagnose(peer: PeerState): Promise<LocalReport> {
 
 function setUp(...peers: PeerState[]) {
   const member = { faults: [STALLED], isLagging: true, isCutOff: false, needsAlarm: false };
-  const others = peers.map((_, i) => ({ id: BigInt(i), name: `m${i + 2}` }) as Member);
+  const others = peers.map((_, i) => ({ id: BigInt(i), name: `m${i + 2}` }) as ClusterMember);
   const redirector = new Redirector({
     voters: () => ({ others, count: others.length + 1 }),
     transport: { peer: (id) => ({ diagnose: () => diagnose(peers[Number(id)]!) }) as PeerRequests },

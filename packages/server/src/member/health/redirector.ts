@@ -6,13 +6,13 @@ import {
   quorumSize,
 } from "@kvorum/proto";
 import type { Log } from "../../base/env/env.ts";
-import { formatId, type Member } from "../../store/membership/member.ts";
+import { formatId, type ClusterMember } from "../../store/membership/member.ts";
 import type { Transport } from "../interfaces.ts";
 import { RedirectError } from "../../base/lib/redirect-error.ts";
 
 export interface RedirectorOptions {
   /** The voters other than this member, and the number of all voters. */
-  readonly voters: () => { readonly others: readonly Member[]; readonly count: number };
+  readonly voters: () => { readonly others: readonly ClusterMember[]; readonly count: number };
   readonly transport: Pick<Transport, "peer">;
   readonly faults: () => readonly MemberFault[];
   /** Reports whether entries that the leader committed an election timeout ago are still not applied. */

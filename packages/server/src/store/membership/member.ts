@@ -24,9 +24,6 @@ export interface ClusterMember {
   readonly capabilities?: readonly string[];
 }
 
-/** @deprecated Use `ClusterMember`. */
-export type Member = ClusterMember;
-
 /** True for etcd's kind of learner, which is waiting for its promotion. */
 export function isPlainLearner({ isLearner, isReadReplica }: ClusterMember): boolean {
   return isLearner && isReadReplica !== true;
