@@ -135,7 +135,7 @@ export const WRITE_ID_MUTATIONS: readonly Mutation[] = [
     "rescue-keeps-epoch",
     1,
     /crosses the rescue/,
-    applier("state.writeResults.endEpoch();"),
+    inFile("store/state/state-machine.ts")("this.writeResults.endEpoch();"),
   ),
   inServer(
     "sole-rescue-keeps-epoch",
