@@ -131,12 +131,7 @@ export const WRITE_ID_MUTATIONS: readonly Mutation[] = [
     /crosses the restore/,
     table(RESET, `if (!stored && this.#epoch) return; ${RESET}`),
   ),
-  inServer(
-    "rescue-keeps-epoch",
-    1,
-    /crosses the rescue/,
-    inFile("store/state/state-machine.ts")("this.writeResults.endEpoch();"),
-  ),
+  inServer("rescue-keeps-epoch", 1, /crosses the rescue/, machine("this.writeResults.endEpoch();")),
   inServer(
     "sole-rescue-keeps-epoch",
     27,
