@@ -62,7 +62,12 @@ async function measureRow(
   row: Row,
   runs: number,
 ): Promise<Metric[]> {
-  const [cpu, main, ceiling, cores] = [emptySamples(), emptySamples(), emptySamples(), emptySamples()];
+  const [cpu, main, ceiling, cores] = [
+    emptySamples(),
+    emptySamples(),
+    emptySamples(),
+    emptySamples(),
+  ];
   // V8 optimizes the path during the first run.
   await measureLeader(kvorum!, row);
   for (let round = 0; round < runs; round++) {
@@ -78,7 +83,12 @@ async function measureRow(
     { title: `${row.name}: the leader's CPU time`, unit: "µs", goals: [], samples: cpu },
     { title: "… on the request thread", unit: "µs", goals: [], samples: main },
     { title: "… the ceiling that follows (calculated)", unit: "op/s", goals: [], samples: ceiling },
-    { title: "… cores with which etcd reaches it (calculated)", unit: "", goals: [], samples: cores },
+    {
+      title: "… cores with which etcd reaches it (calculated)",
+      unit: "",
+      goals: [],
+      samples: cores,
+    },
   ];
 }
 
