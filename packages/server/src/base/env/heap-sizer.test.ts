@@ -25,9 +25,11 @@ class FakeHeap implements Heap {
   #isReducing = false;
   #isCollecting = false;
 
-  constructor(memoryBytes = Infinity) {
+  /** Starts after the collection that follows startup. */
+  constructor(memoryBytes = Infinity, { idleMs = 2.5 * QUIET_MS } = {}) {
+    this.young *= 2;
     this.sizer = new HeapSizer(this, memoryBytes);
-    this.run(0, 2.5 * QUIET_MS);
+    this.run(0, idleMs);
     this.collections.length = 0;
   }
 
@@ -73,6 +75,13 @@ class FakeHeap implements Heap {
     this.sizer.onMajor(this.nowMs);
   }
 }
+
+test("a light load from the start keeps its optimized code, in a small young generation", () => {
+  const heap = new FakeHeap(Infinity, { idleMs: STEP_MS });
+  heap.run(LIGHT, 60_000);
+  assert.equal(heap.young, YOUNG_BYTES_MIN);
+  assert.deepEqual(heap.collections, []);
+});
 
 test("the young generation grows with a sustained load, and then stays as it is", () => {
   const heap = new FakeHeap();

@@ -67,8 +67,8 @@ export class HeapSizer {
   /** The ordinary collections since the last burst that were meant to shrink the young generation. */
   #idleAttempts = 0;
   #lastShrinkMs = -Infinity;
-  /** The lowest RSS since the last requested collection. It starts at 0, because startup leaves garbage. */
-  #settledBytes = 0;
+  /** The lowest RSS since the last requested collection. */
+  #settledBytes = Infinity;
   /** The value of `Heap.freedBytes` at the last requested collection. */
   #collectedBytes = 0;
 
@@ -76,7 +76,8 @@ export class HeapSizer {
     this.#heap = heap;
     this.#memoryBytes = memoryBytes;
     heap.allowYoungGrowth(false);
-    this.#setHeadroom();
+    // Startup leaves garbage and a large young generation. Shrinking it later would drop the request path's optimized code.
+    this.#shrinkYoung();
   }
 
   onMinor(nowMs: number): void {
