@@ -1,5 +1,6 @@
 /** Each product's own CLI over mTLS: one short command as a whole process, and a script of many. */
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import { bundlePrograms } from "../../test/harness/bundled-programs.ts";
 import { goTools } from "../../test/harness/go-tools.ts";
 import { minimalEnv, runCommand } from "../../test/harness/run-command.ts";
@@ -15,6 +16,7 @@ import { type SecureTarget, startSecure, withTargets } from "../target.ts";
 
 const COMMANDS = ["put k v", "get k", "lease grant 60", "member list"];
 const STARTS_PER_RUN = 7;
+const APPLY_MS = 200;
 const PUTS = 1000;
 const TIMEOUT_MS = 600_000;
 const BARE_REQUEST = join(import.meta.dirname, "../bare-request.cjs");
@@ -78,6 +80,8 @@ async function measureRemoval(clis: readonly Cli[], runs: number): Promise<Metri
     for (const { kind, rootArgv } of clis) {
       const add = ["member", "add", "new", "--learner", "--peer-urls=https://127.0.0.1:1"];
       const [, id = ""] = (await run([...rootArgv, ...add])).split(/ +/);
+      // An etcd member that has not applied the addition rejects the removal.
+      await pause(APPLY_MS);
       samples[kind].push(await time([...rootArgv, "member", "remove", id]));
     }
   }
