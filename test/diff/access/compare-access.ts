@@ -43,6 +43,8 @@ const ATTEMPTS_PER_CHANGE = 12;
 const REVOCATION = /Revoke|Delete/;
 /** These change with time, or differ once a known difference has let only one server write. */
 const UNCOMPARED_FIELD = /^header$|^TTL$|revision$/i;
+/** Unlike its earlier releases and Kvorum, etcd 3.7 omits the lease from a keys-only read. */
+const UNCOMPARED_KEYS_ONLY_FIELD = new RegExp(`${UNCOMPARED_FIELD.source}|^lease$`, "i");
 const UNCOMPARED_SERVICES = /\.(Cluster|Maintenance)$/;
 
 export interface AccessReport {
@@ -58,11 +60,12 @@ const format = (identity: Identity, { name, fields }: Request): string =>
   `${identity.label}: ${name} ${JSON.stringify(fields)}`;
 
 /** Sorts all lists, because the order of keys and leases is of no concern here. */
-function comparable(tree: Tree): Tree {
+function comparable(tree: Tree, ignored: RegExp): Tree {
   if (typeof tree !== "object") return tree;
-  if (Array.isArray(tree)) return tree.map((item: Tree) => JSON.stringify(comparable(item))).sort();
-  const fields = Object.entries(tree).filter(([name]) => !UNCOMPARED_FIELD.test(name));
-  return Object.fromEntries(fields.map(([name, value]) => [name, comparable(value)]));
+  if (Array.isArray(tree))
+    return tree.map((item: Tree) => JSON.stringify(comparable(item, ignored))).sort();
+  const fields = Object.entries(tree).filter(([name]) => !ignored.test(name));
+  return Object.fromEntries(fields.map(([name, value]) => [name, comparable(value, ignored)]));
 }
 
 class Run {
@@ -275,10 +278,12 @@ class Run {
 
   #compare(identity: Identity, request: Request, etcd: Result, kvorum: Result): void {
     const hasData = !UNCOMPARED_SERVICES.test(methodNamed(request.name).service);
+    const isKeysOnly = JSON.stringify(request.fields).includes('"keys_only":true');
+    const ignored = isKeysOnly ? UNCOMPARED_KEYS_ONLY_FIELD : UNCOMPARED_FIELD;
     const [left, right] = [etcd, kvorum].map(({ code, text, messages }) => [
       code,
       text,
-      hasData && comparable(messages),
+      hasData && comparable(messages, ignored),
     ]);
     if (isDeepStrictEqual(left, right))
       return this.#count(kvorum.code === 0 ? "allowed on both" : "rejected on both");
