@@ -65,4 +65,5 @@ for (const mutation of selected) {
   console.log(`${mutation.name}: ${found ?? "not found"}`);
 }
 console.log(`${selected.length - failed} passed, ${failed} failed`);
-process.exitCode = failed > 0 || selected.length === 0 ? 1 : 0;
+// A planted bug can stall a simulated restore for good, and an open archive reader keeps the process alive.
+process.exit(failed > 0 || selected.length === 0 ? 1 : 0);
