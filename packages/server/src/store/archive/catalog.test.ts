@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { ObjectStoreError } from "../../base/object-store/object-store.ts";
 import { Catalog, findTimeline } from "./catalog.ts";
 import { ARCHIVE_FORMAT, logPrefix } from "./layout.ts";
 import { summarize } from "./summary.ts";
@@ -74,6 +75,19 @@ test("a listing that a merge has torn is repeated", async (t) => {
   const torn = (await archive.store.list("")).filter(({ name }) => !name.includes("0005-"));
   t.mock.method(archive.store, "list", () => Promise.resolve(torn), { times: 1 });
   assert.equal(await outline(archive), "1-9");
+});
+
+test("the record of a verification need not be readable, unlike a manifest", async (t) => {
+  const { archive } = await archiveOf("s1 2-4 v1-4");
+  const get = archive.store.get.bind(archive.store);
+  let denied = /replay/;
+  t.mock.method(archive.store, "get", (...args: Parameters<typeof get>) => {
+    if (denied.test(args[0])) throw new ObjectStoreError("denied", "permission denied");
+    return get(...args);
+  });
+  assert.equal(await outline(archive), "1-4");
+  denied = /./;
+  await assert.rejects(outline(archive), /permission denied/);
 });
 
 test("unrelated files in the archive are ignored", async () => {

@@ -3,6 +3,7 @@ import {
   isNotFound,
   type ObjectInfo,
   type ObjectStore,
+  ObjectStoreError,
   readObject,
 } from "../../base/object-store/object-store.ts";
 import { ArchiveError, BadObjectError } from "./archive-error.ts";
@@ -177,7 +178,9 @@ export class Catalog {
       return decodeDocument(name, await readObject(this.#store, name));
     } catch (error) {
       if (error instanceof BadObjectError) return error;
-      if (isNotFound(error)) return undefined;
+      // Another user may have verified the archive. The record's name has the outcome, and the backup must go on.
+      const isDenied = error instanceof ObjectStoreError && error.kind === "denied";
+      if (isNotFound(error) || (isDenied && parseVerificationName(name))) return undefined;
       throw error;
     }
   }
