@@ -51,7 +51,6 @@ const v8Heap: Omit<Heap, "restartQuietTimer"> = {
 
 function sizeHeap(memoryBytes: number): void {
   const quiet = setTimeout(() => sizer.onQuiet(performance.now()), QUIET_MS).unref();
-  const sizer = new HeapSizer({ ...v8Heap, restartQuietTimer: () => quiet.refresh() }, memoryBytes);
   process.on("worker", (worker) => worker.once("online", () => v8Heap.allowYoungGrowth(false)));
   new PerformanceObserver((list) => {
     for (const { detail, startTime } of list.getEntries() as Collection[]) {
@@ -61,6 +60,8 @@ function sizeHeap(memoryBytes: number): void {
       trimMalloc();
     }
   }).observe({ entryTypes: ["gc"] });
+  // The observer comes first, because in a small heap the collection that this starts is synchronous.
+  const sizer = new HeapSizer({ ...v8Heap, restartQuietTimer: () => quiet.refresh() }, memoryBytes);
 }
 
 /**
