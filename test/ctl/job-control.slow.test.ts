@@ -44,8 +44,8 @@ class Shell {
     this.type("ulimit -c 0\n");
   }
 
-  write(name: string, text: string): void {
-    writeFileSync(join(this.#dir, name), text);
+  write(name: string, text: string, mode = 0o644): void {
+    writeFileSync(join(this.#dir, name), text, { mode });
   }
 
   /** Lets a command without the capability to signal other users run one here. */
@@ -251,6 +251,24 @@ describe("a program under a lock on a terminal", { skip }, () => {
       assert.equal(await ctl.out("lease", "list"), "found 0 leases\n");
     });
   }
+
+  test("one Ctrl-C reaches sudo under each of two commands", {
+    skip: !canChangeUser && "needs root",
+  }, async (t) => {
+    const shell = new Shell(t);
+    shell.share();
+    shell.write("sudo", '#!/bin/sh\nexec setpriv --reuid=65534 "$@"', 0o755);
+    shell.write(
+      "wait",
+      'trap "echo INT >$1.log; exit" INT; echo up >$1.up; while sleep 0.05; do :; done',
+    );
+    const command = "setpriv --bounding-set=-kill ./ctl lock @ --grace 60 -- ./sudo sh wait @";
+    shell.type(`printf 'a\\nb\\n' | xargs -P 2 -I @ ${command}\n`);
+    for (const name of ["a", "b"]) await shell.file(`${name}.up`);
+    shell.type(KEYS.ctrlC);
+    for (const name of ["a", "b"]) assert.equal(await shell.file(`${name}.log`), "INT");
+    await shell.until(async () => (await ctl.out("lease", "list")).includes(" 0 "), "release");
+  });
 
   test("it reads the terminal in kvorumctl shell, which then prompts again", async (t) => {
     const shell = new Shell(t);

@@ -4,10 +4,12 @@
  *
  * On a terminal, the program runs in a process group of its own, so that a signal to the shell's job reaches it only
  * through this process. As under sudo, the terminal goes to whichever of the two groups has last stopped for lack of it.
- * In a script that runs a pager, the program shares the group instead, as under `timeout --foreground`.
+ * In a script that runs a pager, the program shares the group instead, as under `timeout --foreground`. So does sudo, which
+ * only the terminal may signal, while only one group can have the terminal.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
+import { basename } from "node:path";
 import { readProc, wasIgnored } from "@kvorum/proto/unix";
 import {
   blockSigttou,
@@ -22,6 +24,7 @@ import { send } from "./process-tree.ts";
 
 const STOP_SIGNALS = ["SIGTSTP", "SIGTTIN", "SIGTTOU"] as const;
 const TERMINAL_SIGNALS: readonly unknown[] = ["SIGINT", "SIGQUIT", "SIGHUP"];
+const PRIVILEGED_PROGRAMS: readonly string[] = ["sudo", "doas", "pkexec"];
 const SENTINEL_NAME = "kvorumctl-job";
 const QUIT_STATUS = 3;
 /**
@@ -66,12 +69,13 @@ export class Job {
   #received: unknown;
   #nextResume: NodeJS.Timeout | undefined;
 
-  constructor(hasTerminal: boolean, warn: (text: string) => void) {
+  constructor(program: string, hasTerminal: boolean, warn: (text: string) => void) {
     this.#warn = warn;
     this.#hasTerminal = hasTerminal;
     this.#ownGroup = (hasTerminal ? readProcess(process.pid)?.group : undefined) ?? 0;
     for (const name of STOP_SIGNALS) if (!wasIgnored(name)) process.on(name, this.#onStop);
-    if (this.#ownGroup !== 0 && !isScriptWithPager(this.#ownGroup)) {
+    const isPrivileged = PRIVILEGED_PROGRAMS.includes(basename(program));
+    if (this.#ownGroup !== 0 && !isPrivileged && !isScriptWithPager(this.#ownGroup)) {
       this.#sentinel = startGroupLeader(["/bin/sh", "-c", SENTINEL, SENTINEL_NAME]);
       this.#sentinelDone = this.#sentinel && this.#follow(this.#sentinel);
     }

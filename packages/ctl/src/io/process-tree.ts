@@ -93,7 +93,7 @@ export class ProcessTree {
     }
     this.#members = found.filter(({ hasExited }) => !hasExited);
     this.#watchdog.setTargets(this.#getTargets(this.#members));
-    if (this.#members.some(({ pid }) => !send(pid, 0) && readProcess(pid))) this.#onUnreachable();
+    if (this.hasUnreachable) this.#onUnreachable();
     // A young program is the most likely to start others.
     const ageMs = startMs - this.#createdMs;
     const delayMs = Math.min(ageMs, SCAN_DELAY_FACTOR * (performance.now() - startMs));
@@ -107,6 +107,10 @@ export class ProcessTree {
     const root = this.#root;
     if (root === undefined || !this.#detached) return members.map(({ pid }) => pid);
     return [-root, ...members.filter(({ group }) => group !== root).map(({ pid }) => pid)];
+  }
+
+  get hasUnreachable(): boolean {
+    return this.#members?.some(({ pid }) => !send(pid, 0) && readProcess(pid)) ?? false;
   }
 
   isRunning(): boolean {

@@ -54,7 +54,7 @@ async function runInTree(
   // A program can use the terminal only in the session of this process.
   const detached = !hasProcessTable() || readProcess(process.pid)?.hasTerminal !== true;
   // The job comes first, so that the tree does not count its sentinel as part of the program.
-  const job = holder && new Job(!detached, holder.warn);
+  const job = holder && new Job(program[0]!, !detached, holder.warn);
   const tree = new ProcessTree({
     graceMs,
     detached,
@@ -80,7 +80,11 @@ async function runInTree(
       // `timeout` signals this process first, and then the group that the program may share.
       if (!detached && job && job.group === undefined) await sleep(FASTEST_POLL_MS);
       const hasSignal = (await job?.hasReceived(signal.reason)) ?? isKey;
-      if (isKey && !hasSignal) tree.signal(signal.reason as NodeJS.Signals);
+      if (isKey && !hasSignal) {
+        tree.signal(signal.reason as NodeJS.Signals);
+        if (tree.hasUnreachable)
+          holder?.warn("the key did not reach a process of another user; press it again");
+      }
       // A second signal could cut the program's cleanup short.
       const isTerminated = hasSignal && signal.reason === "SIGTERM";
       // SIGTERM reaches a program directly only in the group that it shares with this process.
