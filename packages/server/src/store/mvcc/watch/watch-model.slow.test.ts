@@ -2,7 +2,8 @@
  * Checks watchers against a model (a plain list of changes) under random writes, compactions, slow clients, progress
  * requests, and a follower that falls behind and receives a snapshot. Each watcher must receive the events of its range
  * from its start revision: ordered, unique, complete and in whole revisions. Otherwise it must receive a prefix of them
- * followed by a cancellation with the compact revision. A progress notification at R must follow all events up to R.
+ * followed by a cancellation with the compact revision, or by a reset of its stream if a large revision was compacted while it
+ * was sent. A progress notification at R must follow all events up to R.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -188,7 +189,10 @@ class WatchHarness {
     }
     for (const client of this.#clients) {
       await client.loaded;
-      assert.equal(client.resetIndex, undefined);
+      if (client.resetIndex === undefined) continue;
+      // The clock is fast enough for a compaction's grace period to expire.
+      const [unreadable] = client.responses.splice(client.resetIndex);
+      assert.ok(unreadable!.header!.revision <= this.model.compactRevision, "a needless reset");
     }
     assert.deepEqual(this.#w.t.errors, []);
     assert.deepEqual(this.#leader.errors, []);
@@ -281,7 +285,8 @@ class WatchHarness {
     checkWholeRevisions(responses);
     checkHeaders(responses);
     const expected = this.#expected(watcher);
-    const isTruncated = isCompacted || watcher.canceledIndex !== undefined;
+    const isReset = watcher.client.resetIndex !== undefined;
+    const isTruncated = isCompacted || isReset || watcher.canceledIndex !== undefined;
     const expectedPrefix = isTruncated ? expected.slice(0, events.length) : expected;
     const actual = events.map((event, i) => {
       const formatted = formatEvent(event);
