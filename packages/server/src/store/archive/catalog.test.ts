@@ -5,6 +5,7 @@ import { Catalog, findTimeline } from "./catalog.ts";
 import { ARCHIVE_FORMAT, logPrefix } from "./layout.ts";
 import { summarize } from "./summary.ts";
 import { archiveOf, at, SECOND_ID, TestArchive } from "./testing/test-archive.ts";
+import { recordVerification } from "./verifications.ts";
 
 /** Returns the spans and holes by their log indexes. */
 async function outline(archive: TestArchive): Promise<string> {
@@ -77,16 +78,24 @@ test("a listing that a merge has torn is repeated", async (t) => {
   assert.equal(await outline(archive), "1-9");
 });
 
-test("the record of a verification need not be readable, unlike a manifest", async (t) => {
-  const { archive } = await archiveOf("s1 2-4 v1-4");
+test("the record of a verification may be unreadable only if it has passed", async (t) => {
+  const { archive, writer } = await archiveOf("s1 2-4");
+  const timeline = await writer.load();
+  const record = (timeMs: number, hasPassed: boolean) =>
+    recordVerification(
+      archive.store,
+      timeline,
+      { timeMs, hasPassed, method: "replay", snapshotIndex: 1, lastIndex: 4 },
+      { problems: [], corrupt: [] },
+    );
   const get = archive.store.get.bind(archive.store);
-  let denied = /replay/;
   t.mock.method(archive.store, "get", (...args: Parameters<typeof get>) => {
-    if (denied.test(args[0])) throw new ObjectStoreError("denied", "permission denied");
+    if (args[0].includes("replay")) throw new ObjectStoreError("denied", "permission denied");
     return get(...args);
   });
+  await record(1, true);
   assert.equal(await outline(archive), "1-4");
-  denied = /./;
+  await record(2, false);
   await assert.rejects(outline(archive), /permission denied/);
 });
 

@@ -178,9 +178,10 @@ export class Catalog {
       return decodeDocument(name, await readObject(this.#store, name));
     } catch (error) {
       if (error instanceof BadObjectError) return error;
-      // Another user may have verified the archive. The record's name has the outcome, and the backup must go on.
+      // Another user may have verified the archive. Only a failure's findings are needed to prune safely.
       const isDenied = error instanceof ObjectStoreError && error.kind === "denied";
-      if (isNotFound(error) || (isDenied && parseVerificationName(name))) return undefined;
+      if (isNotFound(error) || (isDenied && parseVerificationName(name)?.hasPassed))
+        return undefined;
       throw error;
     }
   }
