@@ -79,6 +79,18 @@ test("a leader with a stalled disk redirects even if it fails to hand over", (t)
     assert.ok(leader.member!.isLeader);
   }));
 
+test("the addition of a member with a name is redirected", () =>
+  SimWorld.run(async (world) => {
+    const { leader, follower, whenRedirecting } = await start(world);
+    // Members must have been connected for five seconds.
+    await world.clock.sleep(6_000);
+    follower.stallDisk(FAULT_MS);
+    await put(leader.api!, "k", "v");
+    await whenRedirecting(follower);
+    const added = follower.api!.memberAdd(["http://m4:2380"], true, { name: "m4" });
+    await assert.rejects(added, RedirectError);
+  }));
+
 test("a redirecting member refuses a snapshot only while it has a leader", () =>
   SimWorld.run(async (world) => {
     const { leader, follower, healthy, loseEntries, whenRedirecting } = await start(world);

@@ -175,6 +175,8 @@ export class MembershipService implements ClusterInterface {
       rules.allows("record-member-names") &&
       releases.list().every((build) => supports(build, "invitations"));
     if (!isSupported || name === "" || name.length > NAME_LENGTH_MAX) return;
+    // A member's own proposals are not redirected, but a client waits for this one.
+    if (proposals.refusal !== undefined) throw proposals.refusal;
     const record = createNameRecord(invitations(), { id, name }, clock.wallMs());
     await proposals.submit("invitation", record, MEMBER);
   }
