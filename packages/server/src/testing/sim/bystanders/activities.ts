@@ -11,6 +11,8 @@ const ALREADY_COMPACTED = /required revision has been compacted/;
 /** As on etcd, members must have been connected for five seconds. */
 const UNHEALTHY = /unhealthy cluster/;
 const TIMED_OUT = /deadline exceeded/;
+/** docs/reference/resource-limits.md: on a member without spare memory, a further snapshot waits for this many. */
+const SLOW_DOWNLOADS_MAX = 2;
 const JOIN_MS_MAX = 10_000;
 const DOWNTIME_MS = 300;
 /** A restarted member needs this long to be in touch with a leader and its clients again. */
@@ -85,7 +87,12 @@ export const ACTIVITIES: Readonly<Record<string, Actor>> = {
     const expected = server === faultyServer ? TIMED_OUT : undefined;
     await scenario.command(Maintenance.defragment, {}, { server, expected });
   }),
-  snapshots: repeated(6_000, (scenario) => scenario.command(Maintenance.snapshot, {})),
+  snapshots: repeated(6_000, (scenario) => {
+    const { slowDownloaders, otherServer, server, faultyServer } = scenario;
+    const isShared = otherServer === server || faultyServer !== undefined;
+    const expected = isShared && slowDownloaders.size >= SLOW_DOWNLOADS_MAX ? TIMED_OUT : undefined;
+    return scenario.command(Maintenance.snapshot, {}, { expected });
+  }),
   purges: repeated(4_000, async (scenario) => {
     await scenario.command(History.purge, APP_RANGE);
     const revision = (await scenario.command(Maintenance.status, {}))?.header?.revision;
@@ -93,7 +100,7 @@ export const ACTIVITIES: Readonly<Record<string, Actor>> = {
     await scenario.command(KV.compact, { revision }, { expected: ALREADY_COMPACTED });
     // No store can erase a value from a file that a download still reads, so kvorumctl waits for that without a timeout.
     // It waits for a member with a bad disk too.
-    const mayWait = scenario.hasSlowDownload || scenario.faultyServer !== undefined;
+    const mayWait = scenario.slowDownloaders.size > 0 || scenario.faultyServer !== undefined;
     const expected = mayWait ? TIMED_OUT : undefined;
     await scenario.command(History.erase, { compactRevision: revision }, { expected });
   }),

@@ -16,6 +16,8 @@ import type { Server } from "./serving-cluster.ts";
 
 /** An application may wait for the two seconds that lagging watchers get, and for one more. */
 export const WAIT_MS_MAX = 3_000;
+/** The outage that a member's exit causes begins at most this long after it. */
+export const EXIT_POLL_MS = 50;
 /** Rejected writes resume at 95% of the memory budget, and the data is sampled only now and then. */
 const FULL_MEMORY_RATIO = 0.93;
 /** docs/reference/resource-limits.md: the data leaves clients what they hold and a sixth, of 75% less the hysteresis. */
@@ -96,6 +98,9 @@ export class BystanderCheck {
       if (!(error instanceof RpcError)) throw error;
       const isExpected = expected?.test(error.message) === true;
       if (isExpected || this.hadOutageSince(startMs) || this.#isForData(error)) return undefined;
+      // The failure may be the first sign of a member's exit.
+      await this.#clock.sleep(EXIT_POLL_MS);
+      if (this.hadOutageSince(startMs)) return undefined;
       throw new Violation(`${what} failed: ${error.message}`);
     }
   }

@@ -233,7 +233,7 @@ export const SLOW_READERS: Readonly<Record<string, Actor>> = {
   "a slow watcher": slowReaders(follow),
   "a slow streamed range": slowReaders((client) => download(client, KV.rangeStream, allKeys())),
   "a slow snapshot download": slowReaders((client, _prng, scenario) => {
-    scenario.hasSlowDownload = true;
+    scenario.slowDownloaders.add(client);
     return download(client, Maintenance.snapshot, {});
   }),
 };

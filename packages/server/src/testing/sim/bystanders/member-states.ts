@@ -2,13 +2,13 @@
  * The states of a member's machine and links. A state changes `scenario.cluster`, and wraps any period in which no store
  * could serve the bystanders in `scenario.check.duringOutage`.
  */
+import { EXIT_POLL_MS } from "./bystander-check.ts";
 import { between, pick } from "./draw.ts";
 import type { Actor } from "./scenario.ts";
 import type { Server, ServingCluster } from "./serving-cluster.ts";
 
 /** Calls may fail until the member has sent its clients away, and the others have a leader. */
 const REDIRECT_MS = 6_000;
-const POLL_MS = 50;
 const PING_INTERVAL_MS = 1_000;
 
 type DiskFault = (server: Server, durationMs: number) => void;
@@ -40,7 +40,7 @@ function badDisk(begin: DiskFault, isLeader: boolean): Actor {
     begin(server, REDIRECT_MS + between(prng, 0.4, 0.8) * sizes.durationMs);
     scenario.spawn(check.duringOutage(() => clock.sleep(REDIRECT_MS)));
     // The kernel closes the connections of a process that exits.
-    while (port.isServing) await clock.sleep(POLL_MS);
+    while (port.isServing) await clock.sleep(EXIT_POLL_MS);
     await check.duringOutage(() => {
       port.close();
       return clock.sleep(REDIRECT_MS);

@@ -71,7 +71,8 @@ export class Scenario {
   /** The member that has had a bad disk. From then on, the bystanders use the other voters too. */
   faultyServer: Server | undefined;
   usesAuth = false;
-  hasSlowDownload = false;
+  /** The clients that download snapshots slowly. */
+  readonly slowDownloaders: Set<SimClient> = new Set();
   readonly #onViolation: (error: Error) => void;
   #lastPort = 1024;
 
