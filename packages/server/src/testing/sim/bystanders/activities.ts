@@ -42,7 +42,8 @@ const join: Actor = async (scenario, prng) => {
   const added = await scenario.command(Cluster.memberAdd, request, { expected: UNHEALTHY });
   if (added === undefined) while (check.isInOutage) await clock.sleep(DOWNTIME_MS);
   // A command that an outage has failed may have added the member too.
-  if (scenario.server.machine.member!.core.members.length === cluster.servers.length) return;
+  const healthy = cluster.servers.find((server) => server !== scenario.faultyServer)!;
+  if (healthy.machine.member!.core.members.length === cluster.servers.length) return;
   const { machine } = cluster.startServer();
   await scenario.waitFor(
     "a joining member",
