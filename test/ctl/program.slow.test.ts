@@ -121,8 +121,11 @@ END
     async () => {
       const output = await bash(`
       mkdir -p first/echo; PATH=$PWD/absent:$PWD/first:$PATH
-      ${qemu} ${CTL} --dial-timeout 50s --command-timeout 50s lead qemu --ttl 100 -- echo found`);
-      assert.equal(output, "found\n");
+      ${qemu} ${CTL} --dial-timeout 50s --command-timeout 50s lead qemu --ttl 100 -- echo found | cat`);
+      // Under qemu-x86_64 7.2, Node.js 24 crashes at the SIGCHLD of any child.
+      const bare = [ctl.command[0]!, "-e", "child_process.exec('true')"];
+      const canReap = spawnSync(qemu, bare, { cwd: root }).status === 0;
+      assert.match(output, canReap ? /^found\n$/ : /^found$/m);
     },
   );
 
