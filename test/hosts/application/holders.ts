@@ -2,6 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import {
+  CallError,
   EtcdError,
   EtcdErrors,
   type Fence,
@@ -22,6 +23,11 @@ export class Holders {
   constructor(context: Context) {
     const { client, signal } = (this.#context = context);
     const options = { ttlSeconds: TTL_SECONDS, signal };
+    // A recipe waits through an outage only once it has had a session.
+    const excuseFirstGrant = (error: unknown): void => {
+      if (!(error instanceof CallError && error.method.endsWith("/LeaseGrant"))) throw error;
+      context.requireOutage(`no session was created (${error.message})`);
+    };
     context.repeat(200, () => this.sample());
     context.repeat(0, async () => {
       try {
@@ -31,15 +37,18 @@ export class Holders {
           options,
         );
       } catch (error) {
-        if (!(error instanceof EtcdError && error.is(EtcdErrors.sessionExpired))) throw error;
+        if (!(error instanceof EtcdError && error.is(EtcdErrors.sessionExpired)))
+          excuseFirstGrant(error);
       }
     });
     context.repeat(0, () =>
-      client.withLeadership(
-        `${PREFIX}leadership`,
-        (lost, _, fence) => this.#hold("leadership", lost, fence, 2),
-        { ...options, requeue: true },
-      ),
+      client
+        .withLeadership(
+          `${PREFIX}leadership`,
+          (lost, _, fence) => this.#hold("leadership", lost, fence, 2),
+          { ...options, requeue: true },
+        )
+        .catch(excuseFirstGrant),
     );
     const latch = new LeaderLatch(client, `${PREFIX}latch`, { ttlSeconds: TTL_SECONDS });
     context.repeat(0, async () => {
