@@ -364,8 +364,8 @@ test("in a browser", { skip }, async (t) => {
   );
 
   await t.test("a diagram that is small on a phone can be enlarged", async () => {
-    await open(page, "internals/failover.md");
-    const diagram = page.locator(".diagram").first();
+    await open(page, "ARCHITECTURE.md");
+    const diagram = page.locator(".diagram").last();
     await diagram.getByRole("button", { name: "Enlarge" }).click();
     assert.ok((await diagram.locator("svg").boundingBox())!.width > PHONE.width);
     await diagram.getByRole("button", { name: "Fit to the page" }).click();
