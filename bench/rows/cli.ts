@@ -83,6 +83,8 @@ async function measureRemoval(clis: readonly Cli[], runs: number): Promise<Metri
       // An etcd member that has not applied the addition rejects the removal.
       await pause(APPLY_MS);
       samples[kind].push(await time([...rootArgv, "member", "remove", id]));
+      // The next addition fails if the member that gets it has yet to apply this removal.
+      await pause(APPLY_MS);
     }
   }
   const goals = [{ of: "value", atMost: 150, comparedWith: "unit" }] as const;
