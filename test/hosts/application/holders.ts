@@ -41,15 +41,22 @@ export class Holders {
           excuseFirstGrant(error);
       }
     });
-    context.repeat(0, () =>
-      client
-        .withLeadership(
+    context.repeat(0, async () => {
+      let hasLed = false;
+      try {
+        await client.withLeadership(
           `${PREFIX}leadership`,
-          (lost, _, fence) => this.#hold("leadership", lost, fence, 2),
+          (lost, _, fence) => {
+            hasLed = true;
+            return this.#hold("leadership", lost, fence, 2);
+          },
           { ...options, requeue: true },
-        )
-        .catch(excuseFirstGrant),
-    );
+        );
+      } catch (error) {
+        if (hasLed) throw error;
+        excuseFirstGrant(error);
+      }
+    });
     const latch = new LeaderLatch(client, `${PREFIX}latch`, { ttlSeconds: TTL_SECONDS });
     context.repeat(0, async () => {
       const lost = await latch.lead({ signal });
