@@ -31,11 +31,41 @@ const PROGRAM = `
   console.log(readAnonymousBytes() - before);
 `;
 
+/** Prints how many early trims two collections request, after a little and after much growth. */
+const GROWTH_PROGRAM = `
+  import { setTimeout as sleep } from "node:timers/promises";
+  import { trimMalloc } from "${new URL("trim-malloc.ts", import.meta.url)}";
+
+  const delays = [];
+  const { setTimeout } = globalThis;
+  performance.now = () => 0;
+  globalThis.setTimeout = (callback, delayMs) => setTimeout(delays.push(delayMs) === 1 ? callback : () => {}, delayMs);
+  // The second timer is set once the first trim has ended, and has the whole interval as its delay.
+  for (; delays.length < 2; await sleep(10)) trimMalloc();
+  const intervalMs = delays[1];
+  globalThis.kept = [];
+  const counts = [16, 80].map((mebibytes) => {
+    kept.push(Buffer.alloc(mebibytes * ${MIB}, 1));
+    trimMalloc();
+    trimMalloc();
+    return delays.splice(2).filter((delayMs) => delayMs < intervalMs).length;
+  });
+  console.log(JSON.stringify(counts));
+`;
+
+async function run(program: string): Promise<string> {
+  const args = ["--conditions=source", "--import=tsx", "--input-type=module", "--eval", program];
+  return (await promisify(execFile)(process.execPath, args)).stdout;
+}
+
 const { header } = process.report.getReport() as { header: { glibcVersionRuntime?: string } };
 const skip = header.glibcVersionRuntime === undefined && "needs glibc";
 
 test("the buffers of a worker thread that has exited do not stay resident", { skip }, async () => {
-  const args = ["--conditions=source", "--import=tsx", "--input-type=module", "--eval", PROGRAM];
-  const { stdout } = await promisify(execFile)(process.execPath, args);
+  const stdout = await run(PROGRAM);
   assert.ok(Number.parseInt(stdout, 10) < REMAINING_BYTES_MAX, `${stdout} bytes remain`);
+});
+
+test("only a member that has grown much trims before the interval is over", { skip }, async () => {
+  assert.deepEqual(JSON.parse(await run(GROWTH_PROGRAM)), [0, 1]);
 });

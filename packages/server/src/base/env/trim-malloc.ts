@@ -1,5 +1,6 @@
 import { createRequire } from "node:module";
 import type * as Koffi from "koffi";
+import { readAnonymousBytes } from "./process-usage.ts";
 
 interface Glibc {
   readonly mallocTrim: { async(padBytes: number, done: () => void): void };
@@ -7,8 +8,14 @@ interface Glibc {
 }
 
 const MIB = 1024 * 1024;
-/** Pages that are needed again must be faulted back in, so a busy member trims no more often than this. */
+/** Pages that are needed again must be faulted back in, so a busy member usually trims no more often than this. */
 const INTERVAL_MS = 5000;
+/**
+ * A member that has grown this much since its last trim does not wait for the interval. Smaller growth is mostly the dead
+ * buffers that V8 allows between two collections, whose pages are reused at once. Buffers of mixed sizes and lifetimes
+ * spread over the whole arena instead, and can make twice as many free pages resident within the interval.
+ */
+const GROWTH_BYTES_MAX = 64 * MIB;
 /** V8 frees dead buffers in the background, shortly after a collection. */
 const DELAY_MS = 50;
 
@@ -20,10 +27,12 @@ const TRIM_THRESHOLD_BYTES = MIB;
 const MMAP_THRESHOLD_BYTES = 4 * MIB;
 
 let glibc: Glibc | null | undefined;
-let isPending = false;
+let timer: NodeJS.Timeout | undefined;
+let earlyTimer: NodeJS.Timeout | undefined;
 let isRunning = false;
 let hasThresholds = false;
 let lastMs = -Infinity;
+let trimmedBytes = Infinity;
 
 /** Returns null without glibc, or without the optional package koffi. */
 function loadGlibc(): Glibc | null {
@@ -51,8 +60,10 @@ export function trimMallocNow(): void {
   isRunning = true;
   getGlibc()?.mallocTrim.async(0, () => {
     isRunning = false;
-    isPending = false;
+    for (const pending of [timer, earlyTimer]) clearTimeout(pending);
+    timer = earlyTimer = undefined;
     lastMs = performance.now();
+    trimmedBytes = readAnonymousBytes() ?? Infinity;
   });
 }
 
@@ -73,11 +84,12 @@ function setThresholds(): void {
  * end of an arena, so one live buffer keeps all the memory of a burst resident.
  */
 export function trimMalloc(): void {
-  if (isPending) return;
-  isPending = true;
-  const delayMs = Math.max(DELAY_MS, lastMs + INTERVAL_MS - performance.now());
-  setTimeout(() => {
-    setThresholds();
-    trimMallocNow();
-  }, delayMs).unref();
+  const trimAfter = (delayMs: number): NodeJS.Timeout =>
+    setTimeout(() => {
+      setThresholds();
+      trimMallocNow();
+    }, delayMs).unref();
+  const grownBytes = (readAnonymousBytes() ?? 0) - trimmedBytes;
+  if (grownBytes > GROWTH_BYTES_MAX) earlyTimer ??= trimAfter(DELAY_MS);
+  timer ??= trimAfter(Math.max(DELAY_MS, lastMs + INTERVAL_MS - performance.now()));
 }
