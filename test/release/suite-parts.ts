@@ -37,8 +37,9 @@ const MODEL_SUITES = [
   "test/procedures/procedures.long.test.ts",
 ];
 const EXCLUSIVE_SUITES = [
-  // It is the failover matrix on etcd, with the same timeouts.
+  // These are the failover matrix on etcd and a sample of it, with the same timeouts.
   "test/failover/etcd.long.test.ts",
+  "test/failover/sample.slow.test.ts",
   // It rebuilds dist/, which the steps of `install` and `deploy` pack.
   "test/package/install.long.test.ts",
 ];
@@ -66,10 +67,6 @@ function longSteps(suites: readonly Step[], scope: Scope): Step[] {
     ...models.map((suite) => ({ ...suite, env: { SEED: String(scope.seed) } })),
     ...suites
       .filter((suite) => suite !== matrix && !models.includes(suite) && isDrawn(suite))
-      .map(
-        (suite): Step =>
-          EXCLUSIVE_SUITES.includes(suite.name) ? { ...suite, isExclusive: true } : suite,
-      )
       .map((suite) =>
         ROTATED_BY_SEED.includes(suite.name)
           ? { ...suite, env: { SEED: String(scope.seed) } }
@@ -97,6 +94,9 @@ export function suiteParts(scope: Scope): Part[] {
   const unitFlags = [`--seed=${scope.seed}`, ...(scope.isFull ? [] : ["--few-cases"])];
   const suites = allSuites()
     .filter(({ name }) => !(name in REPLACED_BY_TASK))
+    .map((suite) =>
+      EXCLUSIVE_SUITES.includes(suite.name) ? { ...suite, isExclusive: true as const } : suite,
+    )
     .map((suite) =>
       suite.script[0] === "test/unit.ts"
         ? { ...suite, script: [...suite.script, ...unitFlags] }
