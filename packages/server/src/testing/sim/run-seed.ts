@@ -412,8 +412,6 @@ class Simulation {
 
   async #checkIdle(): Promise<void> {
     if (this.#violation !== undefined) return;
-    // On a slow disk, a hash outlasts the request for it, and those of successive corruption checks overlap without end.
-    this.#network.refusesHashRequests = true;
     await checkIdle(this.#time, this.#healthyMembers()).catch((error: Error) =>
       this.#recordViolation(error),
     );

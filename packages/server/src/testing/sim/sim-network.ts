@@ -57,7 +57,6 @@ interface Packet {
 const REQUEST: Packet = { connection: "control", bytes: 200, isAtMostOnce: false };
 
 export class SimNetwork {
-  refusesHashRequests = false;
   faults: NetworkFaults = NO_NETWORK_FAULTS;
   /** Called once for each pair of members. By default, links have no delay of their own and unlimited bandwidth. */
   drawProfile: ((a: NodeId, b: NodeId) => LinkProfile) | undefined;
@@ -353,9 +352,7 @@ export class SimTransport implements Transport {
       leaseTimeToLive: (request: LeaseTimeToLiveRequest) =>
         this.#request<LeaseTimeToLiveResponse>(id, (host) => host.leaseTimeToLive(request)),
       hashKV: (request: HashKVRequest) =>
-        this.#network.refusesHashRequests
-          ? Promise.reject(new Error("refused"))
-          : this.#request<HashKVResponse>(id, (host) => host.hashKV(request)),
+        this.#request<HashKVResponse>(id, (host) => host.hashKV(request)),
       hasFreeSpace: () => this.#request(id, (host) => host.hasFreeSpace()),
       announceBackup: (timeMs) => this.#request(id, async (host) => host.announceBackup(timeMs)),
       exchangeMemory: (report) => this.#request(id, (host) => host.exchangeMemory(report)),
