@@ -7,7 +7,7 @@ import { soak } from "./soak.ts";
 
 /**
  * The members have no memory limit here. The peak comes when a leader catches up a member that was down: the retained log and
- * the dead buffers of the messages raise its buffers from 160 to 280 MiB. The heap and the storage engine take 70 MiB each. The
+ * dead buffers raise its buffers from 160 to 280 MiB. The heap and the storage engine take 70 MiB each. The
  * rest is a snapshot's thread, and free pages that `trimMalloc` has not returned yet.
  */
 const MEMORY_BYTES_MAX = 500 * 1024 * 1024;
