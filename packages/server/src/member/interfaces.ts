@@ -416,6 +416,8 @@ export interface PeerRequests {
 
 /** The member interface used by the peer server. */
 export interface PeerHandler extends PeerRequests, TransportReceiver {
+  /** `signal` aborts when the peer stops waiting. Otherwise, the hashes of its later checks would pile up on a slow member. */
+  hashKV(request: HashKVRequest, signal?: AbortSignal): Promise<HashKVResponse>;
   members(): ClusterMember[];
   /** Also true for the members that a joining member was told about, and has not found in its log yet. */
   isPeer(id: bigint): boolean;

@@ -26,7 +26,11 @@ import { encodePeerError } from "./peer-error.ts";
 import { HEADERS, PATHS, readBody, SNAPSHOT_MESSAGE_BYTES_MAX } from "./protocol.ts";
 import { formatVersionResponse } from "../../base/lib/version.ts";
 
-type Handler = (host: PeerHandler, request: IncomingMessage) => Promise<string | Uint8Array>;
+type Handler = (
+  host: PeerHandler,
+  request: IncomingMessage,
+  response: ServerResponse,
+) => Promise<string | Uint8Array>;
 
 /** Serves an operation of the certificate service. The request and the result are JSON values. */
 export type CertificateHandler = (operation: string, request: unknown) => Promise<unknown>;
@@ -62,9 +66,11 @@ const handlers: Record<string, Handler> = {
     const message = LeaseTimeToLiveRequest.decode(await readBody(request));
     return LeaseTimeToLiveResponse.encode(await host.leaseTimeToLive(message));
   },
-  [`POST ${PATHS.hashKV}`]: async (host, request) => {
+  [`POST ${PATHS.hashKV}`]: async (host, request, response) => {
+    const closed = new AbortController();
+    response.once("close", () => closed.abort());
     const message = HashKVRequest.decode(await readBody(request));
-    return HashKVResponse.encode(await host.hashKV(message));
+    return HashKVResponse.encode(await host.hashKV(message, closed.signal));
   },
   [`POST ${PATHS.freeSpace}`]: async (host) => String(await host.hasFreeSpace()),
   [`POST ${PATHS.memory}`]: async (host, request) => {
@@ -163,7 +169,7 @@ export async function handlePeerRequest(
     return;
   }
   try {
-    const body = await handler(host, request);
+    const body = await handler(host, request, response);
     response.writeHead(200).end(body);
   } catch (error) {
     response.writeHead(400, { "content-type": "application/json" }).end(encodePeerError(error));

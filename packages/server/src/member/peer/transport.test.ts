@@ -335,6 +335,20 @@ test("peers serve each other's requests, and errors keep their message", async (
   );
 });
 
+test("a peer's hash is aborted when the peer stops waiting for it", async () => {
+  const two = await startPeer({ id: 2n });
+  const started = new Promise<AbortSignal>((resolve) => {
+    const hashKV = (_: unknown, signal: AbortSignal) => new Promise(() => resolve(signal));
+    Object.assign(two.host, { hashKV });
+  });
+  const socket = connect(two.port, "127.0.0.1");
+  socket.write("POST /members/hashkv HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
+  const signal = await started;
+  assert.equal(signal.aborted, false);
+  socket.destroy();
+  await once(signal, "abort");
+});
+
 test("a request that cannot reach the leader's handler fails as Unavailable, so that its client moves on", async () => {
   const [one, two] = await startPair();
   const peer = one.transport.peer(2n)!;

@@ -131,13 +131,17 @@ export class MaintenanceService {
    */
   async hashKV(
     request: HashKVRequest,
-    { forComparison = false }: { forComparison?: boolean } = {},
+    {
+      forComparison = false,
+      signal,
+    }: { forComparison?: boolean; signal?: AbortSignal | undefined } = {},
   ): Promise<HashKVResponse> {
     const { clock, measurements, state } = this.#options;
     const result = await timed(clock, measurements.hashKv, () =>
       state.store.hashByRevision(
         request.revision,
         forComparison && this.#options.rules.allows("compare-native-hashes"),
+        signal,
       ),
     );
     const response = HashKVResponse.create({

@@ -295,8 +295,8 @@ export class PeerService implements PeerHandler {
     return this.#options.member().leases.timeToLiveAsLeader(request);
   }
 
-  async hashKV(request: HashKVRequest): Promise<HashKVResponse> {
-    return this.#options.member().maintenance.hashKV(request, { forComparison: true });
+  async hashKV(request: HashKVRequest, signal?: AbortSignal): Promise<HashKVResponse> {
+    return this.#options.member().maintenance.hashKV(request, { forComparison: true, signal });
   }
 
   hasFreeSpace(): Promise<boolean> {

@@ -352,7 +352,7 @@ export class SimTransport implements Transport {
       leaseTimeToLive: (request: LeaseTimeToLiveRequest) =>
         this.#request<LeaseTimeToLiveResponse>(id, (host) => host.leaseTimeToLive(request)),
       hashKV: (request: HashKVRequest) =>
-        this.#request<HashKVResponse>(id, (host) => host.hashKV(request)),
+        this.#request<HashKVResponse>(id, (host, signal) => host.hashKV(request, signal)),
       hasFreeSpace: () => this.#request(id, (host) => host.hasFreeSpace()),
       announceBackup: (timeMs) => this.#request(id, async (host) => host.announceBackup(timeMs)),
       exchangeMemory: (report) => this.#request(id, (host) => host.exchangeMemory(report)),
@@ -370,17 +370,21 @@ export class SimTransport implements Transport {
     return Promise.resolve();
   }
 
-  /** Sends a request and resolves to its response. If either is lost, rejects after a timeout. */
+  /** Sends a request and resolves to its response. If either is lost, rejects after a timeout and closes the connection. */
   #request<T>(
     to: NodeId,
-    request: (host: PeerHandler) => Promise<T>,
+    request: (host: PeerHandler, signal: AbortSignal) => Promise<T>,
     timeoutMs = PEER_TIMEOUT_MS,
   ): Promise<T> {
     return new Promise((resolve, reject) => {
-      this.#clock.setTimer(timeoutMs, () => reject(new Error("no response")));
+      const closed = new AbortController();
+      this.#clock.setTimer(timeoutMs, () => {
+        closed.abort();
+        reject(new Error("no response"));
+      });
       this.#network.transmit(this.#id, to, (host) => {
         const respond = (settle: () => void): void => this.#network.transmit(to, this.#id, settle);
-        request(host).then(
+        request(host, closed.signal).then(
           (value) => respond(() => resolve(value)),
           (error: unknown) => respond(() => reject(error)),
         );
