@@ -288,9 +288,11 @@ export class CallPolicy {
   #record(group: AttemptGroup, path: Path, kind: FailureKind, error: EtcdError): void {
     const write = this.write!;
     const isExpired = error.message === WRITE_ID_EXPIRED.message;
+    // Such a write is resent as if it had not left, but the proxy may have forwarded it.
+    const isRefusedByProxy = kind === "unsent" && isStreamRefused(error) && !path.isDirect;
     if (group.id !== undefined && (isExpired || error.is(EtcdErrors.clusterIdMismatch))) {
       write.failId(group, isExpired);
-    } else if (kind === "refused") write.refuse(group, path);
+    } else if (kind === "refused" || isRefusedByProxy) write.refuse(group, path);
     else if (kind === "unsent" || kind === "rejected") write.reject(group);
     else if (mayBeApplied(error, 0) || isProxyFailure(error)) {
       this.#cause ??= error;

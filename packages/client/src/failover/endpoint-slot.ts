@@ -157,6 +157,10 @@ export class EndpointSlot {
   }
 
   #dial(search: Search, now: number): void {
+    // A round-robin proxy can give the same request of every spare's probe to the member that does not respond.
+    const mayBeInStep =
+      search.dials > 1 && this.#spare?.isOverdue === true && !this.backends.isDirect;
+    if (mayBeInStep && this.#env.random() < 0.5) this.current.actions.shiftRotation();
     this.#closeSpare();
     search.dials++;
     search.dialedAt = now;

@@ -54,6 +54,18 @@ test("a status that a proxy has made up for one call does not end those that wai
   assert.deepEqual((await runSchedule(244)).violations, []);
 });
 
+test("a write is resent after a proxy has had no route on a new connection", async () => {
+  for (const seed of [27153, 217739]) assert.deepEqual((await runSchedule(seed)).violations, []);
+});
+
+test("the probes of spare connections do not stay in step with a round-robin proxy", async () => {
+  assert.deepEqual((await runSchedule(117883)).violations, []);
+});
+
+test("a write whose stream a proxy has refused after a GOAWAY ends with an unknown outcome", async () => {
+  assert.deepEqual((await runSchedule(319649)).violations, []);
+});
+
 test("a seed always gives the same schedule", async () => {
   assert.deepEqual(await runSchedule(7), await runSchedule(7));
 });

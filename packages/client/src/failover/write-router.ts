@@ -65,6 +65,10 @@ export class WriteRouter {
     }
   }
 
+  get #hasOthers(): boolean {
+    return this.#write.options.endpoint === undefined && this.#router.endpoints.names.length > 1;
+  }
+
   /** A write without an ID cannot be resent, so it does not go to a first endpoint that has yet to respond. */
   #needsQuery({ connection: { position }, health, metadata }: Route): boolean {
     if (this.#write.takesId) return position.needsQuery(metadata.clusterId);
@@ -84,16 +88,19 @@ export class WriteRouter {
         canFallBack: false,
         excluded,
       });
-      const { position, endpoint, isProxy } = route.connection;
+      const { position } = route.connection;
       const after = write.canResend(position) ? this.#failedAt : performance.now();
       if (!(await this.#query(route, scope, after))) continue;
       // Without a response to the query, the connection's earlier proof holds.
       if (write.canResend(position)) return route;
+      const { endpoint, isProxy } = route.connection;
       const isCurrent = position.updatedAt > after;
       // A cluster that was rolled back has no epoch, but neither has an endpoint that never passed the metadata.
       const hadEpoch = endpoint.text === this.#provenEndpoint && !isProxy;
       this.hasEpochChanged ||= isCurrent && (position.epoch !== undefined || hadEpoch);
-      if (isCurrent || policy.canStartOver) excluded.add(route.connection);
+      // The only endpoint has had the epoch, so a proxy that has no route for the query is reloading.
+      const mayRecover = isProxy && position.epoch === undefined && !this.#hasOthers;
+      if ((isCurrent && !mayRecover) || policy.canStartOver) excluded.add(route.connection);
       else await scope.sleep(POLL_MS);
     }
     return undefined;
@@ -115,12 +122,11 @@ export class WriteRouter {
 
   /** Resolves to false if the write needs another route. */
   async #query(route: Route, scope: CallScope, after: number): Promise<boolean> {
-    const { options, avoid } = this.#write;
+    const { avoid } = this.#write;
     const { connection } = route;
     const { position } = connection;
-    const { endpoints, closed } = this.#router;
-    const hasOthers = options.endpoint === undefined && endpoints.names.length > 1;
-    const error = await queryPosition(connection, scope, { after, hasOthers, closed });
+    const demand = { after, hasOthers: this.#hasOthers, closed: this.#router.closed };
+    const error = await queryPosition(connection, scope, demand);
     if (error !== undefined) avoid(route, error);
     return error === undefined && connection.position === position;
   }
