@@ -2,7 +2,7 @@
  * Intentional differences between Kvorum's responses and etcd 3.7.1's. Any other difference is a bug. Each
  * entry has a row with the same name in docs/reference/compatibility.md.
  */
-import type { Mismatch } from "./compare.ts";
+import { findMismatches, type Mismatch } from "./compare.ts";
 import { methodPath } from "./methods.ts";
 import type { Envelope } from "./raw-grpc.ts";
 import type { Step } from "./sequence.ts";
@@ -136,6 +136,34 @@ function isObserverHeader({ path, left, right, results }: MismatchContext): bool
   return Math.min(Number(left), Number(right)) >= revision;
 }
 
+/** Kvorum stops doubling the number of keys after a chunk of this size, and etcd later. */
+const LARGE_CHUNK_BYTES = 256 * 1024;
+/** Covers the framing and the numeric fields of a key, which `bytesOf` does not count. */
+const KEY_OVERHEAD_BYTES = 32;
+
+/** Reports whether the same large range was only split differently into chunks. */
+function isSplitRange(context: MismatchContext): boolean {
+  if (!isCallTo(context, /KV\/RangeStream$/) || !context.path.startsWith("messages[")) return false;
+  const [left = [], right = []] = [context.results.left, context.results.right].map((result) =>
+    (listAt(result, "messages") ?? []).map(
+      (item) => (item as Message)["range_response"] as Message,
+    ),
+  );
+  const kvsOf = (chunk: Message): readonly Tree[] => listAt(chunk, "kvs") ?? [];
+  const isLarge = (chunk: Message): boolean =>
+    bytesOf(chunk) + KEY_OVERHEAD_BYTES * kvsOf(chunk).length >= LARGE_CHUNK_BYTES;
+  const merge = (chunks: readonly Message[]): Tree => ({
+    ...chunks.at(-1),
+    kvs: chunks.flatMap(kvsOf),
+  });
+  const hasOnlyKvs = right.slice(0, -1).every((chunk) => Object.keys(chunk).join() === "kvs");
+  return (
+    left.slice(0, -1).some(isLarge) &&
+    hasOnlyKvs &&
+    findMismatches(merge(left), merge(right)).length === 0
+  );
+}
+
 function isKeysOnlyLease({ path, left, step }: MismatchContext): boolean {
   const isLease = /\bkvs\[\d+\]\.lease$/.test(path);
   return isLease && left === undefined && JSON.stringify(step).includes('"keys_only":true');
@@ -174,6 +202,12 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     reason:
       "A keys-only read includes each key's lease, as in etcd 3.4 to 3.6, because Vitess recognizes a held lock by it. etcd 3.7.1 omits it.",
     matches: isKeysOnlyLease,
+  },
+  {
+    name: "chunks of a streamed range",
+    reason:
+      "RangeStream aims at chunks of 512 KiB, which stay in the CPU's cache, or at `--max-request-bytes` if that is less. etcd aims at `--max-request-bytes`. The merged response is the same.",
+    matches: isSplitRange,
   },
   {
     name: "end of a watch stream without watchers",
