@@ -92,7 +92,12 @@ interface Counts {
   SKIP: number;
 }
 
-async function run(suite: Suite, { program, cwd }: BuiltSuite): Promise<Counts> {
+/**
+ * A test skips itself if a goroutine of an earlier one is left, as while the member that TestEtcdUnixPeers does not wait for
+ * is stopping. Such tests run again in a new process, as `deferred`. A goroutine that never ends fails the suite by its exit status.
+ */
+async function run(suite: Suite, built: BuiltSuite, deferred?: readonly string[]): Promise<Counts> {
+  const { program, cwd } = built;
   const skipped = unsupportedTests[suite];
   const binDir = await createBinDir();
   const tsx = import.meta.resolve("tsx");
@@ -105,17 +110,20 @@ async function run(suite: Suite, { program, cwd }: BuiltSuite): Promise<Counts> 
   };
   const flags = ["-test.v", "-test.timeout=3h", `-test.count=${options.count}`];
   const selection = [
-    `-test.run=${await selectTests({ program, cwd }, binDir)}`,
+    `-test.run=${deferred?.map(exactPattern).join("|") ?? (await selectTests(built, binDir))}`,
     `-test.skip=${Object.keys(skipped).map(exactPattern).join("|")}`,
   ];
   const command = [program, "-bin-dir", binDir, ...flags, ...selection];
   const [file = "", ...args] = [...(await isolationPrefix()), ...command];
   const child = startCommand(file, args, { cwd, env });
-  const log = `${program}.log`;
+  const log = `${program}${deferred === undefined ? "" : ".deferred"}.log`;
   const count: Counts = { PASS: 0, FAIL: 0, SKIP: 0 };
-  let hasLeak = false;
+  const notRun = new Set<string>();
+  let current = "";
   createInterface({ input: child.stdout! }).on("line", (line) => {
-    hasLeak ||= line.includes("Found leaked goroutined BEFORE test");
+    current = /^=== (?:RUN|CONT|NAME) +(\w+)/.exec(line)?.[1] ?? current;
+    if (line.includes("Found leaked goroutined BEFORE test")) notRun.add(current);
+    if (notRun.has(/^\s*--- (?:PASS|SKIP): (\w+)/.exec(line)?.[1] ?? "")) return;
     const [, outcome] = /^--- (PASS|FAIL|SKIP): /.exec(line) ?? [];
     if (outcome !== undefined) count[outcome as keyof Counts]++;
     if (/^\s*--- (PASS|FAIL|SKIP)|^panic:/.test(line)) console.log(line);
@@ -127,13 +135,12 @@ async function run(suite: Suite, { program, cwd }: BuiltSuite): Promise<Counts> 
     console.log(`the suite ended early with ${status}; its remaining tests did not run`);
     count.FAIL++;
   }
-  // These skips look like the ones that a release allows.
-  if (hasLeak) {
-    console.log("a test leaked a goroutine, so later tests skipped themselves");
-    count.FAIL++;
-  }
   console.log(`test output: ${log}`);
-  return count;
+  if (notRun.size === 0) return count;
+  console.log(`a test leaked a goroutine, so these skipped themselves: ${[...notRun].join(", ")}`);
+  if (deferred !== undefined) return { ...count, FAIL: count.FAIL + 1 };
+  const { PASS, FAIL, SKIP } = await run(suite, built, [...notRun]);
+  return { PASS: count.PASS + PASS, FAIL: count.FAIL + FAIL, SKIP: count.SKIP + SKIP };
 }
 
 const suite = SUITES.find((name) => name === options.suite);
