@@ -79,6 +79,13 @@ async function listLeasedKeys(client: Client): Promise<string[]> {
   );
 }
 
+/** etcd lists a member's leases without a read index, so that member first serves a linearizable read. */
+async function listLeases(client: Client) {
+  const options = { endpoint: client.endpoints[0]! };
+  await client.kv.range(allKeys(), options);
+  return (await client.lease.leases(options)).leases;
+}
+
 function waitForLeasedKeys(client: Client, expected: readonly string[]): Promise<boolean> {
   const matches = async () => {
     assert.deepEqual(await listLeasedKeys(client), expected);
@@ -130,7 +137,7 @@ function testHealthyCluster(site: Site): void {
     await waitForLeasedKeys(client, []);
     await waitFor(async () => (await site.countWatchers()) === 0, "the watchers to end");
     await each(rows, ({ actor }) => actor.session[Symbol.asyncDispose]());
-    assert.deepEqual((await client.lease.leases()).leases, []);
+    assert.deepEqual(await listLeases(client), []);
   });
 
   test("closing the client ends every wait", async () => {
@@ -164,9 +171,7 @@ function testLosses(site: Site, { shortTtl }: LifecycleOptions): void {
   test("every holder notices the revocation of its lease", async () => {
     const client = site.connect();
     const rows = await holdAll(client, LONG_TTL);
-    await Promise.all(
-      (await client.lease.leases()).leases.map(({ ID }) => client.lease.revoke(ID)),
-    );
+    await Promise.all((await listLeases(client)).map(({ ID }) => client.lease.revoke(ID)));
     await expectLoss(rows);
   });
 
