@@ -288,8 +288,9 @@ export class CallPolicy {
   #record(group: AttemptGroup, path: Path, kind: FailureKind, error: EtcdError): void {
     const write = this.write!;
     const isExpired = error.message === WRITE_ID_EXPIRED.message;
-    // Such a write is resent as if it had not left, but the proxy may have forwarded it.
-    const isRefusedByProxy = kind === "unsent" && isStreamRefused(error) && !path.isDirect;
+    // Such a write is resent as if it had not left, but a proxy may have forwarded it. A member that is stopping
+    // also refuses streams, under any of its addresses, so this takes proof of a proxy.
+    const isRefusedByProxy = kind === "unsent" && isStreamRefused(error) && path.balancesRequests;
     if (group.id !== undefined && (isExpired || error.is(EtcdErrors.clusterIdMismatch))) {
       write.failId(group, isExpired);
     } else if (kind === "refused" || isRefusedByProxy) write.refuse(group, path);
