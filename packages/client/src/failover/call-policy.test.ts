@@ -1,10 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, type EtcdStatus, GrpcCode } from "@kvorum/proto";
 import { CallPolicy } from "./call-policy.ts";
 
 /** Ends a write with a response that arrives after its deadline, but before the client's timer fires. */
-function respondLate(status: EtcdStatus, isRepeatable: boolean) {
+function respondLate(
+  status: EtcdStatus,
+  isRepeatable: boolean,
+  path = { isDirect: true, balancesRequests: false },
+  isDisconnected = false,
+) {
   const policy = new CallPolicy(
     {
       isWrite: true,
@@ -17,13 +22,13 @@ function respondLate(status: EtcdStatus, isRepeatable: boolean) {
     },
     { random: () => 0.5, createNonce: () => "nonce" },
   );
-  const attempt = policy.onRoute({ isDirect: true, balancesRequests: false }, undefined, 0, 300)!;
+  const attempt = policy.onRoute(path, undefined, 0, 300)!;
   const action = policy.onFailure(attempt, {
     error: EtcdError.from(status),
     now: 301,
     remainingMs: 0,
     isRecorded: false,
-    isDisconnected: false,
+    isDisconnected,
     canLogIn: false,
     canMove: true,
     hasChoice: true,
@@ -61,4 +66,12 @@ test("a write that cannot be repeated reports the error that left its outcome un
     message: EtcdErrors.timeout.message,
     isOutcomeUnknown: true,
   });
+});
+
+test("a stream that is refused after a GOAWAY leaves a write in doubt only behind a known balancer", () => {
+  const refused = { code: GrpcCode.Unavailable, message: "Stream refused by server" };
+  for (const balancesRequests of [false, true]) {
+    const path = { isDirect: false, balancesRequests };
+    assert.equal(respondLate(refused, false, path, true).isOutcomeUnknown, balancesRequests);
+  }
 });
