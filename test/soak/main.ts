@@ -6,9 +6,9 @@ import { assertNoLeak } from "./resources.ts";
 import { soak } from "./soak.ts";
 
 /**
- * The members have no memory limit here. The peak comes when a leader catches up a member that was down: the retained log and
- * dead buffers raise its buffers from 160 to 280 MiB. The heap and the storage engine take 70 MiB each. The
- * rest is a snapshot's thread, and free pages that `trimMalloc` has not returned yet.
+ * The members have no memory limit here. The peak comes when a leader catches up a member that was down. It then holds up to
+ * 64 MiB of log, the appends that wait for the socket, and about 100 MiB of dead buffers. The heap and the storage engine take about
+ * 60 MiB each, and a snapshot's thread 45. The rest is free pages that `trimMalloc` has not returned yet.
  */
 const MEMORY_BYTES_MAX = 500 * 1024 * 1024;
 

@@ -488,6 +488,8 @@ export interface Transport {
   linkFault(id: NodeId): LinkFault | undefined;
   /** The last round-trip time to this peer, or the current one if that is longer already. */
   roundTripMs?(id: NodeId): number | undefined;
+  /** The bytes of unfinished writes to this peer. The kernel may have accepted part of them. */
+  queuedBytes?(id: NodeId): number;
   /** The peer's `--leader-priority`, or 0 if it has not reported one (older releases do not). */
   leaderPriority(id: NodeId): number;
   /** The build that a peer runs, or undefined if it is not connected. */

@@ -120,6 +120,7 @@ export class MemberCore {
       electionTicks: settings.electionTicks,
       node: this.node,
       run: (action) => this.driver.run(action),
+      queuedBytes: (id) => this.transport.queuedBytes?.(id) ?? 0,
     });
     this.retainedLog = this.#createRetainedLog();
     this.catchUps = this.#createCatchUpTracker();

@@ -17,7 +17,14 @@ function startLeader() {
   const node = leader.raw;
   const deferred: (() => void)[] = [];
   const clock = { defer: (action: () => void) => void deferred.push(action) };
-  const pacer = new AppendPacer({ clock, electionTicks: 10, node, run: (action) => action(node) });
+  const socket = { queuedBytes: 0 };
+  const pacer = new AppendPacer({
+    clock,
+    electionTicks: 10,
+    node,
+    run: (action) => action(node),
+    queuedBytes: () => socket.queuedBytes,
+  });
   node.raft.log.backlog = {
     ...NO_BACKLOG,
     spend: (bytes) => pacer.spend(bytes),
@@ -39,7 +46,7 @@ function startLeader() {
     inFlight.push(...batches.flat().filter(({ entries }) => entries.length > 0));
     return batches.map((batch) => payloadsSize(batch.flatMap(({ entries }) => entries)) / MIB);
   };
-  return { leader, pacer, inFlight, acknowledge };
+  return { leader, pacer, inFlight, acknowledge, socket };
 }
 
 test("a batch of several messages is sent without waiting for an acknowledgment", () => {
@@ -55,6 +62,19 @@ test("the window grows on a long link, but one iteration sends a bounded amount"
   }
   assert.ok(inFlight.length / 4 > 32, `${inFlight.length / 4} MiB in flight`);
   assert.ok(Math.max(...bursts) <= 4.5, `bursts of ${bursts.join()} MiB`);
+});
+
+test("the window shrinks while appends wait for the socket, and grows again afterwards", () => {
+  const { pacer, inFlight, acknowledge, socket } = startLeader();
+  const [before, queued, after] = [4, 16, 0].map((queuedMib) => {
+    socket.queuedBytes = queuedMib * MIB;
+    for (let round = 0; round < 8; round++) {
+      acknowledge(Infinity);
+      for (let tick = 0; tick < 4; tick++) pacer.tick();
+    }
+    return inFlight.length / 4;
+  });
+  assert.deepEqual([before! > 16, queued! < 8, after! > 16], [true, true, true]);
 });
 
 test("the window stays small on a thin link", () => {

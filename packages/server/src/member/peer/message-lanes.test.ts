@@ -39,6 +39,25 @@ test("heartbeats, votes, reads and renewals overtake entries, which stay in orde
   assert.equal(relay.accepted, 2);
 });
 
+test("appends count as queued until the peer reads them", async () => {
+  const options = { streamIdleTimeoutMs: Infinity };
+  const [one, two] = [
+    await startPeer({ id: 1n, ...options }),
+    await startPeer({ id: 2n, ...options }),
+  ];
+  const relay = await Relay.to(two.port);
+  one.transport.addPeer(2n, [relay.url]);
+  while (one.transport.send([message("MsgApp", 100_000)]).length > 0) await nextIteration();
+  await two.host.messages.next();
+  const resume = relay.stall(1);
+  const bytes = 32_000_000;
+  one.transport.send([message("MsgApp", bytes)]);
+  assert.ok(one.transport.queuedBytes(2n) >= bytes);
+  resume();
+  await two.host.messages.next();
+  while (one.transport.queuedBytes(2n) > 0) await nextIteration();
+});
+
 test("both ends report a link that loses large packets, until a probe gets through", async () => {
   const clock = new ManualClock();
   const [one, two] = [await startPeer({ id: 1n, clock }), await startPeer({ id: 2n, clock })];

@@ -65,6 +65,10 @@ export class MessageLanes {
     return this.control.failure ?? (isStalled ? STALLED : undefined);
   }
 
+  get queuedBytes(): number {
+    return this.control.queuedBytes + (this.#bulk?.queuedBytes ?? 0);
+  }
+
   /** Returns the messages that were dropped. */
   send(messages: readonly Message[]): readonly Message[] {
     const bulk = messages.filter(isBulk);

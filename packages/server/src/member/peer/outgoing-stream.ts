@@ -182,6 +182,10 @@ export class OutgoingStream {
     return this.#socket !== undefined;
   }
 
+  get queuedBytes(): number {
+    return this.#socket?.writableLength ?? 0;
+  }
+
   /** True if a dial has failed since the last connection. */
   get hasDialFailed(): boolean {
     return this.#hasDialFailed;
@@ -239,8 +243,7 @@ export class OutgoingStream {
 
   /** A socket that the peer has ended discards writes until it closes. */
   get #isWritable(): boolean {
-    const socket = this.#socket;
-    return socket?.writable === true && socket.writableLength <= STREAM_BUFFERED_BYTES_MAX;
+    return this.#socket?.writable === true && this.queuedBytes <= STREAM_BUFFERED_BYTES_MAX;
   }
 
   #dial(): void {

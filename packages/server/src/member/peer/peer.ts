@@ -88,6 +88,10 @@ export class Peer {
     return this.#lanes?.control.roundTripMs;
   }
 
+  get queuedBytes(): number {
+    return this.#lanes?.queuedBytes ?? 0;
+  }
+
   /** Why messages do not reach the peer; undefined if they do. */
   get sendFailure(): LinkFailure | undefined {
     const lanes = this.#lanes;

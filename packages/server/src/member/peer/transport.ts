@@ -202,6 +202,10 @@ export class PeerTransport implements Transport {
     return this.#peers.get(id)?.roundTripMs;
   }
 
+  queuedBytes(id: NodeId): number {
+    return this.#peers.get(id)?.queuedBytes ?? 0;
+  }
+
   /**
    * Call when a member of our cluster opens a stream to us. If the member is unknown, our membership is stale, and the
    * member may be the leader that has to catch us up, so we connect to the URLs that it advertises.

@@ -49,18 +49,18 @@ export class Inflights {
   }
 
   /**
-   * Multiplies the window's earlier growth by `decay`, and adds what has been acknowledged since the last call. The
-   * window stays within `growthMax` times its initial size.
+   * Multiplies the window's earlier growth by `decay` and, if it `mayGrow`, adds what has been acknowledged since the last
+   * call. The window stays within `growthMax` times its initial size.
    */
-  resize(decay: number, growthMax: number): void {
+  resize(decay: number, growthMax: number, mayGrow: boolean): void {
     const [extra, recent] = [this.#extra, this.#recent];
     extra.count = Math.min(
       (growthMax - 1) * this.#countMax,
-      Math.floor(extra.count * decay) + recent.count,
+      Math.floor(extra.count * decay) + (mayGrow ? recent.count : 0),
     );
     extra.bytes = Math.min(
       (growthMax - 1) * this.#bytesMax,
-      Math.floor(extra.bytes * decay) + recent.bytes,
+      Math.floor(extra.bytes * decay) + (mayGrow ? recent.bytes : 0),
     );
     recent.count = 0;
     recent.bytes = 0;
