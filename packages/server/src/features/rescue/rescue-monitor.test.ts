@@ -103,6 +103,21 @@ class Network {
   }
 }
 
+test("a URL that is listed many times is dialed as often as any other", async () => {
+  const network = new Network();
+  const dialed: string[] = [];
+  network.canDial = (_from, to) => {
+    dialed.push(to);
+    return false;
+  };
+  const peerURLs = ["once", ...Array<string>(1000).fill("repeated")];
+  network.startRescued(network.rescue(1, { excluded: [{ id: "2", name: "m2", peerURLs }] }));
+  await network.run();
+  const [once, repeated] = ["once", "repeated"].map((url) => dialed.filter((to) => to === url));
+  assert.notEqual(once!.length, 0);
+  assert.equal(repeated!.length, once!.length);
+});
+
 const DIALING: Record<string, [url: string, canDial: Network["canDial"]]> = {
   "only the rescued member dials": ["moved1", () => true],
   "only the old members dial": ["url1", (from) => from !== "url1"],

@@ -215,7 +215,7 @@ export class RescueMonitor {
   async #send(urls: readonly string[]): Promise<RescueReply> {
     const report = this.#report();
     const replies = await Promise.all(
-      urls.map(async (url) => this.#options.exchange?.(url, report)),
+      [...new Set(urls)].map(async (url) => this.#options.exchange?.(url, report)),
     );
     const reply = replies.find((item) => item !== undefined);
     if (typeof reply === "object") this.#receive(reply);
