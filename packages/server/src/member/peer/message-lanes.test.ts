@@ -11,7 +11,7 @@ function message(type: MessageType, bytes = 0): Message {
   return { ...createMessage(type, 2n), from: 1n, entries: bytes === 0 ? [] : [entry] };
 }
 
-test("heartbeats, votes, reads and renewals overtake entries, which stay in order", async () => {
+async function startRelayedPeers() {
   const options = { streamIdleTimeoutMs: Infinity };
   const [one, two] = [
     await startPeer({ id: 1n, ...options }),
@@ -19,6 +19,11 @@ test("heartbeats, votes, reads and renewals overtake entries, which stay in orde
   ];
   const relay = await Relay.to(two.port);
   one.transport.addPeer(2n, [relay.url]);
+  return { one, two, relay };
+}
+
+test("heartbeats, votes, reads and renewals overtake entries, which stay in order", async () => {
+  const { one, two, relay } = await startRelayedPeers();
   const large = message("MsgApp", 1_500_000);
   while (one.transport.send([large]).length > 0) await nextIteration();
   await two.host.messages.next();
@@ -40,13 +45,7 @@ test("heartbeats, votes, reads and renewals overtake entries, which stay in orde
 });
 
 test("appends count as queued until the peer reads them", async () => {
-  const options = { streamIdleTimeoutMs: Infinity };
-  const [one, two] = [
-    await startPeer({ id: 1n, ...options }),
-    await startPeer({ id: 2n, ...options }),
-  ];
-  const relay = await Relay.to(two.port);
-  one.transport.addPeer(2n, [relay.url]);
+  const { one, two, relay } = await startRelayedPeers();
   while (one.transport.send([message("MsgApp", 100_000)]).length > 0) await nextIteration();
   await two.host.messages.next();
   const resume = relay.stall(1);
