@@ -15,6 +15,8 @@ export interface MismatchContext extends Mismatch {
   readonly step: Step;
   /** The complete responses that contain the mismatch. */
   readonly results: { readonly left: Tree; readonly right: Tree };
+  /** An upper bound on the changes in the store's history. */
+  readonly changesMax?: number;
 }
 
 export interface KnownDifference {
@@ -83,7 +85,7 @@ function isSortTie(context: MismatchContext): boolean {
 }
 
 const CATCH_UP_BYTES = 1024 * 1024;
-/** A time slice can end after this many changes. */
+/** A time slice can end once this many changes are read, whether or not the watcher gets them. */
 const CATCH_UP_CHANGES = 64;
 const UNMARSHAL_ERRORS = [
   "grpc: error unmarshalling request: ",
@@ -97,11 +99,27 @@ function bytesOf(tree: Tree): number {
   return Object.values(tree).reduce((sum: number, item: Tree) => sum + bytesOf(item), 0);
 }
 
+/** Reports whether each header is at or after the events of its response, and before those of the next. */
+function hasResumableHeaders(responses: KeyValues): boolean {
+  const batches = responses.filter((response) => "events" in response && !("fragment" in response));
+  const revisions = (batch: Message | undefined): number[] =>
+    ((batch?.["events"] ?? []) as KeyValues).map(({ kv }) =>
+      Number((kv as Message)["mod_revision"]),
+    );
+  return batches.every((batch, i) => {
+    const header = Number((batch["header"] as Message)["revision"]);
+    return (
+      header >= Math.max(...revisions(batch)) && header < Math.min(...revisions(batches[i + 1]))
+    );
+  });
+}
+
 /**
- * Reports whether the same large set of events was only split differently into responses or fragments. After
- * large responses, the stream's other watchers briefly lag and then catch up.
+ * Reports whether the same events were only split differently into responses or fragments, because they are
+ * large or were read from many changes. After large responses, the stream's other watchers briefly lag and then
+ * catch up.
  */
-function isSplitCatchUp({ path, results }: MismatchContext): boolean {
+function isSplitCatchUp({ path, results, changesMax = 0 }: MismatchContext): boolean {
   const [, log, stream] = /^((\w+), watch -?\d+n?)\b/.exec(path) ?? [];
   if (log === undefined) return false;
   const streamBytes = Object.entries(results.left as Message)
@@ -113,8 +131,16 @@ function isSplitCatchUp({ path, results }: MismatchContext): boolean {
   if (left === undefined || right === undefined) return false;
   const events = (responses: KeyValues): readonly Tree[] =>
     responses.flatMap((response) => (response["events"] ?? []) as readonly Tree[]);
+  const splits = right.length - left.length;
+  const others = (responses: KeyValues): KeyValues =>
+    responses.filter((item) => !("events" in item));
+  const isSliced =
+    splits > 0 &&
+    splits * CATCH_UP_CHANGES <= changesMax &&
+    hasResumableHeaders(right) &&
+    findMismatches(others(left), others(right)).length === 0;
   return (
-    (streamBytes >= CATCH_UP_BYTES || events(left).length >= CATCH_UP_CHANGES) &&
+    (isSliced || streamBytes >= CATCH_UP_BYTES || events(left).length >= CATCH_UP_CHANGES) &&
     JSON.stringify(events(left)) === JSON.stringify(events(right))
   );
 }

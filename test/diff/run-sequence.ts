@@ -91,6 +91,8 @@ class Run {
   /** True once the left server has crashed (a known difference), which leaves nothing to compare with. */
   #leftCrashed = false;
   #sharedBindings: SharedBindings = { revision: 1, compacted: 0 };
+  /** An upper bound on the puts so far. Every other change deletes the key of one of them. */
+  #putsMax = 0;
 
   constructor(sides: readonly [Side, Side], options: RunOptions) {
     this.#sides = sides;
@@ -201,6 +203,7 @@ class Run {
     const { compacted } = this.#sharedBindings;
     if (typeof revision === "number" && revision > this.#sharedBindings.revision) {
       this.#sharedBindings = { revision, compacted };
+      this.#putsMax += JSON.stringify(body).match(/"response_put"/g)?.length ?? 1;
     }
     const fields = fieldsOf(step.request);
     if (step.path !== methodPath("Compact") || response.code !== 0 || fields === undefined) return;
@@ -265,7 +268,8 @@ class Run {
   #unexplainedMismatches(step: Step, left: Tree, right: Tree): Mismatch[] {
     return findMismatches(left, right).filter((mismatch) => {
       const table = this.#options.knownDifferences;
-      const name = findKnownDifference({ step, ...mismatch, results: { left, right } }, table);
+      const context = { results: { left, right }, changesMax: 2 * this.#putsMax };
+      const name = findKnownDifference({ step, ...mismatch, ...context }, table);
       if (name !== undefined) this.#known.set(name, (this.#known.get(name) ?? 0) + 1);
       return name === undefined;
     });
