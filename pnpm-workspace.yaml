@@ -19,6 +19,3 @@ ignoredBuiltDependencies:
 
 # Manifests hold plain versions, so that npm can install this repository by its URL too.
 linkWorkspacePackages: true
-
-# The RocksDB binding declares Node.js 22.18, but also runs on 20. Without this, pnpm would skip it there.
-nodeVersion: 22.18.0

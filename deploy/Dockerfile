@@ -8,17 +8,17 @@
 #
 #   docker build -f deploy/Dockerfile --target etcd -t kvorum-etcd .
 #
-# To use the archives in release/ instead of the sources, add these arguments. If the base image has CA certificates,
-# that build needs no network:
+# To use the archives in release/ instead of the sources, add these arguments. If the base image has CA certificates
+# and libatomic, that build needs no network:
 #
 #   --build-arg FROM_RELEASE=1 --build-arg BUILD_IMAGE=debian:trixie-slim
 #
 # Tested by `pnpm test deploy image`, which runs these instructions in a fresh Debian root file system.
 
-# A Debian or Ubuntu image. Another one needs glibc, libstdc++, CA certificates, coreutils and useradd.
+# A Debian or Ubuntu image. Another one needs glibc, libstdc++, libatomic, CA certificates, coreutils and useradd.
 ARG BASE_IMAGE=debian:trixie-slim
 # A build from the sources ships this image's Node.js.
-ARG BUILD_IMAGE=node:24-trixie-slim
+ARG BUILD_IMAGE=node:26-trixie-slim
 
 FROM ${BUILD_IMAGE} AS build
 
@@ -39,9 +39,9 @@ RUN arch=$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/') \
 
 FROM ${BASE_IMAGE} AS base
 
-# HTTPS to a hosted S3 service needs CA certificates.
-RUN [ -e /etc/ssl/certs/ca-certificates.crt ] || { apt-get update \
- && apt-get install --yes --no-install-recommends ca-certificates \
+# HTTPS to a hosted S3 service needs CA certificates, and Node.js needs libatomic.
+RUN [ -e /etc/ssl/certs/ca-certificates.crt ] && ldconfig -p | grep -qF libatomic.so.1 || { apt-get update \
+ && apt-get install --yes --no-install-recommends ca-certificates libatomic1 \
  && rm -rf /var/lib/apt/lists/*; }
 
 FROM base AS installed

@@ -2,10 +2,10 @@
  * Runs the suites of one or more tiers (see suites.ts), each in its own process. The last line is `N passed, N failed`,
  * followed by `, N skipped` if something could not be tested on this machine.
  *
- * A path substring selects suites from any tier. The extended tier repeats a few suites on the other supported Node.js
- * releases, where a deprecation warning fails the test, and a few on RocksDB. `--node 24` runs the selection on that
- * release only, and `--archive` on the programs and the runtime of the release archive. `--also-on-archive` adds suites
- * that run on the archive to the selection. With the long tier, randomized tests try more cases.
+ * A path substring selects suites from any tier. The extended tier repeats a few suites on RocksDB. `--node 27` runs the
+ * selection on that release of Node.js, where a deprecation warning fails the test, and `--archive` on the programs and the
+ * runtime of the release archive. `--also-on-archive` adds suites that run on the archive to the selection. With the long
+ * tier, randomized tests try more cases.
  *
  * Usage: `pnpm test [--tiers core,extended,long] [--node MAJOR | --archive | --also-on-archive PART …] [part-of-a-path …]`
  */
@@ -13,11 +13,11 @@ import { parseArgs } from "node:util";
 import { skipWithoutRocks } from "../packages/server/src/store/storage/testing/rocks-available.ts";
 import { bundlePrograms } from "./harness/bundled-programs.ts";
 import { occupyDefaultPeerPort } from "./harness/free-ports.ts";
-import { NODE_MAJORS, fetchNodeRelease, CURRENT_MAJOR } from "./harness/node-releases.ts";
+import { fetchNodeRelease } from "./harness/node-releases.ts";
 import { prebuildTools } from "./harness/prebuild-tools.ts";
 import { forEachSuite, type Outcome, runSuite, type Suite } from "./harness/suite-process.ts";
 import { transpileSources } from "./harness/transpiled-sources.ts";
-import { allSuites, onRocksdb, type Repeat, type TieredSuite, TIERS, UNIT } from "./suites.ts";
+import { allSuites, onRocksdb, type Repeat, type TieredSuite, TIERS } from "./suites.ts";
 
 const { values: options, positionals: filters } = parseArgs({
   allowPositionals: true,
@@ -94,18 +94,6 @@ function rocksdbSuites(): Suite[] {
   return reason === false ? selected : skipSuites(selected, reason);
 }
 
-async function nodeMatrix(): Promise<Suite[]> {
-  const suites: Suite[] = [];
-  const others = NODE_MAJORS.filter((major) => major !== CURRENT_MAJOR);
-  for (const major of others) {
-    const isNewest = major === others.at(-1);
-    const unit = isLong && isNewest ? UNIT : [];
-    const more = isLong ? repeatedOn("newest-node") : [];
-    suites.push(...(await suitesForNode(major, [...unit, ...more, ...repeatedOn("every-node")])));
-  }
-  return suites;
-}
-
 function matchingSuites(parts: readonly string[]): TieredSuite[] {
   const unmatched = parts.find((part) => !SUITES.some(({ name }) => name.includes(part)));
   if (unmatched === undefined) {
@@ -152,7 +140,7 @@ if (programs !== undefined) process.env["KVORUM_TEST_PROGRAMS"] = programs;
 // The archive's suites are long, so they must not start last.
 let suites = options.archive ? onArchive : [...onArchive, ...selection];
 if (options.node !== undefined) suites = await suitesForNode(Number(options.node), suites);
-else if (tiers.includes("extended")) suites.push(...rocksdbSuites(), ...(await nodeMatrix()));
+else if (tiers.includes("extended")) suites.push(...rocksdbSuites());
 occupyDefaultPeerPort();
 await forEachSuite(suites, runAndReport);
 

@@ -11,8 +11,7 @@ import type { Suite } from "./harness/suite-process.ts";
 export const TIERS = ["core", "extended", "long"] as const;
 type Tier = (typeof TIERS)[number];
 
-/** On RocksDB, or on the other Node.js releases. Only the long tier and the release tests repeat `newest-node`. */
-const REPEATS = ["rocksdb", "every-node", "newest-node"] as const;
+const REPEATS = ["rocksdb"] as const;
 export type Repeat = (typeof REPEATS)[number];
 
 export interface TieredSuite extends Suite {
@@ -36,7 +35,7 @@ function unitShards(name: string, tier: Tier, ...flags: string[]): TieredSuite[]
 }
 
 /** These are not marked as CPU-bound, because both must start at once: they take as long as the whole core tier. */
-export const UNIT = unitShards("unit", "core");
+const UNIT = unitShards("unit", "core");
 
 const simulations = (): TieredSuite[] => [
   {

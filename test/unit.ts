@@ -9,7 +9,7 @@
  */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { configureGlobal } from "fast-check";
+import { configureGlobal, installGlobalPlugin, interruptAfterTimeLimit } from "fast-check";
 import { limitEachTest, runTestFiles, testThatAllIsClosed } from "./harness/run-test-files.ts";
 import { useDefaultTestVectors } from "./harness/test-vectors.ts";
 
@@ -49,12 +49,9 @@ if (files.length === 0) {
 }
 useDefaultTestVectors();
 limitEachTest(TEST_TIMEOUT_MS);
+configureGlobal({ seed: Number(seed) });
 // Shrinking a counterexample can take minutes. Limit the time, and report the smallest one found so far.
-configureGlobal({
-  seed: Number(seed),
-  interruptAfterTimeLimit: TEST_TIMEOUT_MS / 2,
-  markInterruptAsFailure: true,
-});
+installGlobalPlugin(interruptAfterTimeLimit(TEST_TIMEOUT_MS / 2, { failOnInterrupt: true }));
 await runTestFiles(
   files.filter((_file, position) => position % Number(shards) === Number(shard) - 1),
 );

@@ -18,11 +18,6 @@ jobs:
     runs-on: ubuntu-24.04
     # A new runner also builds etcd and the earlier releases.
     timeout-minutes: 75
-    strategy:
-      fail-fast: false
-      matrix:
-        # The oldest supported release, and the one that ships.
-        node: [20, 24]
     steps:
       - uses: actions/checkout@v7
         with:
@@ -30,8 +25,6 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - uses: ./.github/actions/setup
-        with:
-          node-version: ${{ matrix.node }}
       - uses: ./.github/actions/test-vectors
       - uses: ./.github/actions/test-host
       # The suites that need a namespace or a mount, including the README's commands, are skipped without root.

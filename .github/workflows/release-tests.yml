@@ -32,7 +32,6 @@ jobs:
             extended,
             long,
             rocksdb,
-            runtimes,
             simulators,
             differential,
             deploy,

@@ -115,7 +115,7 @@ jobs:
     steps:
       - uses: actions/setup-node@v7
         with:
-          node-version: "24"
+          node-version: "26"
           package-manager-cache: false
       - uses: actions/download-artifact@v8
         with:

@@ -4,7 +4,7 @@
  * parent with its CPU time in microseconds.
  */
 import { once } from "node:events";
-import { createServer as createHttp2Server } from "node:http2";
+import { createServer as createHttp2Server, type ServerHttp2Stream } from "node:http2";
 import { type AddressInfo, createServer, type Server } from "node:net";
 import * as grpc from "@grpc/grpc-js";
 import { GrpcCode } from "@kvorum/proto";
@@ -45,7 +45,7 @@ function serveKvorum(): Promise<number> {
 
 /** The lower bound for any gRPC server built on node:http2: it only echoes the body and sends trailers. */
 function serveHttp2(): Promise<number> {
-  const server = createHttp2Server().on("stream", (stream) => {
+  const server = createHttp2Server().on("stream", (stream: ServerHttp2Stream) => {
     const chunks: Buffer[] = [];
     stream.on("data", (chunk: Buffer) => chunks.push(chunk));
     stream.on("end", () => {

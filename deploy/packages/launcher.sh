@@ -24,4 +24,5 @@ case " $* " in *" -- "* | *" lock "* | *" lead "* | *" rwlock "* | *" semaphore 
   [ "${#kvorum_value}" -lt 100000 ] && export KVORUM_ORIGINAL_VARIABLES="$kvorum_value"
   ;;
 esac
-exec "$kvorum_lib/bin/node" @FLAGS@ "$kvorum_lib/bin/@SCRIPT@" "$@"
+# The flag keeps SIGUSR1 from opening the debugger even before the first script runs.
+exec "$kvorum_lib/bin/node" --disable-sigusr1 "$kvorum_lib/bin/@SCRIPT@" "$@"

@@ -22,9 +22,9 @@ const BCRYPT = "node_modules/bcrypt/src";
 
 /** A key is the release whose binaries were inspected, without the platform in the package's name. */
 const LIBRARIES: Readonly<Record<string, readonly Row[]>> = {
-  "@harperfast/rocksdb-js@2.15.0": [
+  "@harperfast/rocksdb-js@2.18.0": [
     // RocksDB is derived from LevelDB.
-    ["rocksdb", "11.13.2", "Apache-2.0 AND BSD-3-Clause", kept("rocksdb"), LEVELDB],
+    ["rocksdb", "11.14.0", "Apache-2.0 AND BSD-3-Clause", kept("rocksdb"), LEVELDB],
     ["bzip2", "1.0.8", "bzip2-1.0.6", kept("bzip2")],
     ["lz4", "1.10.0", "BSD-2-Clause", kept("lz4")],
     ["snappy", undefined, "BSD-3-Clause", SNAPPY],
@@ -32,7 +32,7 @@ const LIBRARIES: Readonly<Record<string, readonly Row[]>> = {
     ["zlib", "1.3.2", "Zlib", kept("zlib")],
     ["zstd", "1.5.7", "BSD-3-Clause", kept("zstd")],
   ],
-  "@koromix/koffi@3.3.6": [
+  "@koromix/koffi@3.5.1": [
     ["node-addon-api", undefined, "MIT", "node_modules/koffi/vendor/node-addon-api/LICENSE.md"],
   ],
   "@msgpackr-extract/msgpackr-extract@3.0.7": [],

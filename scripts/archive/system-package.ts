@@ -20,8 +20,13 @@ const ARCHITECTURE_NAMES = {
 
 /** Node.js needs these packages. RocksDB needs newer libraries, and says so when it is selected. */
 const DEPENDENCIES = {
-  deb: ["libc6 (>= 2.28)", "libstdc++6"],
-  rpm: ["libc.so.6(GLIBC_2.28)(64bit)", "libstdc++.so.6()(64bit)", "coreutils"],
+  deb: ["libc6 (>= 2.28)", "libstdc++6", "libatomic1"],
+  rpm: [
+    "libc.so.6(GLIBC_2.28)(64bit)",
+    "libstdc++.so.6()(64bit)",
+    "libatomic.so.1()(64bit)",
+    "coreutils",
+  ],
 };
 
 /** Resolves to the path of nfpm, which Go builds on first use. */
@@ -54,7 +59,7 @@ function listContents(
   // rpm removes only the directories that a package lists.
   const directories = new Set<string>();
   for (const { dst } of files) {
-    for (let end = dst.lastIndexOf("/"); dst.startsWith(HOME) && end >= HOME.length; ) {
+    for (let end = dst.lastIndexOf("/"); dst.startsWith(HOME) && end >= HOME.length;) {
       directories.add(dst.slice(0, end));
       end = dst.lastIndexOf("/", end - 1);
     }

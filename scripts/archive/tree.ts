@@ -57,12 +57,6 @@ function guardedConfiguration(): string {
   return mustReplace(sample, /^#initial-cluster-state: new$/m, "initial-cluster-state: existing");
 }
 
-/** The flag keeps SIGUSR1 from opening the debugger even before the first script runs. Node.js 20 lacks it. */
-function nodeFlags({ version }: Runtime): string {
-  const [major = 0, minor = 0] = version.split(".").map(Number);
-  return major >= 24 || (major === 22 && minor >= 14) ? "--disable-sigusr1" : "";
-}
-
 /** Builds the tree for the runtime's architecture, in a new directory below `parent`. */
 export async function buildTree(runtime: Runtime, parent: string): Promise<Tree> {
   const { version } = JSON.parse(read("package.json")) as { version: string };
@@ -83,7 +77,7 @@ export async function buildTree(runtime: Runtime, parent: string): Promise<Tree>
   cpSync(join(root, "bin"), join(lib, "bin"), { recursive: true });
   copyFileSync(runtime.binary, join(lib, "bin/node"));
   write("lib/package.json", `${JSON.stringify({ name: "kvorum", version, type: "module" })}\n`);
-  const launcher = mustReplace(read("deploy/packages/launcher.sh"), /@FLAGS@/, nodeFlags(runtime));
+  const launcher = read("deploy/packages/launcher.sh");
   for (const [file, script] of Object.entries(LAUNCHERS)) {
     write(file, mustReplace(launcher, /@SCRIPT@/, script), 0o755);
   }

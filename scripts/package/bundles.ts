@@ -16,21 +16,16 @@ const EXTERNAL = [
   "react-devtools-core",
 ];
 
-/** The SDK warns that its future releases drop older Node.js releases, which does not concern a bundled copy. */
-export const QUIET_AWS_SDK = {
-  "process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED": '"true"',
-};
-
 export function commonOptions(root: string): BuildOptions & { metafile: true } {
   return {
     absWorkingDir: root,
     bundle: true,
     metafile: true,
     platform: "node",
-    target: "node20.19",
+    target: "node26",
     conditions: ["source"],
     external: EXTERNAL,
-    define: { "process.env.NODE_ENV": '"production"', ...QUIET_AWS_SDK },
+    define: { "process.env.NODE_ENV": '"production"' },
     // Names stay, for stack traces and profiles. `keepNames` would restore them whenever a closure is created, which
     // is slow.
     minifyWhitespace: true,

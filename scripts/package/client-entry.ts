@@ -2,7 +2,6 @@
  * The entry point of the client's bundle. A process can have several copies, such as `kvorum/client` and
  * `@kvorum/client`, so `instanceof` also accepts the error of the same name from another copy.
  */
-import "./dispose-symbols.ts";
 import * as client from "../../packages/client/src/index.ts";
 
 export * from "../../packages/client/src/index.ts";

@@ -6,7 +6,6 @@
  */
 import { isError } from "../../packages/proto/src/realm.ts";
 import type * as Embed from "../../packages/server/src/daemon/embed/index.ts";
-import "./dispose-symbols.ts";
 import { mainRealm as main } from "./main-realm.ts";
 import "./real-timers.ts";
 

@@ -1,6 +1,6 @@
 /** Derives a bundle's line table from its source map. The daemon reads the table for the log field `caller`. */
 import { writeFileSync } from "node:fs";
-import { SourceMap, type SourceMapPayload } from "node:module";
+import { SourceMap, type SourceMapping, type SourceMapPayload } from "node:module";
 import type { OutputFile } from "esbuild";
 import { shortPath } from "../../packages/server/src/base/env/caller.ts";
 import {
@@ -42,12 +42,13 @@ export function writeLineTable(
 }
 
 function sourceOf(map: SourceMap, line: number, column: number): Omit<LineTableRow, "offset"> {
-  const entry = map.findEntry(line, column);
-  return "originalSource" in entry && isServerSource(entry.originalSource)
-    ? { file: shortPath(entry.originalSource), line: entry.originalLine + 1 }
+  // A segment for generated code has no source.
+  const { originalSource, originalLine = 0 }: Partial<SourceMapping> = map.findEntry(line, column);
+  return isServerSource(originalSource)
+    ? { file: shortPath(originalSource), line: originalLine + 1 }
     : { file: "", line: 0 };
 }
 
-function isServerSource(path: string): boolean {
-  return path.includes("packages/server/src/");
+function isServerSource(path: string | null | undefined): path is string {
+  return path?.includes("packages/server/src/") ?? false;
 }

@@ -126,7 +126,7 @@ async function linkScript(
     ],
   });
   // This pass shortens only local names. Those of top-level functions and of methods stay, for stack traces.
-  return (await transform(outputFiles[0]!.text, { minify: true, target: "node20.19" })).code;
+  return (await transform(outputFiles[0]!.text, { minify: true, target: "node26" })).code;
 }
 
 /** esbuild would create every chunk's exports object at startup. This module creates one when a packed chunk asks. */

@@ -6,13 +6,7 @@ import { createHash } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { basename, extname, join } from "node:path";
 import { build as bundle, type BuildOptions, type Plugin } from "esbuild";
-import {
-  buildModules,
-  commonOptions,
-  listInputs,
-  QUIET_AWS_SDK,
-  WITH_SOURCE_MAP,
-} from "./bundles.ts";
+import { buildModules, commonOptions, listInputs, WITH_SOURCE_MAP } from "./bundles.ts";
 import { deferLibraryWork } from "./defer-library-work.ts";
 import { lazyCodecs } from "./lazy-codecs.ts";
 import { lazyImports } from "./lazy-imports.ts";
@@ -59,7 +53,7 @@ const AS_FUNCTION = {
   footer: { js: "})" },
 };
 
-function scriptOptions(root: string, define: Record<string, string> | undefined) {
+function scriptOptions(root: string, define?: Record<string, string>) {
   return {
     ...commonOptions(root),
     format: "cjs",
@@ -109,7 +103,7 @@ async function buildTuner(root: string, target: string): Promise<string[]> {
 
 /** Bundles the daemon into one file, and its rarely used libraries into others. */
 async function buildDaemon(root: string, target: string): Promise<string[]> {
-  const options = scriptOptions(root, QUIET_AWS_SDK);
+  const options = scriptOptions(root);
   const daemon = await bundle({
     ...options,
     ...AS_FUNCTION,

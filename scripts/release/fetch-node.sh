@@ -3,7 +3,7 @@
 # checksums, and unpacks it into DIRECTORY/x64 and DIRECTORY/arm64 for `pnpm release --runtimes DIRECTORY`.
 set -eu
 
-major=24
+major=26
 dist=${NODEJS_ORG_MIRROR:-https://nodejs.org/dist}
 target=${1:?usage: fetch-node.sh DIRECTORY}
 

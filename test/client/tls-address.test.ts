@@ -1,4 +1,3 @@
-// @repeat every-node
 /** TLS to an IP address: no server name (SNI) is sent, and the certificate is verified against the address. */
 import assert from "node:assert/strict";
 import { once } from "node:events";

@@ -1,4 +1,3 @@
-// @repeat newest-node
 import { compare, type Step } from "./compare-with-etcdctl.ts";
 
 const line = (text: string, options: Partial<Step> = {}): Step => ({

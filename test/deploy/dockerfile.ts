@@ -1,5 +1,6 @@
 /** Executes deploy/Dockerfile without Docker, in a Debian root created by debootstrap. */
 import { cpSync, existsSync, readFileSync, symlinkSync } from "node:fs";
+import { machine } from "node:os";
 import { join } from "node:path";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { npmInstall } from "../harness/npm-install.ts";
@@ -190,9 +191,11 @@ export async function buildImage(target?: string): Promise<string> {
   return root;
 }
 
+const LIBRARY_DIR = `/usr/lib/${machine()}-linux-gnu`;
+
 const quote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 
-/** Resolves to the file system of a base image. `node:24-trixie-slim` is Debian with Node.js and npm in /usr/local. */
+/** Resolves to the file system of a base image. `node:26-trixie-slim` is Debian with Node.js and npm in /usr/local. */
 async function pull(image: string): Promise<string> {
   const pulled = roots.get(image);
   if (pulled !== undefined) return pulled;
@@ -201,6 +204,8 @@ async function pull(image: string): Promise<string> {
   if (major === undefined) await bootstrap(root, image);
   else {
     await mustRun("cp", ["-a", `${await pull(`debian:${release}`)}/.`, root]);
+    // The official image installs libatomic, which Node.js links.
+    await mustRun("cp", ["-L", join(LIBRARY_DIR, "libatomic.so.1"), join(root, LIBRARY_DIR)]);
     const local = join(root, "usr/local");
     cpSync(await fetchPackage(`node-linux-${process.arch}`, major), local, {
       recursive: true,

@@ -59,13 +59,7 @@ export interface RepeatStep {
 }
 
 export type Step =
-  | CallStep
-  | RepeatStep
-  | OpenStep
-  | SendStep
-  | CloseStep
-  | RestartStep
-  | GroupStep;
+  CallStep | RepeatStep | OpenStep | SendStep | CloseStep | RestartStep | GroupStep;
 
 /** Steps that affect streams, or the whole server. */
 export type StreamStep = OpenStep | SendStep | CloseStep | RestartStep;

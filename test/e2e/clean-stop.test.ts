@@ -1,4 +1,3 @@
-// @repeat every-node
 /**
  * After a clean stop, a member starts from its persisted index. After a kill, it rebuilds the index from all
  * keys. Either way it must have all its data, and each start must reflect the most recent stop.

@@ -1,4 +1,3 @@
-// @repeat every-node
 import assert from "node:assert/strict";
 import { cpSync, existsSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -55,21 +54,15 @@ for (const name of ["kvorum", "kvorumctl"] as const) {
     assert.match(stderr, /^.* --ignore-scripts=false\n$/);
   });
 
-  for (const [version, status, message] of [
-    ["12.22.12", 1, `${name} needs`],
-    ["18.20.8", 1, `${name} needs`],
-    ["20.18.3", 1, `${name} needs`],
-    ["21.7.3", 0, `Warning: ${name} is supported on`],
-    ["22.8.0", 0, `Warning: ${name} is supported on`],
-  ] as const) {
-    test(`on Node.js ${version}, ${name} lists the supported versions and exits with ${status}`, async () => {
+  for (const version of ["12.22.12", "24.24.0", "25.9.0"]) {
+    test(`on Node.js ${version}, ${name} names the version that it needs and exits with 1`, async () => {
       const preload = join(makeTempDir("old-node"), "version.cjs");
       const versions = `{ value: { ...process.versions, node: "${version}" } }`;
       writeFileSync(preload, `Object.defineProperty(process, "versions", ${versions});`);
       const argument = name === "kvorum" ? "--version" : "version";
       const { code, stderr } = await runCommand(process.execPath, ["-r", preload, file, argument]);
-      assert.equal(code, status);
-      assert.match(stderr, new RegExp(`^${message} Node.js 20.19, 22.9 or newer; this is .*\n$`));
+      assert.equal(code, 1);
+      assert.match(stderr, new RegExp(`^${name} needs Node.js 26 or newer; this is .*\n$`));
     });
   }
 }

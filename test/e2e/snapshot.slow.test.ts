@@ -1,4 +1,3 @@
-// @repeat newest-node
 /**
  * A backup is taken under load and restored into a new cluster of three, with every key, lease and
  * revision. etcdutl restores etcd's files, kvorumctl restores Kvorum's.

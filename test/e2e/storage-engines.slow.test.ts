@@ -1,4 +1,3 @@
-// @repeat newest-node
 /** `--storage-engine`: a mixed cluster with mTLS and auth, and every way to create a data directory. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";

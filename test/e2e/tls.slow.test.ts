@@ -1,4 +1,3 @@
-// @repeat newest-node
 /** Tests real members and clients over TLS: client and peer certificates, renewal, and self-signed certificates. */
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";

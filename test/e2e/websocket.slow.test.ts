@@ -1,5 +1,4 @@
 /** The JSON gateway over WebSocket, on a member with mTLS and auth. */
-// @repeat every-node
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

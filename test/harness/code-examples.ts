@@ -31,9 +31,9 @@ export function readExamples(page: string): Example[] {
   return examples;
 }
 
-/** Runs an example on the sources. It is transpiled, because Node.js 20 and 22 lack `await using`. */
+/** Runs an example on the sources. */
 export async function runExample(code: string): Promise<RunResult> {
-  const { code: input } = await transform(code, { loader: "ts", target: "node20" });
+  const { code: input } = await transform(code, { loader: "ts" });
   const flags = ["--conditions=source", "--import", "tsx", "--input-type=module"];
   return runCommand(process.execPath, flags, { cwd: root, input, timeoutMs: 120_000 });
 }

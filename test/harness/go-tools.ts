@@ -72,8 +72,7 @@ export type GoTool = keyof typeof PACKAGES;
 
 /** The paths of the requested binaries, or the reason why they are unavailable on this host. */
 export type GoTools<T extends GoTool> =
-  | { readonly skip: false; readonly path: Readonly<Record<T, string>> }
-  | { readonly skip: string };
+  { readonly skip: false; readonly path: Readonly<Record<T, string>> } | { readonly skip: string };
 
 const GO_MINOR_MIN = 26;
 

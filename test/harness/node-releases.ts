@@ -2,13 +2,10 @@
 import { join } from "node:path";
 import { tryRun, npmInstall } from "./npm-install.ts";
 
-/** Major versions on which Kvorum is tested. */
-export const NODE_MAJORS = [20, 22, 24, 26] as const;
-
 /** The major version in scripts/release/fetch-node.sh and deploy/Dockerfile. */
-export const SHIPPED_MAJOR = 24;
+export const SHIPPED_MAJOR = 26;
 
-export const CURRENT_MAJOR: number = Number.parseInt(process.versions.node, 10);
+const CURRENT_MAJOR = Number.parseInt(process.versions.node, 10);
 
 /** The path of the binary, or the reason why it is unavailable on this host. */
 export type NodeRelease = { readonly path: string } | { readonly skip: string };

@@ -12,8 +12,7 @@ const pythonPath = (venv: string): string => join(venv, "bin", "python");
 
 /** The path of the interpreter, or the reason why it is unavailable on this host. */
 export type Python =
-  | { readonly skip: false; readonly path: string }
-  | { readonly skip: string; readonly path: "" };
+  { readonly skip: false; readonly path: string } | { readonly skip: string; readonly path: "" };
 
 async function run(file: string, ...args: string[]): Promise<boolean> {
   try {

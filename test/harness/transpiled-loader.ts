@@ -1,6 +1,6 @@
 /** Loads TypeScript files, under their own URLs, from the output of transpiled-sources.ts. It runs from that output. */
 import { existsSync, readFileSync } from "node:fs";
-import Module, { createRequire, type LoadHook } from "node:module";
+import { createRequire, registerHooks } from "node:module";
 import type * as Esbuild from "esbuild";
 
 const self = new URL(import.meta.url);
@@ -17,14 +17,9 @@ function readOutput(url: string): string {
   return transformSync(readFileSync(new URL(url)), { loader, jsx: "automatic" }).code;
 }
 
-export const load: LoadHook = (url, context, nextLoad) =>
-  /\.tsx?$/.test(url)
-    ? { format: "module", source: readOutput(url), shortCircuit: true }
-    : nextLoad(url, context);
-
-// Node.js 26 deprecates `register`, which imports this module again on another thread.
-if (Number.parseInt(process.versions.node) >= 26) {
-  (Module as unknown as { registerHooks(hooks: object): void }).registerHooks({ load });
-} else if (!self.searchParams.has("registered")) {
-  Module.register(`${self.href}&registered`);
-}
+registerHooks({
+  load: (url, context, nextLoad) =>
+    /\.tsx?$/.test(url)
+      ? { format: "module", source: readOutput(url), shortCircuit: true }
+      : nextLoad(url, context),
+});

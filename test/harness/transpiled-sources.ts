@@ -25,7 +25,7 @@ export async function transpileSources(): Promise<string[]> {
     outExtension: { ".js": ".mjs" },
     format: "esm",
     platform: "node",
-    target: "node20.19",
+    target: "node26",
     tsconfig: join(root, "tsconfig.base.json"),
     sourcemap: "external",
     sourcesContent: false,

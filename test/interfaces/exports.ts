@@ -3,13 +3,7 @@
  * from the export: `.name` is a property, `()` a result, `(0)` a parameter, `[]` an element, `="text"` an allowed
  * string, and `::` leads from a type to the value of the same name, such as a class's static side.
  */
-import {
-  ModifierFlags,
-  SignatureKind,
-  type Symbol,
-  SymbolFlags,
-  type Type,
-} from "typescript/unstable/sync";
+import { ModifierFlags, SignatureKind, type Symbol, SymbolFlags, type Type } from "typescript/sync";
 import type { Inventory } from "./inventory.ts";
 import type { SourceTree } from "./source-tree.ts";
 

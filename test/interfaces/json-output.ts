@@ -3,8 +3,8 @@
  * optional fields nor the output of a rescue or a CA rotation. A command's output is the `json` property of every
  * listing that its handler can reach. Those are typed `unknown`, so values are traced back to their object literals.
  */
-import * as ast from "typescript/unstable/ast";
-import { type Symbol, SymbolFlags, type Type } from "typescript/unstable/sync";
+import * as ast from "typescript/ast";
+import { type Symbol, SymbolFlags, type Type } from "typescript/sync";
 import type { Inventory } from "./inventory.ts";
 import type { SourceTree } from "./source-tree.ts";
 

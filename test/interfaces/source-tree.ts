@@ -2,7 +2,7 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { API, type Project } from "typescript/unstable/sync";
+import { API, type Project } from "typescript/sync";
 
 interface Manifest {
   readonly name: string;
@@ -65,7 +65,7 @@ export class SourceTree {
         include: [],
       };
       writeFileSync(path, JSON.stringify(config));
-      this.project = this.#api.updateSnapshot({ openProjects: [path] }).getProjects()[0]!;
+      this.project = this.#api.createSnapshot({ openProjects: [path] }).getProjects()[0]!;
     } finally {
       rmSync(dir, { recursive: true });
     }

@@ -1,6 +1,6 @@
 /** Finds the types that an entry point's public signatures name, but that a program cannot import from it. */
-import { type Node, SyntaxKind } from "typescript/unstable/ast";
-import { ModifierFlags, type Symbol, SymbolFlags } from "typescript/unstable/sync";
+import { type Node, SyntaxKind } from "typescript/ast";
+import { ModifierFlags, type Symbol, SymbolFlags } from "typescript/sync";
 import type { SourceTree } from "./source-tree.ts";
 
 type Parts = Partial<Record<"name" | "body" | "initializer" | "typeName" | "expression", Node>> & {

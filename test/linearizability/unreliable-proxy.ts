@@ -75,7 +75,7 @@ export class UnreliableProxy {
 
   async #listen(port: number, dropsMetadata: boolean): Promise<string> {
     const server = createServer().on("session", (session) => this.#sessions.add(session));
-    server.on("stream", (stream, all) => {
+    server.on("stream", (stream: ServerHttp2Stream, all) => {
       const headers = dropsMetadata ? omit(all, "kvorum-") : all;
       stream.on("error", () => undefined);
       buffer(stream)

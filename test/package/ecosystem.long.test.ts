@@ -19,7 +19,6 @@ const project = await Project.create(PACKAGES, [
   "typescript@5.2.2",
   "webpack@5.114.5",
 ]);
-// On Node.js 20, this also installs the binding.
 await checkRocksdb(project.dir);
 writeTests(project, ["leveldb", "rocksdb"]);
 
@@ -96,7 +95,7 @@ const WEBPACK = `
   const isModule = filename.endsWith(".mjs");
   const output = { path, filename, module: isModule };
   const experiments = { outputModule: isModule };
-  require("webpack")({ mode: "production", target: "node20", entry: "./app.mjs", output, experiments }, (error, stats) => {
+  require("webpack")({ mode: "production", target: "node26", entry: "./app.mjs", output, experiments }, (error, stats) => {
     if (error || stats.hasErrors() || stats.hasWarnings()) throw error ?? new Error(stats.toString());
   });
 `;

@@ -39,7 +39,7 @@ export class Project {
     project.write({ "package.json": '{ "private": true }\n' });
     const files = await Promise.all(packages.map(getTarball));
     const install = ["install", "--prefer-offline", "--no-audit", "--no-fund"];
-    await project.run("npm", [...install, ...files, "@types/node@20.19.43", ...tools], process.env);
+    await project.run("npm", [...install, ...files, "@types/node@26.6.13", ...tools], process.env);
     return project;
   }
 

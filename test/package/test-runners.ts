@@ -4,8 +4,7 @@ import { transformSync } from "esbuild";
 import { ClusterCertificates } from "../harness/cluster-certificates.ts";
 import { type Project, readFixture } from "./project.ts";
 
-/** Vitest 5 needs Node.js 22. */
-export const TEST_RUNNERS = ["jest@30.5.2", "vitest@4.1.12"];
+export const TEST_RUNNERS = ["jest@30.5.2", "vitest@5.1.2"];
 export const JEST = [
   "node_modules/jest/bin/jest.js",
   "--testTimeout=60000",

@@ -3,7 +3,6 @@ import { copyFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { runTool } from "../../scripts/archive/run-tool.ts";
 import { occupyDefaultPeerPort } from "../harness/free-ports.ts";
-import { fetchNodeRelease } from "../harness/node-releases.ts";
 import { prebuildTools } from "../harness/prebuild-tools.ts";
 import { type Outcome, runSuite } from "../harness/suite-process.ts";
 import { transpileSources } from "../harness/transpiled-sources.ts";
@@ -28,18 +27,13 @@ async function buildVmArtifacts(archive: UnpackedArchive): Promise<void> {
   }
 }
 
-async function runStep(
+function runStep(
   step: Step,
   archive: UnpackedArchive,
   loaderFlags: readonly string[],
 ): Promise<Outcome> {
-  const node =
-    step.nodeMajor === undefined ? { path: archive.node } : await fetchNodeRelease(step.nodeMajor);
-  if ("skip" in node) {
-    return { suite: step, passed: 0, failed: 0, skipped: [node.skip], seconds: 0, output: "" };
-  }
   const env = { ...archive.env, ...step.env };
-  return runSuite({ ...step, node: node.path, env }, loaderFlags);
+  return runSuite({ ...step, node: archive.node, env }, loaderFlags);
 }
 
 export async function runParts(

@@ -4,8 +4,6 @@ import type { Suite } from "../harness/suite-process.ts";
 
 /** Its name contains neither the seed nor the size, so that a failure is not forgotten when they change. */
 export interface Step extends Suite {
-  /** The Node.js release, if it is not the archive's. */
-  readonly nodeMajor?: number;
   /** Set if no other step may run beside it, such as because it needs a fixed request rate. */
   readonly isExclusive?: true;
 }

@@ -1,7 +1,6 @@
 /** The parts that consist of the suites of the three tiers. */
 import { ROTATIONS } from "../failover/rotation.ts";
-import { NODE_MAJORS, SHIPPED_MAJOR } from "../harness/node-releases.ts";
-import { allSuites, onRocksdb, type TieredSuite, UNIT } from "../suites.ts";
+import { allSuites, onRocksdb } from "../suites.ts";
 import { draw, type Part, type Scope, type Step } from "./step.ts";
 
 /** These suites are short versions of a task, which runs in their place. */
@@ -75,21 +74,6 @@ function longSteps(suites: readonly Step[], scope: Scope): Step[] {
   ];
 }
 
-function runtimeSteps(suites: readonly TieredSuite[], scope: Scope): Step[] {
-  const everywhere = suites.filter(({ repeats }) => repeats?.includes("every-node"));
-  const others = suites.filter(({ repeats }) => repeats?.includes("newest-node"));
-  return NODE_MAJORS.filter((major) => major !== SHIPPED_MAJOR).flatMap((nodeMajor) => {
-    const isOutermost = nodeMajor === NODE_MAJORS[0] || nodeMajor === NODE_MAJORS.at(-1);
-    const unit = scope.isFull && isOutermost ? UNIT : [];
-    const drawn = draw({ ...scope, seed: scope.seed + nodeMajor }, others);
-    return [...unit, ...drawn, ...everywhere].map((suite) => ({
-      ...suite,
-      name: `${suite.name} (Node ${nodeMajor})`,
-      nodeMajor,
-    }));
-  });
-}
-
 export function suiteParts(scope: Scope): Part[] {
   const unitFlags = [`--seed=${scope.seed}`, ...(scope.isFull ? [] : ["--few-cases"])];
   const suites = allSuites()
@@ -110,6 +94,5 @@ export function suiteParts(scope: Scope): Part[] {
     { name: "extended", steps: inTier("extended") },
     { name: "long", steps: longSteps(inTier("long"), scope) },
     { name: "rocksdb", steps: [...draw(scope, faults), ...storage].map(onRocksdb) },
-    { name: "runtimes", steps: runtimeSteps(suites, scope) },
   ].map((part) => ({ ...part, isConcurrent: true }));
 }

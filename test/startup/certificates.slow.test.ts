@@ -1,5 +1,4 @@
 /** Presents unusual client certificates, as OpenSSL's command line creates them, to both etcd and Kvorum. */
-// @repeat newest-node
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";

@@ -1,17 +1,12 @@
 name: Set up
 description: Installs Node.js, pnpm and the dependencies, and the tools that the test suites build and fetch programs with.
 
-inputs:
-  node-version:
-    description: The release of Node.js. The default is the one that ships.
-    default: "24"
-
 runs:
   using: composite
   steps:
     - uses: actions/setup-node@v7
       with:
-        node-version: ${{ inputs.node-version }}
+        node-version: 26
         package-manager-cache: false
     - uses: actions/setup-go@v7
       with:

@@ -3,7 +3,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import protobuf from "protobufjs";
 import * as proto from "./index.ts";
 import type { FieldInfo, MessageType } from "./index.ts";
@@ -138,7 +138,7 @@ describe("messages", () => {
   });
 
   for (const type of types) {
-    test(`${type.typeName} encodes like protobufjs and round-trips`, () => {
+    test(`${type.typeName} encodes like protobufjs and round-trips`, async () => {
       const reflected = schema.lookupType(type.typeName);
       const check = (message: Message): void => {
         const bytes = type.encode(message);
@@ -146,11 +146,11 @@ describe("messages", () => {
         assert.deepEqual(bytes, Buffer.from(expected));
         assert.deepEqual(type.decode(bytes), message);
       };
-      fc.assert(fc.property(messageArbitrary(type, 3), check), { numRuns: 15 });
+      await fc.assert(fc.property(messageArbitrary(type, 3), check), { numRuns: 15 });
     });
   }
 
-  test("random bytes either decode or throw a DecodeError", () => {
+  test("random bytes either decode or throw a DecodeError", async () => {
     const read = (type: Type, noise: Uint8Array): void => {
       try {
         type.decode(type.encode(type.decode(noise)));
@@ -158,12 +158,15 @@ describe("messages", () => {
         assert.ok(error instanceof proto.DecodeError, String(error));
       }
     };
-    fc.assert(fc.property(fc.constantFrom(...types), fc.uint8Array({ maxLength: 60 }), read), {
-      numRuns: 3000,
-    });
+    await fc.assert(
+      fc.property(fc.constantFrom(...types), fc.uint8Array({ maxLength: 60 }), read),
+      {
+        numRuns: 3000,
+      },
+    );
   });
 
-  test("a truncated message either decodes or throws a DecodeError", () => {
+  test("a truncated message either decodes or throws a DecodeError", async () => {
     const type = proto.TxnRequest as unknown as Type;
     const check = (message: Message): void => {
       const bytes = type.encode(message);
@@ -175,7 +178,7 @@ describe("messages", () => {
         }
       }
     };
-    fc.assert(fc.property(messageArbitrary(type, 2), check), { numRuns: 10 });
+    await fc.assert(fc.property(messageArbitrary(type, 2), check), { numRuns: 10 });
   });
 });
 

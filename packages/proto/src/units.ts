@@ -45,8 +45,7 @@ export type DurationError =
   | { readonly failure: "unknownUnit"; readonly unit: string };
 
 export type ParsedDuration =
-  | { readonly nanoseconds: number; readonly failure?: undefined }
-  | DurationError;
+  { readonly nanoseconds: number; readonly failure?: undefined } | DurationError;
 
 /** Parses a Go duration (`1h30m`, `-1.5s`, `0`), extended with 24-hour days and weeks (`1d12h`, `2w`). */
 export function parseDuration(text: string): ParsedDuration {

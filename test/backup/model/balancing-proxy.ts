@@ -1,6 +1,11 @@
 /** A gRPC proxy that chooses a member for each call. It takes plaintext on loopback, and connects with a certificate. */
 import { once } from "node:events";
-import { connect, createServer, type IncomingHttpHeaders } from "node:http2";
+import {
+  connect,
+  createServer,
+  type IncomingHttpHeaders,
+  type ServerHttp2Stream,
+} from "node:http2";
 import type { AddressInfo } from "node:net";
 import type { SecureContextOptions } from "node:tls";
 
@@ -28,7 +33,7 @@ export async function withBalancingProxy<T>(
         ([name]) => !(options.dropsMetadata && name.startsWith("kvorum-")),
       ),
     );
-  const server = createServer().on("stream", (stream, headers) => {
+  const server = createServer().on("stream", (stream: ServerHttp2Stream, headers) => {
     const session = connect(options.route(headers[":path"]!.endsWith("/Snapshot")), options.tls);
     const upstream = session.request({ ...filter(headers), ":scheme": "https" });
     let trailers: IncomingHttpHeaders = { "grpc-status": "14", "grpc-message": "no upstream" };

@@ -4,6 +4,10 @@
   <artifactId>driver</artifactId>
   <version>0</version>
 
+  <properties>
+    <maven.compiler.release>25</maven.compiler.release>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.etcd</groupId>

@@ -18,7 +18,7 @@ export function installLaunchers(): string {
   symlinkSync(process.execPath, join(root, "lib/bin/node"));
   for (const name of ["kvorum", "kvorumctl"]) {
     symlinkSync(join(PROGRAMS_DIR, name), join(root, "lib/bin", name));
-    const text = readFileSync(LAUNCHER, "utf8").replace("@FLAGS@", "").replace("@SCRIPT@", name);
+    const text = readFileSync(LAUNCHER, "utf8").replace("@SCRIPT@", name);
     writeFileSync(join(root, "bin", name), text, { mode: 0o755 });
   }
   return join(root, "bin");

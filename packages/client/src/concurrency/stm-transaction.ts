@@ -31,10 +31,7 @@ import { isRevisionGone, repeatableOptions } from "../rpc/retry.ts";
  * | readCommitted | each key once, possibly stale | nothing |
  */
 export type Isolation =
-  | "serializableSnapshot"
-  | "serializable"
-  | "repeatableReads"
-  | "readCommitted";
+  "serializableSnapshot" | "serializable" | "repeatableReads" | "readCommitted";
 
 function readsAtFixedRevision(isolation: Isolation): boolean {
   return isolation === "serializable" || isolation === "serializableSnapshot";

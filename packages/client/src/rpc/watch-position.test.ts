@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { Event, KeyValue, ResponseHeader, WatchResponse } from "@kvorum/proto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { WatchPosition } from "./watch-position.ts";
 
 function event(modRevision: number, key: string): Event {
@@ -76,7 +76,7 @@ describe("WatchPosition", () => {
     assert.equal(position.resume(), 8);
   });
 
-  test("every event is delivered once, in order and in whole revisions, wherever streams break", () => {
+  test("every event is delivered once, in order and in whole revisions, wherever streams break", async () => {
     const brokenStream = fc.record({
       responses: fc.nat(6),
       revisionsPerResponse: fc.integer({ min: 1, max: 3 }),
@@ -103,6 +103,6 @@ describe("WatchPosition", () => {
         assert.deepEqual(formatEvents(seen), formatEvents(history));
       },
     );
-    fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: 300 });
   });
 });

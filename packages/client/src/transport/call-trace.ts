@@ -85,11 +85,7 @@ export class CallTrace {
   }
 
   #start<Result>(call: () => Promise<Result>): Promise<Result> {
-    // The types of Node.js 20 declare no parameters for `runStores`.
-    const start = channels.start as unknown as {
-      runStores: <T>(message: object, run: () => T) => T;
-    };
-    return start.runStores(this.#message, () => {
+    return channels.start.runStores(this.#message, () => {
       this.#context = new AsyncResource("kvorum:call");
       const result = call();
       channels.end.publish(this.#message);

@@ -19,8 +19,7 @@ export function getScope(): InvocationScope {
 }
 
 /**
- * Lets a host that runs several commands at once give each its own scope. The program itself runs one at a time, and
- * avoids AsyncLocalStorage, which before Node.js 24 adds a hook to every promise.
+ * Lets a host that runs several commands at once give each its own scope. The program itself runs one at a time.
  */
 export function setScopeSource(source: () => InvocationScope | undefined): void {
   findScope = source;

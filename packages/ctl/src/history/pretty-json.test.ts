@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { prettyJsonLines } from "./pretty-json.ts";
 
 test("puts each property on its own line and preserves number and string literals", () => {
@@ -27,8 +27,8 @@ test("does not split text that is not an object or array", () => {
   );
 });
 
-test("preserves the value and uses standard indentation", () => {
-  fc.assert(
+test("preserves the value and uses standard indentation", async () => {
+  await fc.assert(
     fc.property(
       fc.oneof(fc.object(), fc.array(fc.json().map((text) => JSON.parse(text)))),
       (value) => {

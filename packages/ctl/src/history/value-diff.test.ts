@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { loadValueDiff } from "./value-diff.ts";
 
 const compare = await loadValueDiff();
@@ -31,12 +31,12 @@ test("control characters are escaped, and binary values are shown with their siz
   assert.match(lines[2] ?? "", /^\+100 bytes that are no text, sha256 [0-9a-f]{12}$/);
 });
 
-test("removed and context lines form the old value; added and context lines form the new one", () => {
+test("removed and context lines form the old value; added and context lines form the new one", async () => {
   const lines = fc.array(fc.constantFrom("a", "b", "c", "", "+", "-"), {
     minLength: 1,
     maxLength: 8,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(lines, lines, (before, after) => {
       const diffLines = diff(`${before.join("\n")}\nx`, `${after.join("\n")}\nx`).split("\n");
       const assertSide = (sign: string, expected: readonly string[]): void => {

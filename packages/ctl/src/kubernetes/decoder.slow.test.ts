@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encode } from "cborg";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parse } from "yaml";
 import { displayLines } from "../history/format-value.ts";
 import { loadValueDiff } from "../history/value-diff.ts";
@@ -145,7 +145,7 @@ test("JSON and CBOR keep 64-bit integers, and CBOR has Kubernetes' strings and b
   assert.match(yaml(Buffer.from(tagged, "latin1")), /^spec: \/w==$/m);
 });
 
-test("any JSON document decodes to the same data, as JSON, CBOR and YAML", () => {
+test("any JSON document decodes to the same data, as JSON, CBOR and YAML", async () => {
   const property = fc.property(fc.jsonValue({ maxDepth: 3, stringUnit: "binary" }), (spec) => {
     const expected: unknown = JSON.parse(JSON.stringify(widget(spec)));
     for (const value of [json(expected), cbor(expected)]) {
@@ -154,7 +154,7 @@ test("any JSON document decodes to the same data, as JSON, CBOR and YAML", () =>
       assert.deepEqual(parse(`${decoded.lines().join("\n")}\n`), expected);
     }
   });
-  fc.assert(property, { ...SEEDED, numRuns: 60 });
+  await fc.assert(property, { ...SEEDED, numRuns: 60 });
 });
 
 test("values that only resemble Kubernetes' are not decoded", () => {
@@ -258,7 +258,7 @@ test("deep nesting is printed or reported, and never overflows the stack", () =>
   assert.match(yaml(stored("v1", "Pod", field(99, unknown))), /base64: /);
 });
 
-test("corrupt objects never throw, and nothing decoded contains a control character", () => {
+test("corrupt objects never throw, and nothing decoded contains a control character", async () => {
   const hostile = "\u001b[2J\r\n\u009b\u202e";
   const samples = [
     deployment(2),
@@ -273,5 +273,5 @@ test("corrupt objects never throw, and nothing decoded contains a control charac
     for (const [offset, byte] of changes) value[offset % value.length] = byte;
     for (const line of allViews(value, KEY)) assert.ok(isPrintableLine(line), line);
   });
-  fc.assert(property, SEEDED);
+  await fc.assert(property, SEEDED);
 });

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { fromBytes, toBytes } from "./byte-string.ts";
 
-test("arbitrary bytes round-trip through a string", () => {
-  fc.assert(
+test("arbitrary bytes round-trip through a string", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array(), (bytes) => {
       assert.deepEqual(new Uint8Array(toBytes(fromBytes(bytes))), bytes);
     }),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { fromBytes } from "./byte-string.ts";
 import { quote, quoteRune, unquotePrefix } from "./quote.ts";
 
@@ -30,8 +30,8 @@ test("a rune is enclosed in single quotes", () => {
   assert.equal(quoteRune('"'), `'"'`);
 });
 
-test("arbitrary bytes round-trip through quoting", () => {
-  fc.assert(
+test("arbitrary bytes round-trip through quoting", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array(), (bytes) => {
       const text = fromBytes(bytes);
       const quoted = quote(bytes);

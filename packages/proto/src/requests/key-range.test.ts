@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { allKeys, fromKey, type KeyRange, keyRange, prefixEnd, prefixRange } from "./key-range.ts";
 
 function contains({ key, rangeEnd }: KeyRange, candidate: Uint8Array): boolean {
@@ -36,7 +36,7 @@ describe("prefixEnd", () => {
 });
 
 describe("ranges", () => {
-  test("a prefix range holds exactly the keys that begin with the prefix", () => {
+  test("a prefix range holds exactly the keys that begin with the prefix", async () => {
     const byte = fc.constantFrom(0, 1, 0x61, 0xfe, 0xff);
     const keyArbitrary = fc
       .array(byte, { minLength: 1, maxLength: 4 })
@@ -45,7 +45,7 @@ describe("ranges", () => {
       assert.equal(contains(prefixRange(prefix), key), startsWith(key, prefix));
       assert.ok(contains(prefixRange(prefix), Buffer.concat([prefix, key])));
     });
-    fc.assert(property, { numRuns: 500 });
+    await fc.assert(property, { numRuns: 500 });
   });
 
   test("an empty prefix or an empty first key means all keys", () => {

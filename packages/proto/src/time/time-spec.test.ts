@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { formatTime, wallTimeAt, type Zone, formatZonedTime } from "./wall-time.ts";
 import { parseTimeSpec } from "./time-spec.ts";
 
@@ -86,14 +86,14 @@ test("rejects other input with a reason", () => {
 const FC_OPTIONS = { seed: 20_261_221, numRuns: 300 };
 const pastTime = fc.integer({ min: Date.UTC(1970, 0, 3), max: NOW });
 
-test("a timestamp formatted with its offset round-trips", () => {
+test("a timestamp formatted with its offset round-trips", async () => {
   const zones = fc.constantFrom(
     utc,
     centralEurope,
     () => -570,
     () => 345,
   );
-  fc.assert(
+  await fc.assert(
     fc.property(pastTime, zones, (timeMs, zone) => {
       const second = Math.floor(timeMs / 1000) * 1000;
       const parse = parseTimeSpec(formatZonedTime(second, zone), { now: NOW, zone: utc });
@@ -103,8 +103,8 @@ test("a timestamp formatted with its offset round-trips", () => {
   );
 });
 
-test("a local time parses to a matching timestamp, or is rejected as ambiguous", () => {
-  fc.assert(
+test("a local time parses to a matching timestamp, or is rejected as ambiguous", async () => {
+  await fc.assert(
     fc.property(pastTime, (timeMs) => {
       const formatted = formatTime(timeMs, centralEurope);
       const { value, error } = parseTimeSpec(formatted, { now: NOW, zone: centralEurope });
@@ -115,7 +115,7 @@ test("a local time parses to a matching timestamp, or is rejected as ambiguous",
   );
 });
 
-test("arbitrary input never throws or yields a future time", () => {
+test("arbitrary input never throws or yields a future time", async () => {
   const word = fc.constantFrom(
     "1",
     "02",
@@ -132,7 +132,7 @@ test("arbitrary input never throws or yields a future time", () => {
     "Z",
     "+",
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(
         fc.string(),

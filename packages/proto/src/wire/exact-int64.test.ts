@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeWith, getExact, setExact, WatchCancelRequest } from "../index.ts";
 
 const WATCH_ID_TAG = 8;
 
-test("an exact field keeps all 64 bits, and its message stays a plain object of numbers", () => {
+test("an exact field keeps all 64 bits, and its message stays a plain object of numbers", async () => {
   const edges = [2n ** 53n - 1n, 2n ** 53n, 2n ** 53n + 1n, 2n ** 63n - 1n, -(2n ** 63n), -1n];
   const integers = fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n).filter((id) => id !== 0n);
   const check = (id: bigint): void => {
@@ -19,7 +19,7 @@ test("an exact field keeps all 64 bits, and its message stays a plain object of 
     assert.deepEqual(WatchCancelRequest.encode(message), bytes);
   };
   for (const id of edges) check(id);
-  fc.assert(fc.property(integers, check));
+  await fc.assert(fc.property(integers, check));
 });
 
 test("assigning a field replaces its exact value", () => {

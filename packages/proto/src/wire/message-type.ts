@@ -29,15 +29,7 @@ export interface MessageType<T> {
 }
 
 export type FieldKind =
-  | "bool"
-  | "bytes"
-  | "enum"
-  | "int32"
-  | "int64"
-  | "message"
-  | "string"
-  | "uint32"
-  | "uint64";
+  "bool" | "bytes" | "enum" | "int32" | "int64" | "message" | "string" | "uint32" | "uint64";
 
 export interface FieldInfo {
   /** The name in the .proto file, such as "create_revision". */

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { BinaryReader } from "./reader.ts";
 import { BinaryWriter } from "./writer.ts";
 
 describe("BinaryWriter", () => {
-  test("later writes never modify a finished buffer", () => {
+  test("later writes never modify a finished buffer", async () => {
     const size = fc.oneof(fc.nat(40), fc.nat(3_000), fc.nat(40_000), fc.nat(600_000));
     const sizes = fc.array(size, { maxLength: 20 });
     const check = (slabBytes: number, lengths: readonly number[]): void => {
@@ -23,10 +23,10 @@ describe("BinaryWriter", () => {
         assert.ok(result.equals(Buffer.alloc(1 + (lengths[i] ?? 0), i)));
       }
     };
-    fc.assert(fc.property(fc.constantFrom(16, 700, 4096), sizes, check), { numRuns: 60 });
+    await fc.assert(fc.property(fc.constantFrom(16, 700, 4096), sizes, check), { numRuns: 60 });
   });
 
-  test("join corrects a wrong size estimate, even if the buffer grows", () => {
+  test("join corrects a wrong size estimate, even if the buffer grows", async () => {
     const check = (guess: number, length: number): void => {
       const writer = new BinaryWriter(64);
       writer.byte(7);
@@ -39,7 +39,7 @@ describe("BinaryWriter", () => {
       assert.equal(reader.pos, reader.end);
     };
     const size = fc.oneof(fc.nat(300), fc.nat(40_000));
-    fc.assert(fc.property(size, size, check), { numRuns: 100 });
+    await fc.assert(fc.property(size, size, check), { numRuns: 100 });
   });
 
   test("a reset discards unfinished bytes", () => {
@@ -52,7 +52,7 @@ describe("BinaryWriter", () => {
     assert.deepEqual([...first, ...writer.view()], [1, 3]);
   });
 
-  test("strings of every length and alphabet are written as UTF-8", () => {
+  test("strings of every length and alphabet are written as UTF-8", async () => {
     const check = (text: string): void => {
       const writer = new BinaryWriter(32);
       writer.string(text);
@@ -61,6 +61,6 @@ describe("BinaryWriter", () => {
       assert.equal(reader.string(), text);
       assert.deepEqual(new BinaryReader(bytes).bytes().toString(), Buffer.from(text).toString());
     };
-    fc.assert(fc.property(fc.string({ unit: "grapheme", maxLength: 200 }), check));
+    await fc.assert(fc.property(fc.string({ unit: "grapheme", maxLength: 200 }), check));
   });
 });

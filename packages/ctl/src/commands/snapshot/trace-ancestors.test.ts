@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { SnapshotProvenance } from "@kvorum/proto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { sharesHistory, traceAncestors } from "./trace-ancestors.ts";
 
 const EVENTS = [
@@ -43,7 +43,7 @@ async function trace(files: readonly SnapshotProvenance[], saved: SnapshotProven
 
 test("each job finds exactly its cluster's files, and a steady one compares at most one", () =>
   fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.constantFrom(...EVENTS), { maxLength: 60, size: "max" }),
       fc.integer({ min: 1, max: 6 }),
       async (events, keep) => {

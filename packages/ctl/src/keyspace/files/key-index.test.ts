@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { KeyIndex } from "./key-index.ts";
 
-test("the index behaves like a set for sorted and unsorted input", () => {
+test("the index behaves like a set for sorted and unsorted input", async () => {
   const name = fc.string({ unit: fc.constantFrom("a", "b", "\0", "x".repeat(130)), maxLength: 5 });
   const names = fc.array(name, { maxLength: 80, size: "max" });
   const property = fc.property(names, names, names, (sorted, unsorted, probes) => {
@@ -19,7 +19,7 @@ test("the index behaves like a set for sorted and unsorted input", () => {
     }
     assert.equal(index.size, model.size);
   });
-  fc.assert(property, { seed: 7, numRuns: 20 });
+  await fc.assert(property, { seed: 7, numRuns: 20 });
 });
 
 test("keys are found across pages, including keys larger than a page", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { KeyValue, RangeResponse, ResponseHeader } from "@kvorum/proto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createJsonPrinter } from "../../printers/json.ts";
 import { Output } from "../../printers/output.ts";
 import { loadPlainPrinter } from "../../printers/plain/plain-printer.ts";
@@ -56,7 +56,7 @@ async function exportRecords(
 
 for (const format of FORMAT_NAMES) {
   test(`all prefixes, keys and values round-trip through ${format}`, async () => {
-    const property = fc.asyncProperty(
+    const property = fc.property(
       edgeCaseBytes,
       arbitraryRecords,
       chunkSizes,
@@ -104,7 +104,7 @@ const PRINTERS: Record<string, () => Promise<Printer> | Printer> = {
 
 for (const [name, load] of Object.entries(PRINTERS)) {
   test(`all keys and values round-trip through ${name}`, async () => {
-    const property = fc.asyncProperty(
+    const property = fc.property(
       arbitraryRecords,
       chunkSizes,
       fc.boolean(),
@@ -126,7 +126,7 @@ for (const [name, load] of Object.entries(PRINTERS)) {
 
 test("all values round-trip through a Consul export", async () => {
   const values = fc.array(edgeCaseBytes, { maxLength: 6 });
-  const property = fc.asyncProperty(values, chunkSizes, async (generatedValues, size) => {
+  const property = fc.property(values, chunkSizes, async (generatedValues, size) => {
     const records = generatedValues.map((value, i) => ({
       key: Buffer.from(`app/${i}`),
       value,
@@ -143,7 +143,7 @@ test("all values round-trip through a Consul export", async () => {
 });
 
 test("all text round-trips through a nested map and .env", async () => {
-  const property = fc.asyncProperty(edgeCaseText, chunkSizes, async (text, chunkBytes) => {
+  const property = fc.property(edgeCaseText, chunkSizes, async (text, chunkBytes) => {
     const flags = { prefix: "/p/", chunkBytes };
     await assertKeys(JSON.stringify({ a: { b: text } }), { "/p/a/b": text }, flags);
     await assertKeys(stringifyYaml({ a: { b: exactScalar(text) } }), { "/p/a/b": text }, flags);

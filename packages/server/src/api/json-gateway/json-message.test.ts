@@ -11,7 +11,7 @@ import {
   LeaseTimeToLiveResponse,
   WatchResponse,
 } from "@kvorum/proto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ConcatenatedMessage, WrappedMessage } from "../../base/lib/long-message.ts";
 import { runToEnd, UNMETERED } from "../../base/lib/steps.ts";
 import { toJson } from "./json-message.ts";
@@ -67,8 +67,8 @@ function keepFirstOfEachOneof(
 
 for (const type of [PutRequest, TxnRequest, RangeResponse, AlarmRequest, InternalRaftRequest]) {
   const anyType = type as MessageType<unknown>;
-  test(`json: a ${type.typeName} round-trips through encoding and decoding`, () => {
-    fc.assert(
+  test(`json: a ${type.typeName} round-trips through encoding and decoding`, async () => {
+    await fc.assert(
       fc.property(arbitraryMessage(anyType), (message) => {
         const json = Buffer.from(JSON.stringify(toJson(anyType, message)));
         assert.deepEqual(
@@ -83,9 +83,9 @@ for (const type of [PutRequest, TxnRequest, RangeResponse, AlarmRequest, Interna
 
 for (const type of [RangeResponse, TxnResponse, WatchResponse, LeaseTimeToLiveResponse]) {
   const anyType = type as MessageType<unknown>;
-  test(`json: a ${type.typeName} converted field by field equals the one converted whole`, () => {
+  test(`json: a ${type.typeName} converted field by field equals the one converted whole`, async () => {
     const nothing = new ConcatenatedMessage([]);
-    fc.assert(
+    await fc.assert(
       fc.property(arbitraryMessage(anyType), fc.nat(20), (message, wholeBytesMax) => {
         const bytes = anyType.encode(message);
         const chunks = wireToJson(anyType, new WrappedMessage(bytes, nothing), wholeBytesMax);
@@ -109,12 +109,12 @@ test("json: a long request is parsed in bounded steps", () => {
   assert.ok(steps.length >= Math.floor((2 * 6000) / 256) - 1, `${steps.length} steps`);
 });
 
-test("json: objects are extracted from a stream regardless of chunk boundaries", () => {
+test("json: objects are extracted from a stream regardless of chunk boundaries", async () => {
   const object = fc.dictionary(
     fc.string(),
     fc.oneof(fc.string(), fc.array(fc.string()), fc.integer()),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(object), fc.integer({ min: 1, max: 7 }), (objects, size) => {
       const expected = objects.map((object) => JSON.stringify(object));
       const bytes = Buffer.from(expected.join(" \n"));

@@ -127,7 +127,7 @@ export function run(program: string): () => void {
     keep(hasConnected ? CONNECTED : OFFLINE);
   });
   const moduleUrl = pathToFileURL(program);
-  // Node 20 cannot resolve dynamic imports from cached code, so pass in an import function.
+  // Cached code cannot use dynamic imports, so pass in an import function.
   const importBeside = (name: string): unknown => import(new URL(name, moduleUrl).href);
   // The bundles share a directory, so this one's `require` serves them all.
   (script.runInThisContext() as Bundle)(require, importBeside, moduleUrl.href);

@@ -1,6 +1,6 @@
 /** Measures the process and V8's heap, and frees their garbage. */
 import { createRequire } from "node:module";
-import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from "node:perf_hooks";
+import { constants, PerformanceObserver } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import type * as V8 from "node:v8";
 import { indexBufferBytes } from "./index-buffers.ts";
@@ -73,7 +73,7 @@ class NodeMemory implements ProcessMemory {
     if (this.#observer === undefined) {
       this.#observer = new PerformanceObserver((list) => {
         for (const entry of list.getEntries()) {
-          const { kind } = (entry as unknown as { detail: NodeGCPerformanceDetail }).detail;
+          const { kind } = (entry as unknown as { detail: { kind: number } }).detail;
           if (kind === constants.NODE_PERFORMANCE_GC_MAJOR) this.collections++;
         }
       });

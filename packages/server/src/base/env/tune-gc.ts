@@ -1,9 +1,4 @@
-import {
-  constants,
-  type NodeGCPerformanceDetail,
-  type PerformanceEntry,
-  PerformanceObserver,
-} from "node:perf_hooks";
+import { constants, type PerformanceEntry, PerformanceObserver } from "node:perf_hooks";
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { type Heap, HeapSizer, QUIET_MS } from "./heap-sizer.ts";
 import { freedIndexBytes } from "./index-buffers.ts";
@@ -12,12 +7,7 @@ import { trimMalloc } from "./trim-malloc.ts";
 
 const V8_POOL_THREADS = 4;
 
-/** A quarter of V8's default. Compiling still earlier costs more CPU time than it saves. */
-const INTERRUPT_BUDGET_BYTES = 16 * 1024;
-/** Much of the code that runs in this time, such as that of startup and catch-up, is not needed again. */
-const STARTUP_MS = 10_000;
-
-type Collection = PerformanceEntry & { readonly detail: NodeGCPerformanceDetail };
+type Collection = PerformanceEntry & { readonly detail: { readonly kind: number } };
 
 const flags = new Map<string, number | boolean>();
 
@@ -65,15 +55,6 @@ function sizeHeap(memoryBytes: number): void {
 }
 
 /**
- * Node.js 20 has no mid-tier compiler, and by default optimizes the request path only after tens of thousands of requests.
- * At 20 requests a second, that takes about half an hour. Later releases do not have this flag.
- */
-function optimizeEarlier(): void {
-  if (!process.versions.node.startsWith("20.")) return;
-  setTimeout(() => setFlag("interrupt-budget", INTERRUPT_BUDGET_BYTES), STARTUP_MS).unref();
-}
-
-/**
  * Tunes the garbage collector and the compiler for request latency and memory use. Call it only once the server is
  * serving: after a flag change, V8 rejects all cached code, including Node's own.
  */
@@ -81,7 +62,6 @@ export function tuneGc(memoryBytes: number, cores: number): void {
   sizeHeap(memoryBytes);
   // Code that runs rarely, such as an election, would otherwise be compiled again when it is most urgent.
   setFlag("flush-bytecode", false);
-  optimizeEarlier();
 
   // A parallel collection wakes V8's whole thread pool, and on few cores requests then wait for a CPU. Only Node's
   // command line can shrink the pool, and a portable shebang line cannot pass options.

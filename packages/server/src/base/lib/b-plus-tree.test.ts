@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { BPlusTree } from "./b-plus-tree.ts";
 
 type Entry = readonly [key: string, value: number];
@@ -17,8 +17,8 @@ const commandArb = fc.oneof(
   { weight: 2, arbitrary: fc.record({ op: fc.constant("delete" as const), key: keyArb }) },
 );
 
-test("the tree matches a sorted map after any sequence of inserts and removals", () => {
-  fc.assert(
+test("the tree matches a sorted map after any sequence of inserts and removals", async () => {
+  await fc.assert(
     fc.property(
       fc.array(commandArb, { maxLength: 1500, size: "max" }),
       keyArb,

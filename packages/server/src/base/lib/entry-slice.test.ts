@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { EntrySlice, toEntrySlice } from "./entry-slice.ts";
 
 const bytes = fc.uint8Array({ maxLength: 6, max: 3 });
 
-test("an entry is independent of its offset in the buffer, and is ordered by key", () => {
-  fc.assert(
+test("an entry is independent of its offset in the buffer, and is ordered by key", async () => {
+  await fc.assert(
     fc.property(bytes, bytes, bytes, bytes, bytes, (key, value, before, after, other) => {
       const memory = Buffer.concat([before, key, value, after]);
       const start = before.length;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type QueueItem, FifoQueue } from "./fifo-queue.ts";
 
 class Item implements QueueItem {
@@ -18,13 +18,13 @@ const toIds = (queue: FifoQueue<Item>): number[] => {
   return ids;
 };
 
-test("a queue behaves like a set as items are added, removed and added again", () => {
+test("a queue behaves like a set as items are added, removed and added again", async () => {
   const step = fc.oneof(
     { weight: 5, arbitrary: fc.record({ push: fc.nat(60) }) },
     { weight: 3, arbitrary: fc.record({ remove: fc.nat(60) }) },
     { weight: 2, arbitrary: fc.record({ shift: fc.integer({ min: 1, max: 40 }) }) },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 400, size: "max" }), (steps) => {
       const items = Array.from({ length: 61 }, (_none, id) => new Item(id));
       const queue = new FifoQueue<Item>();

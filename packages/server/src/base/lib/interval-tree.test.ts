@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { IntervalTree } from "./interval-tree.ts";
 
 const pointArb = fc.string({
@@ -15,8 +15,8 @@ const commandArb = fc.record({
   end: endArb,
 });
 
-test("queries match a linear scan after any sequence of inserts and removals", () => {
-  fc.assert(
+test("queries match a linear scan after any sequence of inserts and removals", async () => {
+  await fc.assert(
     fc.property(fc.array(commandArb, { maxLength: 300, size: "max" }), (commands) => {
       const tree = new IntervalTree<number>();
       const model = new Map<string, { start: string; end: string | undefined; value: number }>();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { bytesToKey } from "./bytes.ts";
 import { sortKeyIndexes } from "./key-order.ts";
 import type { PackedKeys } from "./run-sorter.ts";
@@ -43,7 +43,7 @@ test("keys are sorted in byte order", async () => {
   const keyArb = fc.tuple(prefixArb, tailArb).map(([head, tail]) => head + bytesToKey(tail));
   const keysArb = fc.uniqueArray(keyArb, { maxLength: 300, size: "max" });
   await fc.assert(
-    fc.asyncProperty(keysArb, async (keys) => {
+    fc.property(keysArb, async (keys) => {
       assert.deepEqual(await sorted(keys), [...keys].sort());
     }),
   );

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { LargeMap } from "./large-map.ts";
 
-test("a map of many parts behaves like one Map, also while it is iterated", () => {
+test("a map of many parts behaves like one Map, also while it is iterated", async () => {
   const step = fc.record({ key: fc.nat(15), action: fc.constantFrom("add", "delete", "next") });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200, size: "max" }), (steps) => {
       const [actual, expected] = [new LargeMap<number, object>(2), new Map<number, object>()];
       let iterators = [actual.values(), expected.values()] as const;

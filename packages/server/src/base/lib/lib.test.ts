@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   toBuffer,
   bytesToKey,
@@ -43,9 +43,9 @@ test("crc32c matches the published check values", () => {
   assert.equal(crc32c(new Uint8Array(0)), 0);
 });
 
-test("crc32c matches the bitwise definition, incrementally and on subranges", () => {
+test("crc32c matches the bitwise definition, incrementally and on subranges", async () => {
   const longer = fc.uint8Array({ maxLength: 500, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(longer, longer, fc.nat(20), (a, b, start) => {
       const joined = Uint8Array.from([...a, ...b]);
       assert.equal(crc32c(joined), slowCrc32c(joined));
@@ -56,8 +56,8 @@ test("crc32c matches the bitwise definition, incrementally and on subranges", ()
   );
 });
 
-test("byte strings compare like their map keys and like Buffer", () => {
-  fc.assert(
+test("byte strings compare like their map keys and like Buffer", async () => {
+  await fc.assert(
     fc.property(anyBytes, anyBytes, (a, b) => {
       const order = Math.sign(compareBytes(a, b));
       assert.equal(order, Buffer.compare(a, b));
@@ -69,8 +69,8 @@ test("byte strings compare like their map keys and like Buffer", () => {
   );
 });
 
-test("integers round-trip, and their encoding preserves order", () => {
-  fc.assert(
+test("integers round-trip, and their encoding preserves order", async () => {
+  await fc.assert(
     fc.property(
       fc.maxSafeNat(),
       fc.maxSafeNat(),
@@ -115,8 +115,8 @@ const heapScripts = fc.array(
   { maxLength: 200 },
 );
 
-test("a heap pops its items in order, except for deleted ones", () => {
-  fc.assert(
+test("a heap pops its items in order, except for deleted ones", async () => {
+  await fc.assert(
     fc.property(heapScripts, (script) => {
       const heap = new Heap<{ value: number; heapIndex: number }>((a, b) => a.value < b.value);
       const model: { value: number; heapIndex: number }[] = [];
@@ -176,8 +176,8 @@ test("a due queue returns the due items, except for deleted ones", () => {
   assert.equal(queue.takeDue(99), undefined);
 });
 
-test("a ring buffer behaves like a bounded queue", () => {
-  fc.assert(
+test("a ring buffer behaves like a bounded queue", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.option(fc.integer(), { nil: undefined }), { maxLength: 200 }),
       (script) => {

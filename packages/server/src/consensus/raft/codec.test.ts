@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { InvariantError } from "../../base/lib/assert.ts";
 import { ByteReader } from "./codec/byte-reader.ts";
 import { ByteWriter } from "./codec/byte-writer.ts";
@@ -48,16 +48,16 @@ function testRoundTrip<T>(
   encode: (value: T) => Uint8Array,
   decode: (bytes: Uint8Array) => T,
 ): void {
-  test(`${name} round-trips through encoding`, () => {
-    fc.assert(
+  test(`${name} round-trips through encoding`, async () => {
+    await fc.assert(
       fc.property(values, (value) => {
         assert.deepEqual(canonicalize(decode(encode(value))), canonicalize(value));
       }),
     );
   });
 
-  test(`${name} that is truncated or has trailing bytes is rejected`, () => {
-    fc.assert(
+  test(`${name} that is truncated or has trailing bytes is rejected`, async () => {
+    await fc.assert(
       fc.property(values, fc.nat(), (value, offset) => {
         const bytes = encode(value);
         assert.throws(() => decode(bytes.subarray(0, offset % bytes.length)), CodecError);
@@ -66,8 +66,8 @@ function testRoundTrip<T>(
     );
   });
 
-  test(`decoding random bytes as ${name} yields a value or a CodecError`, () => {
-    fc.assert(
+  test(`decoding random bytes as ${name} yields a value or a CodecError`, async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (input) => {
         try {
           decode(input);
@@ -79,8 +79,8 @@ function testRoundTrip<T>(
     );
   });
 
-  test(`${name} with one byte flipped yields a value or a CodecError`, () => {
-    fc.assert(
+  test(`${name} with one byte flipped yields a value or a CodecError`, async () => {
+    await fc.assert(
       fc.property(values, fc.nat(), fc.integer({ min: 1, max: 255 }), (value, offset, mask) => {
         const bytes = Buffer.from(encode(value));
         bytes[offset % bytes.length]! ^= mask;
@@ -109,8 +109,8 @@ testRoundTrip(
 );
 testRoundTrip("a message", peerMessages, encodeMessage, decodeMessage);
 
-test("a membership change round-trips through an entry", () => {
-  fc.assert(
+test("a membership change round-trips through an entry", async () => {
+  await fc.assert(
     fc.property(confChanges, (change) => {
       const { type, data } = encodeConfChange(change);
       const decoded = decodeConfChange({ term: 1, index: 1, type, data });
@@ -128,9 +128,9 @@ test("the change that leaves a joint configuration encodes to zero bytes", () =>
   assert.equal(encodeConfChange(change).data.length, 0);
 });
 
-test("varints hold every safe integer", () => {
+test("varints hold every safe integer", async () => {
   const edges = [0, 1, 127, 128, 2 ** 31 - 1, 2 ** 31, 2 ** 32, Number.MAX_SAFE_INTEGER];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.maxSafeNat(), fc.constantFrom(...edges)), (value) => {
       const writer = new ByteWriter(1);
       writer.varint(value);

@@ -3,7 +3,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { InvariantError } from "../../base/lib/assert.ts";
 import { RaftError } from "./errors.ts";
 import { createConfState, isLocalMessage, MESSAGE_TYPES } from "./messages.ts";
@@ -42,11 +42,11 @@ function survives(fn: () => void): boolean {
 }
 
 for (const isLeader of [false, true]) {
-  test(`a ${isLeader ? "leader" : "follower"} handles any sequence of messages`, () => {
+  test(`a ${isLeader ? "leader" : "follower"} handles any sequence of messages`, async () => {
     const messages = fc.array(fc.oneof(smallMessages, smallMessages, smallMessages, peerMessages), {
       maxLength: 12,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(messages, (sequence) => {
         const member = start(isLeader);
         for (const message of sequence) {

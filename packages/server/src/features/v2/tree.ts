@@ -19,14 +19,7 @@ export interface TreeNode {
 }
 
 export type Action =
-  | "get"
-  | "set"
-  | "create"
-  | "update"
-  | "delete"
-  | "expire"
-  | "compareAndSwap"
-  | "compareAndDelete";
+  "get" | "set" | "create" | "update" | "delete" | "expire" | "compareAndSwap" | "compareAndDelete";
 
 /** The result of reading or changing a node. Watchers receive the same events. */
 export interface TreeEvent {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createConfState, type Entry } from "../../consensus/raft/messages.ts";
 import { PackedEntries } from "./packed-entries.ts";
 import { StableLog } from "./stable-log.ts";
@@ -16,7 +16,7 @@ function entry(index: number, term: number, bytes: number, isChange = false): En
 const readAll = (packed: PackedEntries, first: number): Entry[] =>
   Array.from({ length: packed.size }, (_none, at) => packed.at(first + at));
 
-test("packed entries round-trip under truncation at either end", () => {
+test("packed entries round-trip under truncation at either end", async () => {
   const run = fc.record({
     count: fc.nat(600),
     bytes: fc.constantFrom(0, 1, 300, 5000, 70_000, 256 * 1024, 600_000),
@@ -27,7 +27,7 @@ test("packed entries round-trip under truncation at either end", () => {
     keep: fc.double({ min: 0, max: 1, noNaN: true }),
     end: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(run, truncation), { maxLength: 12 }), (steps) => {
       const packed = new PackedEntries();
       let model: Entry[] = [];

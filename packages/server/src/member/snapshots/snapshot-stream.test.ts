@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { CorruptionError } from "../../base/lib/corruption-error.ts";
 import { EntrySlice } from "../../base/lib/entry-slice.ts";
 import { encodePutMeta } from "../../store/mvcc/records/key-meta.ts";
@@ -70,7 +70,7 @@ const contents = fc.tuple(records, records).map(
 
 test("a stream decodes to the same records for any chunk size", async () => {
   await fc.assert(
-    fc.asyncProperty(contents, fc.integer({ min: 1, max: 5_000 }), async (content, chunkBytes) => {
+    fc.property(contents, fc.integer({ min: 1, max: 5_000 }), async (content, chunkBytes) => {
       const expected = [...content].flatMap(([bucket, entries]) =>
         entries.map(([key, value]) => {
           return `${bucket} ${Buffer.from(key).toString("hex")} ${Buffer.from(value).toString("hex")}`;
@@ -90,27 +90,23 @@ const longRecords = fc.array(
 
 test("records longer than a chunk are split and reassembled", async () => {
   await fc.assert(
-    fc.asyncProperty(
-      longRecords,
-      fc.integer({ min: 3, max: 400_000 }),
-      async (lengths, chunkBytes) => {
-        const entries = lengths.map(([keyBytes, valueBytes], i): EngineEntry => {
-          return [Buffer.alloc(keyBytes, i), Buffer.alloc(valueBytes, i + 1)];
-        });
-        const stream = await encode(new Map([[buckets.lease, entries]]));
-        const read: EngineEntry[] = [];
-        const reader = new SnapshotReader((_bucket, key, value) => read.push([key, value]));
-        for (let offset = 0; offset < stream.length; offset += chunkBytes) {
-          reader.push(Buffer.from(stream.subarray(offset, offset + chunkBytes)));
-        }
-        reader.finish();
-        assert.equal(read.length, entries.length);
-        for (const [i, [key, value]] of entries.entries()) {
-          assert.ok(read[i]![0].every((byte) => byte === i) && read[i]![0].length === key.length);
-          assert.equal(Buffer.compare(read[i]![1], value), 0);
-        }
-      },
-    ),
+    fc.property(longRecords, fc.integer({ min: 3, max: 400_000 }), async (lengths, chunkBytes) => {
+      const entries = lengths.map(([keyBytes, valueBytes], i): EngineEntry => {
+        return [Buffer.alloc(keyBytes, i), Buffer.alloc(valueBytes, i + 1)];
+      });
+      const stream = await encode(new Map([[buckets.lease, entries]]));
+      const read: EngineEntry[] = [];
+      const reader = new SnapshotReader((_bucket, key, value) => read.push([key, value]));
+      for (let offset = 0; offset < stream.length; offset += chunkBytes) {
+        reader.push(Buffer.from(stream.subarray(offset, offset + chunkBytes)));
+      }
+      reader.finish();
+      assert.equal(read.length, entries.length);
+      for (const [i, [key, value]] of entries.entries()) {
+        assert.ok(read[i]![0].every((byte) => byte === i) && read[i]![0].length === key.length);
+        assert.equal(Buffer.compare(read[i]![1], value), 0);
+      }
+    }),
     { numRuns: 15 },
   );
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createNodeEnv } from "../../base/env/node-env.ts";
 import { KVORUM_VERSION } from "../../base/lib/version.ts";
 import type { Decryptor } from "../../base/age/cipher.ts";
@@ -33,7 +33,7 @@ for (const isEncrypted of [false, true]) {
     const key = isEncrypted ? await createTestKey() : undefined;
     const encoder = new FrameEncoder(random, key?.encryptor);
     const decoder = new FrameDecoder(key?.decryptor);
-    const property = fc.asyncProperty(fc.array(anyBatch, { maxLength: 4 }), async (batches) => {
+    const property = fc.property(fc.array(anyBatch, { maxLength: 4 }), async (batches) => {
       const frames: Buffer[] = [];
       for (const batch of batches) frames.push(await encoder.encode(FIRST_ID, batch));
       assert.deepEqual(

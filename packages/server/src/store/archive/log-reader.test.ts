@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { readObject } from "../../base/object-store/object-store.ts";
 import type { LogObject } from "./layout.ts";
 import { FrameDecoder } from "./log-frame.ts";
@@ -37,7 +37,7 @@ const anyRange = fc
 
 test("entries that several archivers wrote are read once", async () => {
   const overlaps = fc.array(anyRange, { maxLength: 4 });
-  const property = fc.asyncProperty(overlaps, anyRange, async (others, [first, last]) => {
+  const property = fc.property(overlaps, anyRange, async (others, [first, last]) => {
     const script = ["1-4", "5-8", "9-12", ...others.map((range) => range.join("-"))].join(" ");
     const { writer } = await archiveOf(script);
     assert.deepEqual(await read(writer, [first - 1, last]), textsOf(first, last));
@@ -46,7 +46,7 @@ test("entries that several archivers wrote are read once", async () => {
 });
 
 test("overlapping objects that differ in an entry, or in its presence, are an error", async () => {
-  const property = fc.asyncProperty(anyRange, fc.nat(), fc.boolean(), async (range, n, isGone) => {
+  const property = fc.property(anyRange, fc.nat(), fc.boolean(), async (range, n, isGone) => {
     const { writer } = await archiveOf("1-4 5-8 9-12");
     const batch = batchOf(...range);
     const { index } = batch.entries[n % batch.entries.length]!;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { caseCount } from "../../testing/cases.ts";
 import type { Timeline } from "./catalog.ts";
 import { startName } from "./layout.ts";
@@ -73,7 +73,7 @@ test("any policy keeps the last verified chains and every point within its age l
     count: fc.constantFrom(0, 0, 1, 2),
     deletions: fc.nat(8),
   });
-  const property = fc.asyncProperty(inputs, async ({ steps, seconds, count, deletions }) => {
+  const property = fc.property(inputs, async ({ steps, seconds, count, deletions }) => {
     const { script, chains, lastIndex } = toHistory(steps);
     const { archive, writer } = await archiveOf(script);
     const before = await writer.load();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { LeaseKeys } from "../lease/lease-keys.ts";
 import { type KeyInterval, toKeyInterval } from "../mvcc/key-interval.ts";
 import { GrantedKeys } from "./granted-keys.ts";
@@ -22,8 +22,8 @@ const contains = ({ start, end }: KeyInterval, point: string): boolean =>
   start <= point && (end === undefined || point < end);
 const points = KEYS.flatMap((key) => [key, `${key}\0`]);
 
-test("a range is covered if each of its keys is in some granted range", () => {
-  fc.assert(
+test("a range is covered if each of its keys is in some granted range", async () => {
+  await fc.assert(
     fc.property(fc.array(range, { maxLength: 6 }), range, (granted, requested) => {
       const requestedPoints = points.filter((point) => contains(requested, point));
       if (requestedPoints.length === 0) requestedPoints.push(requested.start);
@@ -42,8 +42,8 @@ test("a from-key permission does not cover earlier keys", () => {
   assert.ok(!granted.covers(toKeyInterval(Buffer.from("a"), Buffer.from([0]))));
 });
 
-test("checking a sorted set by granted range agrees with checking each key", () => {
-  fc.assert(
+test("checking a sorted set by granted range agrees with checking each key", async () => {
+  await fc.assert(
     fc.property(fc.array(range), fc.array(key, { maxLength: 4 }), (ranges, keys) => {
       const granted = new GrantedKeys(ranges);
       const sorted = new LeaseKeys();

@@ -3,7 +3,7 @@
  * through the log but are not replicated state, so clients must authenticate again after a restart. The log holds only
  * token hashes, so reading it, or a backup of it, does not allow impersonating a client.
  */
-import * as crypto from "node:crypto";
+import { hash } from "node:crypto";
 import type { Clock, Random } from "../../base/env/env.ts";
 
 const LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
@@ -67,11 +67,7 @@ export class SimpleTokens {
 }
 
 export function hashToken(token: string): string {
-  // The one-shot function is faster, but Node.js 21.0 to 21.6 lack it.
-  return (
-    crypto.hash?.("sha256", token, "base64") ??
-    crypto.createHash("sha256").update(token).digest("base64")
-  );
+  return hash("sha256", token, "base64");
 }
 
 /** Creates a token in etcd's format: random letters followed by the applied index at creation. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
 import type { Clock } from "../../base/env/env.ts";
 import { MemoryFileSystem } from "../../base/env/testing/memory-file-system.ts";
@@ -414,7 +414,7 @@ const leaseSteps = fc.array(
 
 test("expired leases match a reference model under random revocations and renewals", async () => {
   await fc.assert(
-    fc.asyncProperty(leaseSteps, async (steps) => {
+    fc.property(leaseSteps, async (steps) => {
       const t = await TestLessor.open();
       t.lessor.promote(0);
       /** For each lease: its TTL, its expiry time, and when it should next be reported. */

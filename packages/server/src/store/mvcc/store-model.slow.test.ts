@@ -5,7 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { buckets } from "../storage/buckets.ts";
 import { entryBatches } from "../storage/entry-batches.ts";
 import { caseCount } from "../../testing/cases.ts";
@@ -300,7 +300,7 @@ test("the store matches its model across writes, compactions and restarts, for a
   let imageLoads = 0;
   const stepsArb = fc.array(stepArb, { maxLength: 60, size: "max" });
   await fc.assert(
-    fc.asyncProperty(stepsArb, fc.boolean(), async (steps, compactsLast) => {
+    fc.property(stepsArb, fc.boolean(), async (steps, compactsLast) => {
       const harness = new Harness([
         await TestStore.open({ cacheBytesMax: 0, clock: alwaysYieldClock() }),
         await TestStore.open({ cacheBytesMax: 10_000 }),

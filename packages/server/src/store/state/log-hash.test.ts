@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Entry } from "../../consensus/raft/messages.ts";
 import { LogHash } from "./log-hash.ts";
 
@@ -34,7 +34,7 @@ test("histories with the same indexes and terms differ by content, also after eq
   assert.equal(one.compare("not a stamp"), "unknown");
 });
 
-test("after a restart, a fork at a leader change is found at any distance, and a prefix is no fork", () => {
+test("after a restart, a fork at a leader change is found at any distance, and a prefix is no fork", async () => {
   const payloads = fc.array(fc.constantFrom("", "a", "b", "!c"), { maxLength: 30 });
   const property = fc.property(payloads, payloads, payloads, (common, left, right) => {
     const lost = ["", ...common, "lost", ...left];
@@ -45,7 +45,7 @@ test("after a restart, a fork at a leader change is found at any distance, and a
     assert.equal(a.compare(prefix.stamp), "same");
     assert.equal(prefix.compare(a.stamp), "ahead");
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
 test("a member that applied entries with an older release knows no hash until it is restarted", () => {

@@ -289,7 +289,7 @@ class PipeEnd extends Duplex {
 }
 
 /**
- * Two connected in-process streams. Node.js 21 and 22.0 to 22.5 lack `stream.duplexPair`.
+ * Two connected in-process streams. Unlike those of `stream.duplexPair`, they count the bytes read.
  *
  * Each stream reads what is written to the other, with backpressure.
  */

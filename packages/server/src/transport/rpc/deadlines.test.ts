@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Deadlines, type Expiring } from "./deadlines.ts";
 import { ManualClock } from "../../base/env/testing/manual-clock.ts";
 
-test("entries expire in order and on time, unless removed", () => {
+test("entries expire in order and on time, unless removed", async () => {
   const entries = fc.array(
     fc.record({ delay: fc.integer({ min: 1, max: 500 }), removed: fc.boolean() }),
     {
       maxLength: 50,
     },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(entries, (plan) => {
       const clock = new ManualClock();
       const deadlines = new Deadlines(clock);

@@ -58,7 +58,7 @@ export class Http1Delivery implements Delivery {
 
   /**
    * Returns true if the body needs chunk framing, which Node must not add: it cannot spread a chunk over several writes,
-   * and Node.js 24 merges the writes of one tick into one chunk.
+   * and Node.js merges the writes of one tick into one chunk.
    */
   #takeOverChunking(): boolean {
     if (this.#response.chunkedEncoding === true) {

@@ -13,7 +13,7 @@ import { connect, type Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { test } from "node:test";
 import { connect as connectTls, type TlsOptions } from "node:tls";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { nodeClock } from "../../base/env/node-env.ts";
 import { createDeferred } from "../../base/lib/deferred.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
@@ -329,7 +329,7 @@ test("concurrent handshakes start in separate event-loop iterations, with other 
   const responses = clients.map((client) => once(client, "data"));
   // A handshake is not queued until its ClientHello is complete.
   for (const client of clients) client.write(hello.subarray(0, 100));
-  for (const since = iteration; iteration < since + 10; ) {
+  for (const since = iteration; iteration < since + 10;) {
     await new Promise((next) => setImmediate(next));
   }
   assert.equal(started.length, 0);
@@ -370,8 +370,8 @@ function encodeRecord(payload: Uint8Array): Buffer {
   return Buffer.concat([Buffer.of(22, 3, 1, payload.length >> 8, payload.length & 0xff), payload]);
 }
 
-test("a ClientHello is complete with its last byte, however it is split into records", () => {
-  fc.assert(
+test("a ClientHello is complete with its last byte, however it is split into records", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 300 }), { minLength: 1 }), (parts) => {
       const length = parts.reduce((sum, part) => sum + part.length, 0);
       const header = Buffer.of(1, 0, length >> 8, length & 0xff);

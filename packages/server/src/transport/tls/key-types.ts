@@ -1,8 +1,13 @@
 /** The types of key that certificates are issued with and for. */
-import { generateKeyPair, type KeyObject, type KeyPairKeyObjectResult } from "node:crypto";
+import { generateKeyPair, type KeyObject } from "node:crypto";
 import { promisify } from "node:util";
 
 export const SUPPORTED_KEY_TYPES = "ECDSA (P-256, P-384 or P-521), RSA or Ed25519";
+
+export interface KeyPair {
+  readonly publicKey: KeyObject;
+  readonly privateKey: KeyObject;
+}
 
 type Hash = "sha256" | "sha384" | "sha512";
 
@@ -51,6 +56,6 @@ export function describeKey({ asymmetricKeyType, asymmetricKeyDetails }: KeyObje
 }
 
 /** Creates a P-256 key pair. */
-export function createKeyPair(): Promise<KeyPairKeyObjectResult> {
+export function createKeyPair(): Promise<KeyPair> {
   return promisify(generateKeyPair)("ec", { namedCurve: "P-256" });
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { caseCount } from "../../testing/cases.ts";
 import { readRevokedSerials } from "./revocation-list.ts";
 import { TestCa, toDer } from "./testing/test-ca.ts";
@@ -30,10 +30,10 @@ test("a list may be empty", () => {
   assert.deepEqual(readRevokedSerials(Buffer.from(ca.revoke([]))), new Set());
 });
 
-test("a file that is truncated or is not a CRL is rejected", () => {
+test("a file that is truncated or is not a CRL is rejected", async () => {
   assert.throws(() => readRevokedSerials(Buffer.from(ca.cert)), RangeError);
   const der = toDer(ca.revoke([Buffer.of(1)]));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(der.length - 1), fc.uint8Array({ maxLength: 20 }), (truncated, noise) => {
       assert.throws(() => readRevokedSerials(der.subarray(0, truncated)), RangeError);
       assert.throws(() => readRevokedSerials(Buffer.from(noise)), RangeError);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { generateKeyPairSync, type KeyPairKeyObjectResult, X509Certificate } from "node:crypto";
+import { generateKeyPairSync, X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
@@ -8,7 +8,7 @@ import { AsnConvert } from "@peculiar/asn1-schema";
 import * as asn1 from "@peculiar/asn1-x509";
 import { nodeClock, nodeRandom } from "../../base/env/node-env.ts";
 import { toAsn1Name, toPem } from "./certificate.ts";
-import { createKeyPair } from "./key-types.ts";
+import { createKeyPair, type KeyPair } from "./key-types.ts";
 import { createSigner } from "./signer.ts";
 import { SigningCa, type SigningRequest } from "./signing-ca.ts";
 import { TestCa } from "./testing/test-ca.ts";
@@ -31,7 +31,7 @@ const generate = (commonName = "CA") =>
 /** Returns a root as another tool might have made it: with the given keys, and changed by `edit`. */
 function createRoot(
   edit: (fields: asn1.TBSCertificate) => void,
-  keys: KeyPairKeyObjectResult = generateKeyPairSync("ec", { namedCurve: "P-256" }),
+  keys: KeyPair = generateKeyPairSync("ec", { namedCurve: "P-256" }),
 ): SigningCa {
   const root = AsnConvert.parse(new X509Certificate(new TestCa().cert).raw, asn1.Certificate);
   const fields = root.tbsCertificate;
@@ -76,7 +76,7 @@ async function isAccepted(cert: string, trusted: readonly SigningCa[]): Promise<
 }
 
 const modulusLength = 2048;
-const KEYS: Record<string, () => KeyPairKeyObjectResult> = {
+const KEYS: Record<string, () => KeyPair> = {
   "P-384": () => generateKeyPairSync("ec", { namedCurve: "P-384" }),
   "P-521": () => generateKeyPairSync("ec", { namedCurve: "P-521" }),
   Ed25519: () => generateKeyPairSync("ed25519"),

@@ -1,5 +1,5 @@
 /** Bytes that are hard to represent as text. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 const PARTS = [
   ...["\n", "\n", "\n", " ", " ", "\t", "\r", "\r\n", "a", "1", ".", "é", "😀", "\\", "\0"],

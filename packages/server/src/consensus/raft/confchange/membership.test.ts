@@ -1,7 +1,7 @@
 /** Tests membership changes through the log. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { InvariantError } from "../../../base/lib/assert.ts";
 import { encodeConfChange } from "../codec.ts";
 import { MemoryStorage } from "../testing/memory-storage.ts";
@@ -260,8 +260,8 @@ function buildTracker(steps: readonly ConfChangeSingle[][]): ProgressTracker {
   return tracker;
 }
 
-test("every reachable configuration can be stored and restored", () => {
-  fc.assert(
+test("every reachable configuration can be stored and restored", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.array(singleChangeArb, { maxLength: 5 }), { maxLength: 6 }),
       (steps) => {
@@ -280,11 +280,11 @@ test("every reachable configuration can be stored and restored", () => {
   );
 });
 
-test("one joint change equals the same changes made one by one", () => {
+test("one joint change equals the same changes made one by one", async () => {
   const allowed = (changes: ConfChangeSingle[]): boolean =>
     !changes.some(({ type, nodeId }) => type === "ConfChangeRemoveNode" && nodeId === 1n) &&
     !changes.some(({ type, nodeId }) => type === "ConfChangeAddLearnerNode" && nodeId === 1n);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(singleChangeArb, { maxLength: 8 }).filter(allowed), (changes) => {
       const start = { ...createConfState(), voters: [1n] };
       const single = new ProgressTracker(8, NO_LIMIT);

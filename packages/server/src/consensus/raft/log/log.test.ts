@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { isRaftError } from "../errors.ts";
 import { MemoryStorage } from "../testing/memory-storage.ts";
 import { createConfState, NO_LIMIT } from "../messages.ts";
@@ -28,10 +28,10 @@ test("storage and the unstable tail read as one log", () => {
   assert.deepEqual(terms, [undefined, 1, 1, 1, 2, 2, undefined]);
 });
 
-test("a slice holds the longest run of entries within its limit, but at least one", () => {
+test("a slice holds the longest run of entries within its limit, but at least one", async () => {
   const log = createLog();
   const bounds = fc.tuple(fc.integer({ min: 11, max: 30 }), fc.integer({ min: 11, max: 31 }));
-  fc.assert(
+  await fc.assert(
     fc.property(bounds, fc.nat({ max: 500 }), ([lo, hi], maxBytes) => {
       fc.pre(lo < hi);
       const entries = log.slice(lo, hi, maxBytes);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { InvariantError } from "../../../base/lib/assert.ts";
 import { createConfState, type Entry, NO_LIMIT, type Snapshot } from "../messages.ts";
 import { createEntries } from "../testing/direct.ts";
@@ -97,9 +97,9 @@ test("a slice outside the tail is an invariant violation", () => {
   }
 });
 
-test("any sequence of appends and acknowledgments matches an array model", () => {
+test("any sequence of appends and acknowledgments matches an array model", async () => {
   const step = fc.record({ back: fc.nat({ max: 4 }), count: fc.integer({ min: 1, max: 4 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 20 }), (steps) => {
       const log = new UnstableLog(1, logger);
       let model: Entry[] = [];

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { NodeId } from "../messages.ts";
 import { naiveCommittedIndex, naiveVoteResult } from "../testing/quorum.ts";
 import {
@@ -26,8 +26,8 @@ function filterVoters<T>(map: ReadonlyMap<NodeId, T>, voters: ReadonlySet<NodeId
   return new Map([...map].filter(([id]) => voters.has(id)));
 }
 
-test("a majority's committed index is the highest that more than half have reached", () => {
-  fc.assert(
+test("a majority's committed index is the highest that more than half have reached", async () => {
+  await fc.assert(
     fc.property(voterSet, ackedMap, (voters, acked) => {
       const index = majorityCommittedIndex(voters, { ackedIndex: (id) => acked.get(id) });
       assert.equal(index, naiveCommittedIndex(voters, filterVoters(acked, voters)));
@@ -36,8 +36,8 @@ test("a majority's committed index is the highest that more than half have reach
   );
 });
 
-test("a joint configuration commits the index that both majorities have reached", () => {
-  fc.assert(
+test("a joint configuration commits the index that both majorities have reached", async () => {
+  await fc.assert(
     fc.property(voterSet, voterSet, ackedMap, (incoming, outgoing, acked) => {
       const index = jointCommittedIndex(
         { incoming, outgoing },
@@ -52,8 +52,8 @@ test("a joint configuration commits the index that both majorities have reached"
   );
 });
 
-test("an election is decided when the missing votes cannot change it", () => {
-  fc.assert(
+test("an election is decided when the missing votes cannot change it", async () => {
+  await fc.assert(
     fc.property(voterSet, voteMap, (voters, votes) => {
       assert.equal(majorityVoteResult(voters, votes), naiveVoteResult(voters, votes));
     }),
@@ -61,8 +61,8 @@ test("an election is decided when the missing votes cannot change it", () => {
   );
 });
 
-test("a joint election needs both majorities to win, and is lost if either is lost", () => {
-  fc.assert(
+test("a joint election needs both majorities to win, and is lost if either is lost", async () => {
+  await fc.assert(
     fc.property(voterSet, voterSet, voteMap, (incoming, outgoing, votes) => {
       const halves = [naiveVoteResult(incoming, votes), naiveVoteResult(outgoing, votes)];
       const expected = halves.includes("VoteLost")

@@ -1,5 +1,5 @@
 /** Generators of the Raft types, for property tests. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { AnyConfChange } from "../confchange/conf-change.ts";
 import {
   CONF_CHANGE_TRANSITIONS,

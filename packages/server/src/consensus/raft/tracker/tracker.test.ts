@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { InvariantError } from "../../../base/lib/assert.ts";
 import { NO_LIMIT } from "../messages.ts";
 import { Inflights } from "./inflights.ts";
@@ -12,13 +12,13 @@ function createProgress(match: number, next: number): Progress {
   return progress;
 }
 
-test("Inflights matches a list model", () => {
+test("Inflights matches a list model", async () => {
   const command = fc.oneof(
     fc.record({ add: fc.nat({ max: 50 }) }),
     fc.record({ free: fc.nat({ max: 30 }) }),
   );
   const limits = fc.tuple(fc.integer({ min: 1, max: 9 }), fc.integer({ min: 1, max: 200 }));
-  fc.assert(
+  await fc.assert(
     fc.property(limits, fc.array(command, { maxLength: 60 }), ([count, bytes], commands) => {
       const inflights = new Inflights(count, bytes);
       let model: { index: number; size: number }[] = [];

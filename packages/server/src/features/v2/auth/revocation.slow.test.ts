@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Permission, Permission_Type, prefixEnd } from "@kvorum/proto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { AuthStore } from "../../../store/auth/auth-store.ts";
 import { GrantedKeys } from "../../../store/auth/granted-keys.ts";
 import { caseCount } from "../../../testing/cases.ts";
@@ -186,7 +186,7 @@ for (const kind of ["simple", "jwt"] as const) {
     // Under etcd's rules, which the flag selects, a role can hold a range twice.
     const anyGrants = fc.array(fc.tuple(role, anyPermission, fc.boolean()), { maxLength: 8 });
     const anySteps = fc.array(anyStep, { minLength: 1, maxLength: 10 });
-    const property = fc.asyncProperty(anyGrants, anySteps, async (grants, steps) => {
+    const property = fc.property(anyGrants, anySteps, async (grants, steps) => {
       const server = await startAuthServer(kind);
       for (const name of ROLES) {
         server.auth.addRole(name);

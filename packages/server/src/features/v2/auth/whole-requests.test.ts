@@ -31,7 +31,10 @@ for (const kind of ["simple", "jwt"] as const) {
   });
 
   test(`${kind}: concurrent requests all take effect`, async () => {
-    const server = await startAuthServer(kind, () => new Promise(setImmediate));
+    const server = await startAuthServer(
+      kind,
+      () => new Promise((resolve) => setImmediate(resolve)),
+    );
     const paths = ["/a", "/b", "/c/*", "/d/*"];
     await server.send("PUT", "roles/dev", { role: "dev", permissions: both(...paths) });
     const responses = await Promise.all(

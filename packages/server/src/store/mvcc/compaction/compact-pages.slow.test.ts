@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { runEventLoop } from "../../../base/env/testing/manual-clock.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { entryBatches } from "../../storage/entry-batches.ts";
@@ -203,7 +203,7 @@ const stepArb = fc.oneof(
 
 test("pages, records and index stay consistent when crashes interrupt compactions", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(stepArb, { maxLength: 60 }), async (steps) => {
+    fc.property(fc.array(stepArb, { maxLength: 60 }), async (steps) => {
       const t = await TestStore.open({ clock: alwaysYieldClock() });
       for (const { op, key } of steps) {
         if (op === "put") t.put(`k${key}`, "v".repeat(key));

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { File } from "../../../base/env/file-system.ts";
 import { readFile, tryStat, writeFully } from "../../../base/env/file-io.ts";
 import { MemoryFileSystem } from "../../../base/env/testing/memory-file-system.ts";
@@ -110,7 +110,7 @@ const changesArb = fc.array(changeArb, { maxLength: 1200, size: "max" });
 
 test("an index loaded from its image equals the original and behaves the same afterward", async () => {
   await fc.assert(
-    fc.asyncProperty(changesArb, changesArb, keyArb, keyArb, async (before, after, start, end) => {
+    fc.property(changesArb, changesArb, keyArb, keyArb, async (before, after, start, end) => {
       const original = new IndexWriter(new TreeIndex(), 1);
       for (const change of before) original.apply(change);
       const fs = await createDisk();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { KeyIndex } from "./key-index.ts";
 
 interface Entry {
@@ -54,13 +54,13 @@ function dumpEntries(keyIndex: KeyIndex): Entry[] {
   }));
 }
 
-test("a key's history matches a plain list under puts, deletes and compactions", () => {
+test("a key's history matches a plain list under puts, deletes and compactions", async () => {
   const stepArb = fc.record({
     op: fc.constantFrom("put", "put", "put", "delete", "compact"),
     gap: fc.integer({ min: 0, max: 3 }),
     back: fc.integer({ min: 0, max: 12 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(stepArb, { maxLength: 60 }), (steps) => {
       let actual = new KeyIndex();
       const model = new KeyIndexModel();

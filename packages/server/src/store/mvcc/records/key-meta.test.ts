@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { bytesToKey } from "../../../base/lib/bytes.ts";
 import { CorruptionError } from "../../../base/lib/corruption-error.ts";
 import { encodePutMeta, encodeTombstoneMeta, KeyMetaReader } from "./key-meta.ts";
@@ -17,8 +17,8 @@ const entryArb = fc.record({
   key: fc.uint8Array({ minLength: 1, maxLength: 300 }),
 });
 
-test("a page round-trips its entries", () => {
-  fc.assert(
+test("a page round-trips its entries", async () => {
+  await fc.assert(
     fc.property(fc.array(entryArb), (entries) => {
       const parts = entries.map((entry) => {
         const { main, sub, isTombstone, created: createRevision, version, recordBytes } = entry;

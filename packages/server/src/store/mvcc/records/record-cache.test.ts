@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { KeyIndex } from "../index/key-index.ts";
 import { TestWatch } from "../testing/test-watch.ts";
 import { RecordCache } from "./record-cache.ts";
@@ -8,13 +8,13 @@ import { SLOTS_PER_PAGE } from "./record-page.ts";
 
 const createRecord = (main: number, bytes: number): Buffer => Buffer.alloc(bytes, main);
 
-test("the cache returns the stored record or nothing, and stays within its limit", () => {
+test("the cache returns the stored record or nothing, and stays within its limit", async () => {
   const step = fc.record({
     key: fc.nat(9),
     bytes: fc.constantFrom(0, 1, 30, 100, 400, 3000),
     shouldCache: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(0, 500, 5000),
       fc.array(step, { maxLength: 200 }),

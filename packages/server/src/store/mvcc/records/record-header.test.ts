@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { KeyValue } from "@kvorum/proto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { PutMeta } from "./key-meta.ts";
 import { RecordHeader } from "./record-header.ts";
 
@@ -23,8 +23,8 @@ function readHeader(record: Uint8Array): (PutMeta & { key: Uint8Array }) | undef
   return { key: Uint8Array.from(bytes.subarray(keyStart, keyEnd)), createRevision, version, lease };
 }
 
-test("a record in etcd's encoding is parsed, with or without a lease", () => {
-  fc.assert(
+test("a record in etcd's encoding is parsed, with or without a lease", async () => {
+  await fc.assert(
     fc.property(record, (fields) => {
       const header = readHeader(KeyValue.encode(KeyValue.create(fields)));
       const { key, createRevision, version, lease } = fields;

@@ -5,7 +5,7 @@ import {
   WatchCreateRequest_FilterType,
   type WatchResponse,
 } from "@kvorum/proto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { runEventLoop } from "../../../base/env/testing/manual-clock.ts";
 import { runToEnd, type Slicer } from "../../../base/lib/steps.ts";
 import { buckets } from "../../storage/buckets.ts";
@@ -51,7 +51,7 @@ async function catchUp(
   const limits = { previousAbove: from, scanBytes: 2 ** 23, batchBytes: 2 ** 20 };
   const options = { slicer, ...limits, ...overrides };
   const changes: string[] = [];
-  for (let next = from; next <= state.currentRevision; ) {
+  for (let next = from; next <= state.currentRevision;) {
     for await (const batch of readHistory(state, prefixInterval(prefix), next, options)) {
       const view = { state, revision: batch.throughRevision, meter: slicer };
       const listed = batch.runs?.flatMap((run) => runToEnd(listRun(view, run))) ?? batch.changes;
@@ -113,7 +113,7 @@ test("both sources find the same changes during checkpoints and compactions", as
     span: fc.constantFrom(1, Infinity),
   });
   const steps = fc.array(step, { maxLength: 20, size: "max" });
-  const property = fc.asyncProperty(steps, options, async (actions, limits) => {
+  const property = fc.property(steps, options, async (actions, limits) => {
     const t = await TestStore.open();
     const running: Promise<unknown>[] = [];
     for (const action of actions) {

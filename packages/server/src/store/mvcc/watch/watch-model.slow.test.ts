@@ -8,7 +8,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { WatchResponse } from "@kvorum/proto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Clock } from "../../../base/env/env.ts";
 import { caseCount } from "../../../testing/cases.ts";
 import { toKeyInterval } from "../key-interval.ts";
@@ -384,7 +384,7 @@ function checkWholeRevisions(responses: readonly WatchResponse[]): void {
 test("watchers receive all events in order or are canceled", async () => {
   const stepsArb = fc.array(stepArb, { maxLength: 40, size: "max" });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.record({
         windowBytesMax: fc.constantFrom(0, 2000, 100_000),
         // Response costs that cause throttling never, occasionally and after every response.

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { EntrySlice } from "../../../base/lib/entry-slice.ts";
 import {
   bytesSource,
@@ -17,7 +17,7 @@ import { PageSlabs } from "./page-slabs.ts";
 
 test("arbitrary buckets round-trip through an image", async () => {
   await fc.assert(
-    fc.asyncProperty(anyBuckets, fc.constantFrom(1024, 4096, 16_384), async (buckets, pageSize) => {
+    fc.property(anyBuckets, fc.constantFrom(1024, 4096, 16_384), async (buckets, pageSize) => {
       const sources = [...buckets].map(([name, entries]) => memoryBucket(name, entries));
       const image = await buildImage(sources, pageSize);
       const expected = [...buckets].map(([name, entries]) => [name, toHexEntries(entries)]);
@@ -116,7 +116,7 @@ test("the source is read lazily, one batch at a time, while the image is written
 test("a source may overwrite each batch once the next is requested", async () => {
   const sizes = fc.array(fc.oneof(fc.nat(50), fc.nat(9000)), { maxLength: 4 });
   await fc.assert(
-    fc.asyncProperty(fc.array(sizes, { maxLength: 40, size: "max" }), async (batchSizes) => {
+    fc.property(fc.array(sizes, { maxLength: 40, size: "max" }), async (batchSizes) => {
       let key = 0;
       const batches = batchSizes.map((batch) =>
         batch.map((bytes) => EntrySlice.of(Uint8Array.of(++key), Buffer.alloc(bytes, `${key} `))),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { PageAllocator } from "./page.ts";
 import { type ClosedPage, TreeLayout, type TreeRoot } from "./tree-layout.ts";
 
@@ -36,8 +36,8 @@ const lengths = fc.array(
   { maxLength: 1500, size: "max" },
 );
 
-test("every layout is a valid tree: ids are consecutive, levels shrink, and the root is the last page", () => {
-  fc.assert(
+test("every layout is a valid tree: ids are consecutive, levels shrink, and the root is the last page", async () => {
+  await fc.assert(
     fc.property(lengths, (elements) => {
       const { pages, root, highWater } = layOut(elements);
       let next = 2;
@@ -70,8 +70,8 @@ test("no branch page has a single child, which would make bbolt panic", () => {
   }
 });
 
-test("every leaf but the last is nearly full", () => {
-  fc.assert(
+test("every leaf but the last is nearly full", async () => {
+  await fc.assert(
     fc.property(lengths, (elements) => {
       const leaves = layOut(elements).pages.filter(({ level }) => level === 0);
       for (const { contentBytes, pages } of leaves.slice(0, -1)) {

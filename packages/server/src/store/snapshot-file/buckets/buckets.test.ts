@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeAuth } from "../../auth/auth-records.ts";
 import { encodeRevisionKey } from "../testing/revision-key.ts";
 import { parseRevisionKey } from "./key-bucket.ts";
@@ -13,9 +13,9 @@ test("a revision key uses etcd's encoding, with a trailing mark for a tombstone"
   assert.equal(tombstone.toString("hex"), `${key.toString("hex")}74`);
 });
 
-test("revision keys round-trip, and other bytes are rejected", () => {
+test("revision keys round-trip, and other bytes are rejected", async () => {
   const count = fc.maxSafeNat();
-  fc.assert(
+  await fc.assert(
     fc.property(count, count, fc.boolean(), (main, sub, isTombstone) => {
       const revision = { main, sub, isTombstone };
       assert.deepEqual(parseRevisionKey(encodeRevisionKey(revision)), revision);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { KeyValue } from "@kvorum/proto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeLease } from "../../lease/lease-record.ts";
 import type { Lease } from "../../lease/lease.ts";
 import { encodeRevision } from "../../mvcc/revision.ts";
@@ -91,7 +91,7 @@ const COMPACT: Step = ["compact"];
 
 test("a cluster never contradicts its past, and proves it with one key that was not deleted", () =>
   fc.assert(
-    fc.asyncProperty(
+    fc.property(
       anySteps,
       anySteps,
       fc.nat(2),
@@ -107,7 +107,7 @@ test("a cluster never contradicts its past, and proves it with one key that was 
 
 test("an emptied cluster is told apart although it repeats the bootstrap", () =>
   fc.assert(
-    fc.asyncProperty(
+    fc.property(
       anySteps,
       anySteps,
       stepsOf("put", "delete", "other entry"),
@@ -121,7 +121,7 @@ test("an emptied cluster is told apart although it repeats the bootstrap", () =>
 
 test("a cluster that was restored from an older file is told apart by its restarted log", () =>
   fc.assert(
-    fc.asyncProperty(anySteps, stepsOf("put"), async (past, future) => {
+    fc.property(anySteps, stepsOf("put"), async (past, future) => {
       const older = [...puts("permanent", 5), ...past];
       assert.equal(
         await compare([...older, ...puts("precious")], [...older, ["restore"], ...future, COMPACT]),

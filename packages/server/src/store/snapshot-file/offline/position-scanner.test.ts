@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { gunzipSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeRevision } from "../../mvcc/revision.ts";
 import { memoryBucket } from "../bolt/bucket-source.ts";
 import { buildImage, readImage } from "../testing/images.ts";
@@ -46,7 +46,7 @@ function build(
 
 test("the position is found for any layout and chunk size, and free pages are ignored", () =>
   fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.oneof(fc.nat(200), fc.nat(20_000)), { maxLength: 80, size: "max" }),
       fc.nat(100),
       fc.subarray(["1a", "2b", "3c", "4d", "5e", "6f"]),

@@ -24,8 +24,7 @@ type NamedRecord = readonly [key: string, value: Buffer];
 
 /** Most pages are leaves of bucket `key`. Their summary is the last revision. */
 type PageSummary =
-  | number
-  | { readonly children?: readonly number[]; readonly records?: readonly NamedRecord[] };
+  number | { readonly children?: readonly number[]; readonly records?: readonly NamedRecord[] };
 
 interface IncompletePage {
   readonly id: number;

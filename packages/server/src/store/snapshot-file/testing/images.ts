@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type BucketEntry, type BucketSource, memoryBucket } from "../bolt/bucket-source.ts";
 import { ImageReader } from "../bolt/image-reader.ts";
 import { planImage, writeImage } from "../bolt/image-writer.ts";

@@ -10,7 +10,7 @@ import { libcName } from "../../../base/env/libc-name.ts";
 
 const PACKAGE = "@harperfast/rocksdb-js";
 /** Must match package.json. */
-export const BINDING_VERSION = "2.15.0";
+export const BINDING_VERSION = "2.18.0";
 const PLATFORMS = ["linux", "darwin", "win32"];
 const ARCHITECTURES = ["x64", "arm64"];
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ConnectionError, Http2Code } from "./error-codes.ts";
 import { FrameReader, type FrameInfo } from "./frame-reader.ts";
 import { encodeFrame } from "./frames.ts";
@@ -35,8 +35,8 @@ function splitAt(bytes: Uint8Array, offsets: readonly number[]): Uint8Array[] {
   return [0, ...ends].map((start, index) => bytes.subarray(start, ends[index] ?? bytes.length));
 }
 
-test("frames are parsed identically regardless of chunk boundaries", () => {
-  fc.assert(
+test("frames are parsed identically regardless of chunk boundaries", async () => {
+  await fc.assert(
     fc.property(
       fc.array(frame, { maxLength: 6 }),
       fc.array(fc.nat(), { maxLength: 20 }),
@@ -61,8 +61,8 @@ test("frames are parsed identically regardless of chunk boundaries", () => {
   }
 });
 
-test("random bytes are parsed identically up to the error, regardless of chunk boundaries", () => {
-  fc.assert(
+test("random bytes are parsed identically up to the error, regardless of chunk boundaries", async () => {
+  await fc.assert(
     fc.property(
       fc.uint8Array({ maxLength: 300 }),
       fc.array(fc.nat(), { maxLength: 8 }),

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { WRITE_ID_METADATA } from "@kvorum/proto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { HeaderReader } from "./header-reader.ts";
 import { HpackDecoder } from "./hpack/decoder.ts";
 import { OutgoingField } from "./hpack/encoder.ts";
@@ -72,7 +72,7 @@ test("requests that differ only in their write ID share what the server has prep
   assert.equal(second.get(WRITE_ID_METADATA), "a longer one");
 });
 
-test("the caches do not change the head of any block with write IDs", () => {
+test("the caches do not change the head of any block with write IDs", async () => {
   const ids = ["", "1", "22", "0".repeat(40), "~~~~", " 1", "\n", "~".repeat(127)];
   const id = fc.constantFrom(...ids.map(encodeId));
   const other = fc.constantFrom(
@@ -86,7 +86,7 @@ test("the caches do not change the head of any block with write IDs", () => {
   const others = fc.array(other, { maxLength: 1 });
   const describe = (head?: RequestHead) =>
     head && [head.fields, head.bytes, head.get(WRITE_ID_METADATA), head.get("a")];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(others, id, others), { minLength: 30 }), (requests) => {
       const [reader, decoder] = [new HeaderReader(), new HpackDecoder(4096)];
       for (const fields of [[new OutgoingField("a", "first").indexing], ...requests]) {

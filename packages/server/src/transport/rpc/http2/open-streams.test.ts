@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { OpenStreams } from "./stream-table.ts";
 import { Http2Stream, type StreamHost } from "./stream.ts";
 
@@ -10,13 +10,13 @@ const createStream = (id: number): Http2Stream => new Http2Stream(id, host, 0, -
 const sortedIds = (streams: Iterable<Http2Stream>): number[] =>
   [...streams].map(({ id }) => id).toSorted((a, b) => a - b);
 
-test("lookup by id matches a Map, for any id gaps and any set of open streams", () => {
+test("lookup by id matches a Map, for any id gaps and any set of open streams", async () => {
   const step = fc.oneof(
     { weight: 3, arbitrary: fc.record({ skip: fc.constantFrom(0, 0, 0, 1, 15, 16, 1023, 1024) }) },
     { weight: 2, arbitrary: fc.record({ close: fc.nat() }) },
   );
   const steps = fc.array(step, { maxLength: 3000, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (operations) => {
       const open = new OpenStreams();
       const model = new Map<number, Http2Stream>();

@@ -70,7 +70,7 @@ export function trackUnsentBytes(
 ): void {
   const { socket } = response;
   if (socket === null) return;
-  // Node.js 24 collects a response's chunks until the next tick, so its socket does not show them yet.
+  // Node.js collects a response's chunks until the next tick, so its socket does not show them yet.
   const bytes = Math.max(response.writableLength, socket.writableLength);
   const isBlocked = bytes > 0 && (response.writableNeedDrain || socket.writableNeedDrain);
   charge(socket, "unsent", isBlocked ? bytes + queuedBytes : 0);

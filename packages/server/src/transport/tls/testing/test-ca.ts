@@ -1,11 +1,6 @@
 /** A CA for tests that issues and revokes certificates. */
 import assert from "node:assert/strict";
-import {
-  generateKeyPairSync,
-  type KeyObject,
-  type KeyPairKeyObjectResult,
-  randomBytes,
-} from "node:crypto";
+import { generateKeyPairSync, type KeyObject, randomBytes } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { AsnConvert } from "@peculiar/asn1-schema";
@@ -22,6 +17,7 @@ import {
   toSerialNumber,
   toTime,
 } from "../certificate.ts";
+import type { KeyPair } from "../key-types.ts";
 import { createSigner } from "../signer.ts";
 import { Extension, Name } from "../x509.ts";
 
@@ -49,13 +45,13 @@ export interface IssueOptions {
   /** Defaults to both server and client. */
   readonly usages?: readonly CertificateUsage[];
   /** Defaults to a new P-256 pair. */
-  readonly keys?: KeyPairKeyObjectResult;
+  readonly keys?: KeyPair;
   /** Validity in days, beginning yesterday or at `startMs`. Default 30. */
   readonly days?: number;
   readonly startMs?: number;
 }
 
-function createKeys(): KeyPairKeyObjectResult {
+function createKeys(): KeyPair {
   return generateKeyPairSync("ec", { namedCurve: "P-256" });
 }
 

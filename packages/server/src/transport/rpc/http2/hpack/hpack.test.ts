@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ConnectionError, Http2Code } from "../error-codes.ts";
 import { HpackDecoder } from "./decoder.ts";
 import { HpackEncoder, OutgoingField } from "./encoder.ts";
@@ -134,8 +134,8 @@ test("the table can be emptied and resized at the start of a block", () => {
   assert.throws(() => decode(decoder, fromHex("be")));
 });
 
-test("random bytes are either decoded or rejected with a ConnectionError", () => {
-  fc.assert(
+test("random bytes are either decoded or rejected with a ConnectionError", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
       const decoder = new HpackDecoder(4096);
       try {
@@ -162,12 +162,12 @@ const fields = fc.oneof(
   fc.tuple(names, values).map(([name, value]) => new OutgoingField(name, value)),
 );
 
-test("encoded fields round-trip for any peer table size", () => {
+test("encoded fields round-trip for any peer table size", async () => {
   const step = fc.oneof(
     { weight: 5, arbitrary: fc.array(fields, { maxLength: 8 }) },
     { weight: 1, arbitrary: fc.nat(4096) },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
       const encoder = new HpackEncoder();
       const decoder = new HpackDecoder(4096);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodeHuffman, encodeHuffman, huffmanLength } from "./huffman.ts";
 
 const decode = (bytes: Uint8Array): string | undefined => decodeHuffman(bytes, 0, bytes.length);
@@ -23,8 +23,8 @@ test("encodes and decodes the strings of RFC 7541, appendix C.4 and C.6", () => 
   }
 });
 
-test("every byte string round-trips through encoding and decoding", () => {
-  fc.assert(
+test("every byte string round-trips through encoding and decoding", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 600 }), (bytes) => {
       const encoded = encodeHuffman(bytes);
       assert.equal(encoded.length, huffmanLength(bytes));
@@ -48,8 +48,8 @@ test("the end-of-string symbol is malformed", () => {
   assert.equal(decode(Buffer.from([0xff, 0xff, 0xff, 0xfc])), undefined);
 });
 
-test("random bytes are either decoded or rejected, and decoded text encodes to the same bytes", () => {
-  fc.assert(
+test("random bytes are either decoded or rejected, and decoded text encodes to the same bytes", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 20 }), (bytes) => {
       const text = decode(bytes);
       if (text === undefined) return;
