@@ -49,7 +49,7 @@ for (const shouldKill of [true, false]) {
     });
     const consumers = [1, 2, 3].map(async (consumer) => {
       const queue = await openQueue();
-      for (let value = ""; value !== "end"; ) {
+      for (let value = ""; value !== "end";) {
         if (consumer === 1) {
           await queue.process((item) => {
             value = toText(item.value);

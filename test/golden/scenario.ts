@@ -74,7 +74,7 @@ const ASSIGNMENT = /^([A-Z][A-Z0-9_]*)=([\s\S]*)$/;
 export function parseCommandLine(text: string): CommandLine {
   const words = (text.match(WORD) ?? []).map((word) => word.replaceAll("'", ""));
   const env: Record<string, string> = {};
-  for (let match = ASSIGNMENT.exec(words[0] ?? ""); match !== null; ) {
+  for (let match = ASSIGNMENT.exec(words[0] ?? ""); match !== null;) {
     env[match[1] ?? ""] = match[2] ?? "";
     words.shift();
     match = ASSIGNMENT.exec(words[0] ?? "");

@@ -34,7 +34,7 @@ export class SmallDisk {
   fill(): void {
     const file = openSync(this.#filler, "a");
     try {
-      for (const chunk = new Uint8Array(MIB); ; ) writeSync(file, chunk);
+      for (const chunk = new Uint8Array(MIB); ;) writeSync(file, chunk);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;
     } finally {

@@ -93,7 +93,7 @@ export class Writer {
     const { client = this.#client, endpoint, timeoutMs = 0 } = through;
     const lost = new Set(this.acknowledged);
     const request = { ...prefixRange(this.#prefix), limit: PAGE_KEYS };
-    for (let more = true; more; ) {
+    for (let more = true; more;) {
       const page = await waitFor(() => client.kv.range(request, { endpoint }), "a read", {
         timeoutMs,
       });

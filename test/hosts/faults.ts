@@ -75,7 +75,7 @@ const allHosts = ({ disks, trialHost }: Machines): Host[] => [...disks.keys(), t
 
 /** Fails as soon as a member exits or an application sees a violation, which would otherwise show as a timeout. */
 async function monitor({ cluster, workload }: Deployment, work: Promise<void>): Promise<void> {
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     isDone = await Promise.race([work.then(() => true), pause(200, false)]);
     for (const host of allHosts(cluster)) host.checkNotExited();
     if (workload.violations.length > 0) throw new Error(workload.violations.join("\n"));

@@ -26,7 +26,7 @@ export class LockContenders {
   async contend(signal: AbortSignal): Promise<void> {
     const session = await this.#client.session({ ttlSeconds: TTL_SECONDS });
     try {
-      for (const mutex = new Mutex(session, this.#name); ; ) {
+      for (const mutex = new Mutex(session, this.#name); ;) {
         const isHeld = await mutex.tryLock({ signal, timeoutMs: 10_000 });
         if (isHeld) await this.#hold(session, mutex, signal);
         // After a turn, the others get the chance to take theirs.

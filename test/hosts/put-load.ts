@@ -61,7 +61,7 @@ export class PutLoad {
   async verify(host: Host): Promise<void> {
     const client = this.#createClient([host]);
     const stored = new Map<string, string>();
-    for (let key = "/app/", more = true; more; ) {
+    for (let key = "/app/", more = true; more;) {
       const page = await client.kv.range({ key, rangeEnd: "/app0", limit: PAGE_KEYS });
       for (const kv of page.kvs) {
         key = Buffer.from(kv.key).toString();

@@ -106,7 +106,7 @@ class Faults {
   /** Every action once in random order, half of them on the leader. */
   async runRound(log: (line: string) => void): Promise<void> {
     const [mixed, random] = [this.#mixed, this.#random];
-    for (const names = Object.keys(this.actions); names.length > 0; ) {
+    for (const names = Object.keys(this.actions); names.length > 0;) {
       const [name] = names.splice(random.below(names.length), 1);
       const leader = await mixed.leader();
       const member = random.chance(0.5) ? leader : random.pick(mixed.members);

@@ -159,7 +159,7 @@ async function scanAfterRestart(context: Context): Promise<string> {
   const range = prefixRange("long/");
   const { count } = await withRetry(() => kv.range({ ...range, countOnly: true }, options));
   let scanned = 0;
-  for (let key = "long/", more = true; more; ) {
+  for (let key = "long/", more = true; more;) {
     const page = await kv.range({ ...range, key, limit: PAGE_KEYS }, options);
     const sample = page.kvs.filter((_, i) => i % LOOKUP_STRIDE === 0);
     await kv.txn({ success: sample.map((each) => getOp(each.key)) }, options);

@@ -218,7 +218,7 @@ class RecoveryRun {
     const world = this.#world;
     const [machine] = await this.#operator.findServing();
     const revision = machine?.sim?.api?.currentRevision ?? Infinity;
-    for (const endMs = world.time.nowMs + RECOVERY_MS; ; ) {
+    for (const endMs = world.time.nowMs + RECOVERY_MS; ;) {
       const status = machine?.member?.features.backup.service.status();
       await world.clock.sleep(OBSERVE_MS);
       if ((status?.progress?.restorableRevision ?? 0) >= revision) return status?.timeline;

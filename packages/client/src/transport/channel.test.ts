@@ -33,7 +33,7 @@ async function setUp(t: TestContext, maxConcurrentStreams = 100) {
   await pool.load();
   const connection = pool.get(endpoint);
   const connect = async (): Promise<void> => {
-    for (connection.connect(); !connection.isReady; ) await nextTurn();
+    for (connection.connect(); !connection.isReady;) await nextTurn();
   };
   const put = () => connection.unary(KV.put, KV.put.requestType.create({}), {}, { scope });
   const accept = async () => ((await streams.next()).value as [ServerHttp2Stream])[0];

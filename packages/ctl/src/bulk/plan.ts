@@ -65,7 +65,7 @@ function encode(edit: Edit, keepsPrevious: boolean): Uint8Array[] {
 
 function decode(record: Buffer): Change {
   const edits: Edit[] = [];
-  for (let offset = 0; offset < record.length; ) {
+  for (let offset = 0; offset < record.length;) {
     const start = offset;
     offset += HEADER_BYTES;
     const next = (field: number): Buffer => {

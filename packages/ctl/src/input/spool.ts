@@ -97,7 +97,7 @@ export class Spool {
 
 async function readBlock(file: FileHandle, position: number, length: number): Promise<Buffer> {
   const block = Buffer.allocUnsafeSlow(length);
-  for (let offset = 0; offset < length; ) {
+  for (let offset = 0; offset < length;) {
     const { bytesRead } = await file.read(block, offset, length - offset, position + offset);
     if (bytesRead === 0) throw new Error("a temporary file was truncated; run the command again");
     offset += bytesRead;
@@ -107,7 +107,7 @@ async function readBlock(file: FileHandle, position: number, length: number): Pr
 
 function splitRecords(block: Buffer): Buffer[] {
   const records: Buffer[] = [];
-  for (let offset = 0; offset < block.length; ) {
+  for (let offset = 0; offset < block.length;) {
     const start = offset + LENGTH_BYTES;
     offset = start + block.readUInt32BE(offset);
     records.push(block.subarray(start, offset));

@@ -233,7 +233,7 @@ export class AtomicFile implements Destination {
     const copy = await recreate(this.#uniquePath);
     try {
       const buffer = Buffer.allocUnsafe(COPY_BUFFER_BYTES);
-      for (let offset = 0; ; ) {
+      for (let offset = 0; ;) {
         const { bytesRead } = await this.#file.read(buffer, 0, COPY_BUFFER_BYTES, offset);
         if (bytesRead === 0) break;
         await this.#space.add(bytesRead);

@@ -34,7 +34,7 @@ const waitUnlessAborted = (ms: number, signal: AbortSignal | undefined): Promise
 export async function backOff<T>(send: () => Promise<T>, options: BackoffOptions = {}): Promise<T> {
   const { patienceMs = PATIENCE_MS, signal, onWait, wait = waitUnlessAborted } = options;
   const backoff = new Backoff(DELAY_MIN_MS, DELAY_MAX_MS);
-  for (let waitedMs = 0; ; ) {
+  for (let waitedMs = 0; ;) {
     try {
       return await send();
     } catch (error) {

@@ -50,7 +50,7 @@ let segmenter: Intl.Segmenter | undefined;
 export function* splitGraphemes(text: string): Generator<Grapheme, void, void> {
   // The locale is fixed because the default depends on LANG.
   segmenter ??= new Intl.Segmenter("en");
-  for (let start = 0, size = WINDOW; start < text.length; ) {
+  for (let start = 0, size = WINDOW; start < text.length;) {
     const isLast = start + size >= text.length;
     const clusters = Array.from(
       segmenter.segment(text.slice(start, start + size)),

@@ -29,7 +29,7 @@ export function fromBytes(bytes: Uint8Array): string {
   if (isUtf8(buffer)) return buffer.toString("utf8");
   let text = "";
   let start = 0;
-  for (let i = 0; i < buffer.length; ) {
+  for (let i = 0; i < buffer.length;) {
     const length = utf8SequenceLength(buffer, i);
     if (length === 0) {
       if (start < i) text += buffer.toString("utf8", start, i);

@@ -19,7 +19,7 @@ const COMMON_NAME = Buffer.from([0x55, 4, 3]);
 /** Throws if a length is indefinite or exceeds the bytes. */
 function split(bytes: Buffer): Element[] {
   const elements: Element[] = [];
-  for (let offset = 0; offset < bytes.length; ) {
+  for (let offset = 0; offset < bytes.length;) {
     const first = bytes.readUInt8(offset + 1);
     const start = offset + 2 + (first < 0x80 ? 0 : first - 0x80);
     const end = start + (first < 0x80 ? first : bytes.readUIntBE(offset + 2, first - 0x80));

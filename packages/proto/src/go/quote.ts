@@ -90,7 +90,7 @@ export function unquotePrefix(text: string): Unquoted | undefined {
   }
   if (!text.startsWith('"')) return undefined;
   const parts: Buffer[] = [];
-  for (let i = 1; i < text.length; ) {
+  for (let i = 1; i < text.length;) {
     const character = text[i] as string;
     if (character === '"') return { value: fromBytes(Buffer.concat(parts)), end: i + 1 };
     if (character === "\n") return undefined;

@@ -132,7 +132,7 @@ export class JsonParser {
   }
 
   #findClosingQuote(): number {
-    for (let end = this.pos; ; ) {
+    for (let end = this.pos; ;) {
       end = this.text.indexOf('"', end + 1);
       if (end < 0) throw this.isLastWindow ? this.syntaxError(UNCLOSED_STRING) : JSON_INCOMPLETE;
       let backslashes = 0;

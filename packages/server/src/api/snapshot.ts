@@ -42,7 +42,7 @@ class BlobSplitter {
 
   /** Consumes the first `length` bytes of a chunk and passes each complete blob to `emit`. */
   push(chunk: Buffer, length: number, emit: (blob: Blob) => void): void {
-    for (let offset = 0; offset < length; ) {
+    for (let offset = 0; offset < length;) {
       const end = Math.min(offset + BLOB_BYTES - this.#bytes, length);
       this.#parts.push(chunk.subarray(offset, end));
       this.#bytes += end - offset;

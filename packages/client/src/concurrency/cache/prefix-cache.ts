@@ -155,7 +155,7 @@ export class PrefixCache implements Iterable<KeyValue> {
 
   async #checkPeriodically(): Promise<void> {
     const scope = this.#scope;
-    for (let waitMs = this.#intervalMs; !scope.isAborted; ) {
+    for (let waitMs = this.#intervalMs; !scope.isAborted;) {
       await scope.sleep(waitMs);
       const startedAt = performance.now();
       await this.#check();

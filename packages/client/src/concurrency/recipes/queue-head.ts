@@ -45,7 +45,7 @@ export class QueueHead {
   }
 
   async find(scope: CallScope): Promise<Head> {
-    for (let limit = 1; ; ) {
+    for (let limit = 1; ;) {
       const { items, claims, header, hasValues } = await this.#read(limit, scope);
       const item = items.find(({ key }) => !claims.has(keyToString(this.#keys.claimKey(key))));
       if (item === undefined) {

@@ -110,7 +110,7 @@ class Pruner {
 
   async run(timeout: number): Promise<void> {
     const deadlineMs = timeout === 0 ? Infinity : performance.now() + timeout / MILLISECOND;
-    for (let reported = ""; ; ) {
+    for (let reported = ""; ;) {
       const outcome = await this.#step().catch((error: unknown) =>
         describeTransient(error, this.#members, this.#lists),
       );

@@ -170,7 +170,7 @@ export const memberWait: Command = async ({ args, flags, io, session }) => {
   const { signal } = stop;
   const expire = async (): Promise<never> => {
     const timeoutMs = Math.min(timeout / MILLISECOND, TIMEOUT_MS_MAX);
-    for (let leftMs = timeoutMs; leftMs > 0; ) {
+    for (let leftMs = timeoutMs; leftMs > 0;) {
       await pause(leftMs, signal);
       leftMs = flags.changed("timeout") ? 0 : reporter.progressMs + timeoutMs - performance.now();
     }

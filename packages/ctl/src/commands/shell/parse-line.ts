@@ -33,7 +33,7 @@ export function scanLine(line: string): Word[] {
     throw badArguments("the line contains a carriage return; end lines with LF or CRLF");
   }
   const words: Word[] = [];
-  for (let offset = matchAt(BLANKS, line, 0).length; offset < line.length; ) {
+  for (let offset = matchAt(BLANKS, line, 0).length; offset < line.length;) {
     const start = offset;
     const word = { text: "", unquoted: "" };
     for (let part; (part = matchAt(PART, line, offset)) !== ""; offset += part.length) {

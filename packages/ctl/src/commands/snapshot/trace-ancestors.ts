@@ -68,7 +68,7 @@ export async function traceAncestors(
   let undecided = files.filter((file) => file.ancestors || !hasSameOrigin(file, saved));
   let inherited: SnapshotAncestors | undefined;
   let revisionMax = Infinity;
-  for (let mismatches = 0; undecided.length > 0 && mismatches < MISMATCHES_MAX; ) {
+  for (let mismatches = 0; undecided.length > 0 && mismatches < MISMATCHES_MAX;) {
     const file = findNext(undecided);
     const { ancestors } = file;
     // The revision fell after this file, so the cluster was emptied or restored, whatever it holds today.

@@ -14,7 +14,7 @@ export async function peek<T extends { readonly length: number }>(
 ): Promise<Peeked<T>> {
   const head: T[] = [];
   let isComplete = false;
-  for (let size = 0; size < length && !isComplete; ) {
+  for (let size = 0; size < length && !isComplete;) {
     const next = await chunks.next();
     if (next.done === true) isComplete = true;
     else {

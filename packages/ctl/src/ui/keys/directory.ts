@@ -212,7 +212,7 @@ export class Directory {
     const isBefore = (name: Uint8Array): boolean =>
       until === undefined || Buffer.compare(name, until) < 0;
     const items: DirectoryItem[] = [];
-    for (let next: Uint8Array | undefined = from; next !== undefined && isBefore(next); ) {
+    for (let next: Uint8Array | undefined = from; next !== undefined && isBefore(next);) {
       const batch = await this.#read(next, PAGE_SIZE_MIN, until);
       items.push(...batch.items.filter(({ name }) => isBefore(name)));
       next = batch.next;

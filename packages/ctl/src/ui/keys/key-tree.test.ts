@@ -13,7 +13,7 @@ function createTree(keys: Iterable<string>, prefix = "") {
   const session = store.session as Session;
   const tree = new KeyTree({ session, prefix, separator: "/", redraw: () => undefined });
   const rows = async (): Promise<readonly string[]> => {
-    for (let before = -1; before !== store.requests.length; ) {
+    for (let before = -1; before !== store.requests.length;) {
       before = store.requests.length;
       tree.lines(SIZE);
       await new Promise((resolve) => setImmediate(resolve));

@@ -74,7 +74,7 @@ export class JsonCursor {
 
   /** Finds the closing quote of a string: the first one preceded by an even number of backslashes. */
   #endOfString(from: number): number {
-    for (let quote = this.#bytes.indexOf(QUOTE, from); ; ) {
+    for (let quote = this.#bytes.indexOf(QUOTE, from); ;) {
       let before = quote;
       while (before > from && this.#bytes[before - 1] === BACKSLASH) before--;
       if ((quote - before) % 2 === 0) return quote + 1;

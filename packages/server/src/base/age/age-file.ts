@@ -36,7 +36,7 @@ export interface PeekedStream {
 export async function peekStream(source: AsyncIterable<Uint8Array>): Promise<PeekedStream> {
   const rest = copySlices(source);
   const first: Uint8Array[] = [];
-  for (let bytes = 0; bytes < AGE_HEAD_BYTES; ) {
+  for (let bytes = 0; bytes < AGE_HEAD_BYTES;) {
     const { value } = await rest.next();
     if (value === undefined) break;
     first.push(value);

@@ -113,7 +113,7 @@ function parseSshKey(text: string): string | { readonly unsupported: string } {
 /** Returns the length-prefixed strings of RFC 4251, up to the first that is incomplete. */
 function splitWireFields(wire: Buffer): Buffer[] {
   const fields: Buffer[] = [];
-  for (let start = 4; start <= wire.length; ) {
+  for (let start = 4; start <= wire.length;) {
     const end = start + wire.readUInt32BE(start - 4);
     if (end <= wire.length) fields.push(wire.subarray(start, end));
     start = end + 4;

@@ -163,7 +163,7 @@ export class DiskSpaceMonitor {
     const { clock, log } = this.#options.env;
     let error = firstError;
     let isReported = false;
-    for (let spuriousErrors = 0; ; ) {
+    for (let spuriousErrors = 0; ;) {
       const space = await this.#querySpace();
       const isSpurious =
         space !== undefined && hasAmpleSpace(space) && !(error instanceof OutOfSpaceError);

@@ -63,7 +63,7 @@ export class ThreadSha256 implements Sha256 {
   }
 
   update(bytes: Uint8Array): void {
-    for (let start = 0; start < bytes.length; ) {
+    for (let start = 0; start < bytes.length;) {
       this.#slab ??= this.#free.pop() ?? Buffer.from(new SharedArrayBuffer(SLAB_BYTES));
       const length = Math.min(bytes.length - start, SLAB_BYTES - this.#used);
       const part = length === bytes.length ? bytes : bytes.subarray(start, start + length);

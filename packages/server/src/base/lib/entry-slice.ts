@@ -78,7 +78,7 @@ export function forEachRun(
   entries: readonly EntrySlice[],
   visit: (bytes: Buffer, start: number, end: number) => void,
 ): void {
-  for (let next = 0; next < entries.length; ) {
+  for (let next = 0; next < entries.length;) {
     const { bytes, start } = entries[next]!;
     let end = start;
     while (

@@ -118,7 +118,7 @@ export class ConcatenatedMessage implements LongMessage {
   }
 
   take(target: Buffer, start: number, end: number): void {
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       const part = this.#parts[this.#next]!;
       const count = Math.min(end - at, part.length - this.#offset);
       if (isBytes(part)) {

@@ -86,7 +86,7 @@ function* merge<T>(
 ): Steps<T[]> {
   if (right.length === 0) return left;
   const merged: T[] = [];
-  for (let l = 0, r = 0; l < left.length || r < right.length; ) {
+  for (let l = 0, r = 0; l < left.length || r < right.length;) {
     const isLeft = r === right.length || (l < left.length && compare(left[l]!, right[r]!) <= 0);
     merged.push(isLeft ? left[l++]! : right[r++]!);
     if (merged.length % stepItems === 0) {

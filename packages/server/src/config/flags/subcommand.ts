@@ -60,7 +60,7 @@ export function parseSubcommand(command: Subcommand, argv: readonly string[]): F
   );
   const words: string[] = [];
   try {
-    for (let rest = [...argv]; rest.length > 0; ) {
+    for (let rest = [...argv]; rest.length > 0;) {
       const [word, ...others] = flags.parse(rest);
       if (word !== undefined) words.push(word);
       rest = others;

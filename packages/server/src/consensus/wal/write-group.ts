@@ -113,7 +113,7 @@ export class WriteGroup {
   /** Makes the records, which must not be padded yet, follow a record with the checksum `chain`. */
   rechain(chain: number): void {
     this.#chain = chain;
-    for (let offset = 0; offset < this.#length; ) {
+    for (let offset = 0; offset < this.#length;) {
       const end = offset + RECORD_HEADER_BYTES + alignTo8(getUint32(this.#buffer, offset + 8));
       putUint32(this.#buffer, offset + 4, this.#chain);
       this.#sealRecord(offset, end);

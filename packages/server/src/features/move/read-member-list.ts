@@ -25,7 +25,7 @@ export async function readMemberList(
     throw new ValueError(`${dataDir} is not a member's data directory: correct --data-dir`);
   }
   const awaitResult = async (ms: number): Promise<MemberList | undefined> => {
-    for (const endMs = clock.monotonicMs() + ms; clock.monotonicMs() < endMs; ) {
+    for (const endMs = clock.monotonicMs() + ms; clock.monotonicMs() < endMs;) {
       const result = await files.read(LIST_RESULT_FILE);
       if (result !== undefined) return result as MemberList;
       await stayAlive(sleep(clock, POLL_MS));

@@ -193,7 +193,7 @@ for (let seed = 1; seed <= caseCount(1, 3); seed++) {
       if (prng.nextInt(14) === 0) throw new Error("connection reset");
     };
     for (const finish of [false, true]) {
-      for (let isDone = false; !isDone; ) {
+      for (let isDone = false; !isDone;) {
         const response = await cluster
           .rotate(BigInt(1 + prng.nextInt(2)), { finish })
           .catch(() => undefined);

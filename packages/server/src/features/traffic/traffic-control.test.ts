@@ -77,7 +77,7 @@ function setUp(...limits: Partial<Limit>[]) {
     return result;
   };
   const advance = (ms: number): void => {
-    for (const endMs = nowMs + ms; nowMs < endMs; ) {
+    for (const endMs = nowMs + ms; nowMs < endMs;) {
       nowMs += 100;
       const due = timers.filter(({ dueMs }) => dueMs <= nowMs);
       timers = timers.filter(({ dueMs }) => dueMs > nowMs);

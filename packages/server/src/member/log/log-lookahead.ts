@@ -221,7 +221,7 @@ export class LogLookahead {
     this.#scannedIndex = Math.max(this.#scannedIndex, state.applied.index);
     // A snapshot that is being installed has replaced the entries.
     if (this.#scannedIndex + 1 < log.firstIndex()) return false;
-    for (let items = 0; this.#scannedIndex < log.committed; ) {
+    for (let items = 0; this.#scannedIndex < log.committed;) {
       const start = this.#scannedIndex + 1;
       const end = Math.min(start + SLICE_ENTRIES, log.committed + 1);
       for (const entry of log.slice(start, end, Infinity)) {

@@ -40,7 +40,7 @@ export class PackedEntries {
     const run = this.#runs.at(-1);
     if (run?.term !== term || run.type !== type) this.#runs.push({ first: index, term, type });
     const start = this.#offsetOf(index);
-    for (let done = 0; done < data.length; ) {
+    for (let done = 0; done < data.length;) {
       const position = start + done - this.#base;
       const slab = (this.#slabs[Math.floor(position / SLAB_BYTES)] ??= this.#pool.acquire());
       const count = Math.min(data.length - done, SLAB_BYTES - (position % SLAB_BYTES));
@@ -55,7 +55,7 @@ export class PackedEntries {
   at(index: number): Entry {
     const { term, type } = this.#runs[this.#findRun(index)]!;
     const data = Buffer.allocUnsafe(this.bytesIn(index, index + 1));
-    for (let done = 0; done < data.length; ) {
+    for (let done = 0; done < data.length;) {
       const position = this.#offsetOf(index) + done - this.#base;
       const slab = this.#slabs[Math.floor(position / SLAB_BYTES)]!;
       done += slab.copy(data, done, position % SLAB_BYTES);

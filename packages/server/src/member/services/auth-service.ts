@@ -125,7 +125,7 @@ export class AuthService {
   ): Promise<AuthenticateResponse> {
     const { lookahead, state, tokens } = this.#options;
     await lookahead.waitForAuth();
-    for (let checkedHash: string | undefined; ; ) {
+    for (let checkedHash: string | undefined; ;) {
       const { auth } = state;
       if (!auth.isEnabled) throw EtcdError.from(EtcdErrors.authNotEnabled);
       if (!auth.hasUser(name) || getHash(auth, name) !== checkedHash) {
@@ -171,7 +171,7 @@ export class AuthService {
     const { proposals } = this.#options;
     this.checkRoot(getCaller);
     const hashed = "password" in message ? await this.#withHash(kind, message) : message;
-    for (let caller = getCaller(); ; ) {
+    for (let caller = getCaller(); ;) {
       try {
         const reply = proposals.submit(kind, hashed, caller) as AsyncResult<PasswordResponse>;
         const { header, earlierHash } = await reply;

@@ -171,7 +171,7 @@ export class RetainedLog {
     const { stableLog } = this.#options;
     const terms = [{ index: after, term: stableLog.term(after) }];
     const parts: { bytes: Uint8Array; last: number; payloadBytes: number }[] = [];
-    for (let index = after, total = 0; index < last && total < WRITE_BYTES; ) {
+    for (let index = after, total = 0; index < last && total < WRITE_BYTES;) {
       const entries = stableLog.entries(index + 1, last + 1, MESSAGE_BYTES_MAX);
       const payloadBytes = payloadsSize(entries);
       const writer = new ByteWriter(payloadBytes + 16 * entries.length);

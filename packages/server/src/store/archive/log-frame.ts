@@ -128,7 +128,7 @@ export interface StoredFrame {
 
 /** The object's digest must have been verified. The frames alias `object`. */
 export function* splitFrames(name: string, object: Buffer): Generator<StoredFrame> {
-  for (let offset = 0; offset < object.length; ) {
+  for (let offset = 0; offset < object.length;) {
     if (!MAGIC.equals(object.subarray(offset, offset + MAGIC.length))) {
       throw new BadObjectError(name, "has an unknown format; use a newer kvorumctl");
     }
@@ -196,7 +196,7 @@ function decrypt(name: string, secret: Uint8Array, header: Buffer, stored: Buffe
 
 function decodeEntries(first: number, payload: Buffer): ArchivedEntry[] {
   const entries: ArchivedEntry[] = [];
-  for (let offset = 0; offset < payload.length; ) {
+  for (let offset = 0; offset < payload.length;) {
     const index = first + readVarint(payload, offset);
     const length = readVarint(payload, varintEnd());
     offset = varintEnd() + length;

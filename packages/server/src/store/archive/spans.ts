@@ -50,7 +50,7 @@ export function latest(first: Position, others: Iterable<Position>): Position {
 
 export function findSpans({ snapshots, logs }: TimelineObjects): Span[] {
   const spans: Span[] = [];
-  for (let position = 0; position < snapshots.length; ) {
+  for (let position = 0; position < snapshots.length;) {
     const first = snapshots[position]!;
     const logEnd = latest(first, contiguousLogs(logs, first.index));
     const covered = snapshots.slice(position).filter(({ index }) => index <= logEnd.index);

@@ -30,7 +30,7 @@ export class GrantedKeys {
   /** A sorted set takes one step for each granted range that it has keys in, however many keys those are. */
   hasAll(keys: KeySet): boolean {
     if (keys.ceiling === undefined) return [...keys].every((key) => this.has(key));
-    for (let key = keys.ceiling(""); key !== undefined; ) {
+    for (let key = keys.ceiling(""); key !== undefined;) {
       const span = this.#findSpan(key);
       if (span === undefined) return false;
       key = span.end === undefined ? undefined : keys.ceiling(span.end);

@@ -116,7 +116,7 @@ export class FinalChecks {
   async #checkLeftovers(): Promise<void> {
     for (const member of this.#parts.healthyMembers()) {
       const endMs = this.#parts.time.nowMs + SETTLE_MS;
-      for (let left; (left = await findLeftovers(member)).length > 0; ) {
+      for (let left; (left = await findLeftovers(member)).length > 0;) {
         if (this.#parts.time.nowMs > endMs) {
           throw new Violation(`${member.name} keeps ${left.join()}`);
         }

@@ -531,7 +531,7 @@ async function maxBytesPerIteration(iterationMs: number): Promise<number> {
   client.write(encodeWindowUpdate(0, 2 ** 30));
   client.call(1, "go");
   let maxBytes = 0;
-  for (let before = 0; before < 4 * MIB; ) {
+  for (let before = 0; before < 4 * MIB;) {
     await nextIteration();
     clock.advance(iterationMs);
     maxBytes = Math.max(maxBytes, serverSocket.bytesWritten - before);

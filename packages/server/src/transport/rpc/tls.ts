@@ -274,7 +274,7 @@ class ClientCertificates {
  */
 export function isHelloComplete(bytes: Buffer): boolean {
   const parts: Buffer[] = [];
-  for (let offset = 0; offset < bytes.length; ) {
+  for (let offset = 0; offset < bytes.length;) {
     if (bytes[offset] !== HANDSHAKE_RECORD) return true;
     const start = offset + RECORD_HEADER_BYTES;
     if (start > bytes.length) return false;

@@ -102,7 +102,7 @@ function readSequence(der: Buffer): { tag: number; content: Buffer }[] {
 /** A handshake cannot wait for the ASN.1 library to load. Only certificates that a trusted CA has signed get here. */
 function readElements(der: Buffer): { tag: number; content: Buffer }[] {
   const elements = [];
-  for (let offset = 0; offset < der.length; ) {
+  for (let offset = 0; offset < der.length;) {
     const first = der.readUInt8(offset + 1);
     const lengthBytes = first < 0x80 ? 0 : first - 0x80;
     const start = offset + 2 + lengthBytes;

@@ -26,7 +26,7 @@ function split(bytes: Buffer, limit = Infinity): Element[] {
   // Nothing reads the warnings, which would otherwise pile up.
   idBlock.warnings.length = lenBlock.warnings.length = 0;
   const elements: Element[] = [];
-  for (let offset = 0; offset < bytes.length && elements.length < limit; ) {
+  for (let offset = 0; offset < bytes.length && elements.length < limit;) {
     const tagEnd = idBlock.fromBER(bytes, offset, bytes.length - offset);
     const start = tagEnd < 0 ? -1 : lenBlock.fromBER(bytes, tagEnd, bytes.length - tagEnd);
     const headerBytes = start - offset;

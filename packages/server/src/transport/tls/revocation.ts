@@ -16,7 +16,7 @@ export function getChain<Link extends { readonly issuerCertificate?: Link | unde
   certificate: Link,
 ): Link[] {
   const chain = [certificate];
-  for (let { issuerCertificate: next } = certificate; next && next !== chain.at(-1); ) {
+  for (let { issuerCertificate: next } = certificate; next && next !== chain.at(-1);) {
     chain.push(next);
     next = next.issuerCertificate;
   }

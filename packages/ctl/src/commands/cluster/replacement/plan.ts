@@ -63,7 +63,7 @@ export function planReplacement(members: readonly MemberInfo[], replacement: Rep
   const before = countVoters(members);
   const steps: PlannedStep[] = [];
   let current = members;
-  for (let step = nextStep(current, replacement); step !== undefined; ) {
+  for (let step = nextStep(current, replacement); step !== undefined;) {
     const problem = describeQuorumLoss(current, step, replacement);
     if (problem !== undefined) throw commandError(problem);
     current = applyStep(current, step, replacement);

@@ -52,7 +52,7 @@ async function* scanRange(
 ): AsyncGenerator<readonly KeyValue[], void, void> {
   const options = await store.call((given) => Promise.resolve(given));
   let remaining = request;
-  for (let hasProgress = request.rangeEnd.length > 0; hasProgress; ) {
+  for (let hasProgress = request.rangeEnd.length > 0; hasProgress;) {
     hasProgress = false;
     try {
       for await (const { kvs } of store.client.kv.rangeStream(remaining, options)) {

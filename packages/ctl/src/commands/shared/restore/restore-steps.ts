@@ -47,7 +47,7 @@ export class UnknownOutcomeError extends CtlError {
 async function* rechunk(chunks: AsyncIterable<Buffer>, size: number): AsyncGenerator<Buffer> {
   let [buffer, filled] = [Buffer.allocUnsafe(size), 0];
   for await (const chunk of chunks) {
-    for (let offset = 0; offset < chunk.length; ) {
+    for (let offset = 0; offset < chunk.length;) {
       const copied = chunk.copy(buffer, filled, offset);
       offset += copied;
       filled += copied;

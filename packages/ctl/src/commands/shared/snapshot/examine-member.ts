@@ -75,7 +75,7 @@ export async function examineMember(
   const timeoutMs = onStatus(status);
   if (timeoutMs === undefined) return { ...route, status };
   const options = { endpoint, signal, timeoutMs };
-  for (const deadline = performance.now() + stallMs; performance.now() < deadline; ) {
+  for (const deadline = performance.now() + stallMs; performance.now() < deadline;) {
     let read: Responder | undefined;
     try {
       const { header } = await client.kv.range({ key: Buffer.of(0), countOnly: true }, options);

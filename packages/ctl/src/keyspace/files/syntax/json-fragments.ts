@@ -80,7 +80,7 @@ class JsonStream {
   async #extend(rest: string): Promise<void> {
     const parts = [rest];
     const minLength = Math.max(1, Math.min(rest.length, ENTRY_BYTES_MAX - rest.length));
-    for (let added = 0; added < minLength && !this.#parser.isLastWindow; ) {
+    for (let added = 0; added < minLength && !this.#parser.isLastWindow;) {
       const next = await this.#chunks.next();
       if (next.done === true) {
         this.#parser.isLastWindow = true;

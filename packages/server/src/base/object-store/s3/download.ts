@@ -17,7 +17,7 @@ export async function* download(
   let offset = start;
   let version: string | undefined;
   let totalBytes = Number.NaN;
-  for (let attempts = new Attempts(); ; ) {
+  for (let attempts = new Attempts(); ;) {
     let response: OpenResponse | undefined;
     try {
       const headers = offset === 0 ? {} : { range: `bytes=${offset}-` };

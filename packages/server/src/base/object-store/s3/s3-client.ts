@@ -97,7 +97,7 @@ export class S3Client {
       request.body === undefined
         ? request
         : { ...request, headers: { ...request.headers, ...hashes } };
-    for (const attempts = new Attempts(); ; ) {
+    for (const attempts = new Attempts(); ;) {
       try {
         return { ...(await this.callOnce(hashed)), sha256 };
       } catch (error) {

@@ -226,7 +226,7 @@ test("a listing may take minutes while the server responds to probes, but not fo
     });
     // The probe's response leads to two timers: one for its body, and the listing's next one.
     const advanceOnceArmed = async (): Promise<void> => {
-      for (const armed = timers.length + 2; timers.length < armed; ) await nextTurn();
+      for (const armed = timers.length + 2; timers.length < armed;) await nextTurn();
       timeouts.advance(10_000);
     };
     if (probes === Infinity) {

@@ -170,7 +170,7 @@ export class S3Store implements ObjectStore {
   ): AsyncGenerator<string> {
     const prefix = this.#prefix + directory;
     const seen = new Set<string>();
-    for (let next = start; ; ) {
+    for (let next = start; ;) {
       const request = {
         method: "GET",
         key: "",

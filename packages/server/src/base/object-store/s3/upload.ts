@@ -38,7 +38,7 @@ export async function upload(
   let filled = 0;
   try {
     for await (const chunk of chunks) {
-      for (let offset = 0; offset < chunk.length; ) {
+      for (let offset = 0; offset < chunk.length;) {
         if (filled === buffer.length) {
           await multipart.startPart(buffer);
           buffers.push(buffer);
@@ -157,7 +157,7 @@ async function consistsOf(
   let [index, filled, hash] = [0, 0, createHash("sha256")];
   try {
     for await (const chunk of chunks) {
-      for (let offset = 0; offset < chunk.length; ) {
+      for (let offset = 0; offset < chunk.length;) {
         const part = parts[index];
         if (part === undefined) return false;
         const slice = chunk.subarray(offset, offset + part.bytes - filled);

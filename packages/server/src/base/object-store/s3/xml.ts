@@ -11,7 +11,7 @@ const ENTITIES: Readonly<Record<string, string>> = {
 export function xmlElements(xml: string, name: string): string[] {
   const [open, close] = [`<${name}>`, `</${name}>`];
   const contents: string[] = [];
-  for (let start = xml.indexOf(open); start >= 0; ) {
+  for (let start = xml.indexOf(open); start >= 0;) {
     const end = xml.indexOf(close, start);
     if (end < 0) break;
     contents.push(xml.slice(start + open.length, end));

@@ -37,7 +37,7 @@ export function hup(raft: Raft, type: CampaignType): void {
  */
 function commitSupersededChanges({ log, config }: Raft): void {
   let lastChange = 0;
-  for (let lo = log.committed + 1; lo <= log.lastIndex(); ) {
+  for (let lo = log.committed + 1; lo <= log.lastIndex();) {
     const page = log.slice(lo, log.lastIndex() + 1, config.maxCommittedSizePerReady);
     for (const { type, index } of page) {
       if (type === "EntryNormal") continue;

@@ -83,7 +83,7 @@ function getEntries({ log, config }: Raft, index: number): Entry[] {
 /** Sends the followers appends in turn, until their windows are full or `Backlog.spend` asks for a pause. */
 export function sendBacklog(raft: Raft, followers: readonly Progress[]): void {
   const { backlog } = raft.log;
-  for (let hasSent = true; hasSent && backlog.spend(0); ) {
+  for (let hasSent = true; hasSent && backlog.spend(0);) {
     hasSent = false;
     for (const progress of followers) {
       const before = progress.inflights.bytes;

@@ -55,7 +55,7 @@ export function buildSegment(
  */
 function unseal(group: Uint8Array, chain: number): number {
   let last = chain;
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     const frame = readFrame(group, offset);
     if (frame.status !== "intact") return last;
     group.fill(0, offset + 18, offset + 24);

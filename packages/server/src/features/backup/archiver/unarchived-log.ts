@@ -170,7 +170,7 @@ export class UnarchivedLog {
     const entries: ArchivedEntry[] = [];
     // Yielding after every slice would limit a busy member to one slice per event-loop iteration.
     const slicer = new TimeSlicer(env.clock, undefined, LOG_SLICE_MS_MAX);
-    for (let next = after + 1; next <= end.index; ) {
+    for (let next = after + 1; next <= end.index;) {
       if (!isReadable(next)) return undefined;
       const slice = stableLog.entries(next, end.index + 1, SLICE_BYTES);
       for (const entry of slice) {

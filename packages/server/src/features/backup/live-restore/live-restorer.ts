@@ -134,7 +134,7 @@ export class LiveRestorer {
     this.#isStopped = true;
     this.#discardStale("");
     // A switch adds the removal of the old store.
-    for (let awaited; awaited !== this.#settled; ) await (awaited = this.#settled);
+    for (let awaited; awaited !== this.#settled;) await (awaited = this.#settled);
   }
 
   async #switchWhenSpaceAllows(

@@ -52,7 +52,7 @@ function toRecord(type: number, data: Uint8Array): EtcdRecord {
 
 /** A write that a crash has interrupted leaves whole sectors of the preallocated file zero. */
 function hasZeroSector(file: Buffer, start: number, end: number): boolean {
-  for (let from = start; from < end; ) {
+  for (let from = start; from < end;) {
     const to = Math.min(end, from - (from % SECTOR_BYTES) + SECTOR_BYTES);
     if (file.subarray(from, to).every((byte) => byte === 0)) return true;
     from = to;
@@ -65,7 +65,7 @@ class SegmentReader {
   #crc: number | undefined;
 
   *read(file: Buffer, path: string, isLast: boolean): Generator<EtcdRecord> {
-    for (let offset = 0; offset + LENGTH_BYTES <= file.length; ) {
+    for (let offset = 0; offset + LENGTH_BYTES <= file.length;) {
       const header = file.readBigUInt64LE(offset);
       if (header === 0n) return;
       const start = offset + LENGTH_BYTES;

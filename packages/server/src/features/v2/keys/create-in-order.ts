@@ -43,7 +43,7 @@ async function nextNumber(path: string, snapshot: Snapshot): Promise<number> {
   const expected = snapshot.revision + 1;
   let last = await findFirstNumber(path, expected, snapshot);
   if (last === undefined) return expected;
-  for (let end = Number.MAX_SAFE_INTEGER; last < end; ) {
+  for (let end = Number.MAX_SAFE_INTEGER; last < end;) {
     const middle = last + Math.ceil((end - last) / 2);
     const found = await findFirstNumber(path, middle, snapshot);
     if (found === undefined) end = middle - 1;

@@ -153,7 +153,7 @@ async function findSurvivingKey(
   deleted: readonly Span[],
 ): Promise<KeyValue | undefined> {
   const { key, rangeEnd } = rangeUnder(prefix);
-  for (let start = key; ; ) {
+  for (let start = key; ;) {
     const kv = (await snapshot.read({ key: start, rangeEnd }, 1))?.kvs[0];
     if (kv === undefined) return undefined;
     const found = bytesToKey(kv.key);

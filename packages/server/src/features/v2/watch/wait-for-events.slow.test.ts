@@ -107,7 +107,7 @@ test("a client that resumes after the last index misses nothing", async () => {
   t.put("/b", "3");
   t.delete("/a/x");
   const seen: string[] = [];
-  for (let waitIndex = 2; waitIndex <= 5; ) {
+  for (let waitIndex = 2; waitIndex <= 5;) {
     const [event = ""] = await (await wait(fixture, "/a", { recursive: true, waitIndex })).read();
     seen.push(event);
     waitIndex = Number(event.split("@")[1]) + 1;

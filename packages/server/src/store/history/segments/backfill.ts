@@ -85,7 +85,7 @@ export async function download(
   };
   await withFile(files.fs, path, OVERWRITE, async (file) => {
     const pending: Promise<Uint8Array>[] = [];
-    for (let offset = 0; offset < offered.bytes; ) {
+    for (let offset = 0; offset < offered.bytes;) {
       const count = Math.min(window.size, Math.ceil((offered.bytes - offset) / CHUNK_BYTES));
       while (pending.length < count) pending.push(request(offset + pending.length * CHUNK_BYTES));
       const chunk = await raceAbort(pending.shift()!, signal);

@@ -58,7 +58,7 @@ export class DroppedVersions {
         if (keyIndex === undefined) continue;
         const keyPurges = purgesForKey(purges, key);
         const end = keyIndex.countCompactable(window.revision);
-        for (let position = keyIndex.countCompactable(window.previous); position < end; ) {
+        for (let position = keyIndex.countCompactable(window.previous); position < end;) {
           dropped.#add(key, keyIndex, position, keyPurges);
           if (++position % VERSIONS_PER_CHECK === 0 && slicer.shouldYield) await slicer.pause();
         }
@@ -119,7 +119,7 @@ export class DroppedVersions {
       this.#versions.at(index) > 0 && !linked.has(index);
     for (const gap of this.#purged.values()) writer.addGap(gap);
     for await (const part of this.#readRecords(needsRecord)) {
-      for (let next = part.start; next < part.end; ) {
+      for (let next = part.start; next < part.end;) {
         next = this.#writeSlice(writer, part, next, linked);
         await writer.maybeFlush();
         await slicer.pause();

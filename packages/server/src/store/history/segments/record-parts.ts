@@ -56,7 +56,7 @@ export async function* recordParts(
   { pause, partBytes = PART_BYTES, slabs = createRecordSlabPool() }: RecordPartsOptions,
 ): AsyncGenerator<RecordPart, void, void> {
   let length = FIRST_PART_VERSIONS;
-  for (let start = 0; start < versions.length; ) {
+  for (let start = 0; start < versions.length;) {
     const part = new RecordPart(start, Math.min(start + length, versions.length), slabs);
     length = part.end - start;
     try {
@@ -120,7 +120,7 @@ export class RecordPart {
       if (pos % YIELD_INTERVAL === 0) await pause();
     }
     let batch = FIRST_BATCH;
-    for (let pos = 0; pos < length; ) {
+    for (let pos = 0; pos < length;) {
       const bytes = await this.#readBatch(source, versions, order.subarray(pos, pos + batch));
       this.bytes += bytes;
       if (this.bytes > bytesMax && length > 1) return false;

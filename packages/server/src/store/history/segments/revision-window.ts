@@ -36,7 +36,7 @@ export async function planWindows(
   let { previous } = range;
   let [versions, metadataBytes, recordBytes] = [0, 0, 0];
   for await (const page of pages) {
-    for (meta.open(page); meta.next() && meta.main < range.revision; ) {
+    for (meta.open(page); meta.next() && meta.main < range.revision;) {
       if (meta.main <= previous || !endsVersion(meta)) continue;
       metadataBytes += meta.end - meta.start;
       recordBytes += meta.recordBytes;
@@ -61,7 +61,7 @@ export async function readWindow(
   for await (const page of pages) {
     const runs: Uint8Array[] = [];
     let start = 0;
-    for (meta.open(page); meta.next(); ) {
+    for (meta.open(page); meta.next();) {
       if (endsVersion(meta)) continue;
       if (meta.start > start) runs.push(page.subarray(start, meta.start));
       start = meta.end;

@@ -111,7 +111,7 @@ async function mergeRevisionMeta(
   const cursors = readers.map((reader) => new RevisionMetaCursor(reader));
   for (const cursor of cursors) await cursor.readPage();
   let merged = new RevisionMetaPage();
-  for (let last = -1; ; ) {
+  for (let last = -1; ;) {
     const cursor = cursors.reduce((one, other) => (other.main < one.main ? other : one));
     if (cursor.main === Infinity) break;
     if (cursor.main > last) merged.copy(cursor.page, cursor.position);

@@ -109,7 +109,7 @@ async function* changedKeys(
 function changedKeysOf(page: Uint8Array, first: number, last: number): string[] {
   const keys: string[] = [];
   const meta = new KeyMetaReader();
-  for (meta.open(page); meta.next() && meta.main <= last; ) {
+  for (meta.open(page); meta.next() && meta.main <= last;) {
     if (meta.main >= first && meta.version !== 1) keys.push(meta.key);
   }
   return keys;
@@ -118,7 +118,7 @@ function changedKeysOf(page: Uint8Array, first: number, last: number): string[] 
 /** Yields the keys that have revisions to drop, from one slice of the index at a time. */
 function* scanKeys({ index, lastRemoval }: StoreState, revision: number): Generator<string[]> {
   const isUnchanged = ({ maxRevision }: KeyGroup): boolean => maxRevision < lastRemoval;
-  for (let next: string | undefined = ""; next !== undefined; ) {
+  for (let next: string | undefined = ""; next !== undefined;) {
     const keys: string[] = [];
     const visit = (key: string, keyIndex: KeyIndex): void => {
       if (keyIndex.countCompactable(revision) > 0) keys.push(key);

@@ -85,7 +85,7 @@ function addRecords(builder: ExtentBuilder, summary: PageSummary, view: FrozenVi
     return builder.add(summary.records * overhead + summary.recordBytes, summary.records);
   }
   const meta = new KeyMetaReader();
-  for (meta.open(page); meta.next(); ) {
+  for (meta.open(page); meta.next();) {
     if (builder.isFull) builder.endExtent(encodeRevision(meta.main, meta.sub));
     if (!meta.isTombstone) builder.add(overhead + meta.recordBytes);
   }

@@ -45,7 +45,7 @@ export class LeafMerger {
     this.#remainingExcessBytes = Math.min(this.#remainingExcessBytes, this.#excessBytes);
     const gainMin = Math.max(GAIN_BYTES_MIN, this.#usage.dataBytes * GAIN_FRACTION);
     if (this.#excessBytes - this.#remainingExcessBytes < gainMin) return;
-    for (let next: string | undefined = ""; next !== undefined; ) {
+    for (let next: string | undefined = ""; next !== undefined;) {
       next = this.#fill(this.#leaves.floor(next)!);
       yield;
     }

@@ -59,7 +59,7 @@ class IndexWithModel {
   /** Deletes the keys from `start` to `end` in slices. */
   deleteRange(start: string, end: string): void {
     const main = ++this.main;
-    for (let next: string | undefined = start; next !== undefined; ) {
+    for (let next: string | undefined = start; next !== undefined;) {
       next = this.index.updateSlice(next, end, 50, (key, keyIndex) => {
         keyIndex.tombstone(main, 1);
         const modelEntry = this.model.get(key)!;
@@ -214,7 +214,7 @@ test("an index written during concurrent changes contains at least its initial c
   for (let i = 0; i < 1000; i++) index.getOrCreate(`k${i}`).put(i + 2, 0);
   const writer = new BlockWriter(1000);
   let added = 0;
-  for (let next: string | undefined = ""; next !== undefined; ) {
+  for (let next: string | undefined = ""; next !== undefined;) {
     next = index.writeLeaf(next, writer);
     for (let i = 0; i < 5; i++) index.getOrCreate(`k${added++}+`).put(5000 + added, 0);
   }

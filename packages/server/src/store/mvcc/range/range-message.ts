@@ -49,7 +49,7 @@ export class RangeMessage implements LongMessage {
   }
 
   take(target: Buffer, start: number, end: number): void {
-    for (let offset = start; offset < end; ) {
+    for (let offset = start; offset < end;) {
       if (this.#prefix.length > 0) {
         offset = this.#copyPrefix(target, offset, end);
       } else if (this.#recordRemaining > 0) {

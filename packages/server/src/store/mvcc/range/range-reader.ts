@@ -108,7 +108,7 @@ function* select(
   meter: Meter,
 ): Steps<void> {
   const { ranking } = selection;
-  for (let range = plan.range; ; ) {
+  for (let range = plan.range; ;) {
     const next = scanStep(state.index, range, selection, meter);
     reserve(memory, selection);
     if (next === undefined) break;

@@ -56,7 +56,7 @@ export class PageSummary {
   static of(key: Uint8Array, page: Uint8Array): PageSummary {
     const summary = new PageSummary(revisionMain(key), revisionSub(key));
     const meta = new KeyMetaReader();
-    for (meta.open(page); meta.next(); ) summary.add(meta, undefined);
+    for (meta.open(page); meta.next();) summary.add(meta, undefined);
     summary.pageCrc = crc32c(page) | 0;
     return summary;
   }

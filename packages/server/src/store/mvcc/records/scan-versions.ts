@@ -35,7 +35,7 @@ export async function* scanVersions(scan: VersionScan, visit: VisitVersion): Asy
   try {
     for await (const pages of entryBatches(view.iterate(buckets.keyMeta))) {
       for (const [, page] of pages) {
-        for (meta.open(page); meta.next() && meta.main <= scan.revision; )
+        for (meta.open(page); meta.next() && meta.main <= scan.revision;)
           visitEntry(scan, meta, visit);
         if (scan.slicer.shouldYield) await scan.slicer.pause();
         yield;

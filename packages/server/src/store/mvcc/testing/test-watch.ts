@@ -155,7 +155,7 @@ export class TestClient {
 
 export async function loadAll(message: LazyMessage): Promise<Buffer> {
   const bytes = Buffer.alloc(message.length);
-  for (let start = 0; start < bytes.length; ) {
+  for (let start = 0; start < bytes.length;) {
     const end = Math.min(2 * start + 7, bytes.length);
     await message.load(end - start);
     message.take(bytes, start, end);

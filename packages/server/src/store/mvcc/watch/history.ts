@@ -103,12 +103,12 @@ async function* readBatches(
     changes.reduce((sum, change) => sum + change.retainedBytes, 0);
   /** The changes from `start` on that have been read. */
   const read: Change[] = [];
-  for (let start = 0; start < indexed.length; ) {
+  for (let start = 0; start < indexed.length;) {
     if (isWanted?.(indexed[start]!.main) === false) return false;
     const end = Math.min(start + BATCH_CHANGES_MAX, indexed.length);
     const arena = { memory: new SlabArena(state.slabs), end: 0 };
     arenas.push(arena);
-    for (let bytesMax = batchBytes - sizeOf(read); start + read.length < end && bytesMax > 0; ) {
+    for (let bytesMax = batchBytes - sizeOf(read); start + read.length < end && bytesMax > 0;) {
       const options = { previousAbove, bytesMax, memory: arena.memory };
       const step = await readChanges(state, indexed.slice(start + read.length, end), options);
       const stepBytes = sizeOf(step);

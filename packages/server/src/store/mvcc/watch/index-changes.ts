@@ -43,7 +43,7 @@ export async function findInIndex(
 ): Promise<FoundChanges> {
   const scan = new ChangeScan(search, slicer);
   const { end, isPoint } = search.range;
-  for (let start: string | undefined = search.range.start; start !== undefined; ) {
+  for (let start: string | undefined = search.range.start; start !== undefined;) {
     start = scanStep(state.index, { start, end, isPoint }, scan, slicer);
     if (isPoint) break;
     await runSliced(scan.trim(), slicer);

@@ -73,7 +73,7 @@ export class LargeRevision {
 
   async measure(runs: readonly ChangeRun[], slicer: Slicer): Promise<void> {
     const listed: ListedChange[] = [];
-    for (let next = 0; next < runs.length || listed.length > 0; ) {
+    for (let next = 0; next < runs.length || listed.length > 0;) {
       let keyBytes = listed.reduce((sum, { key }) => sum + key.length, 0);
       while (
         next < runs.length &&

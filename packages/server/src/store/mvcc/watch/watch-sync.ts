@@ -389,7 +389,7 @@ export class WatchSync {
         ? changes.length
         : changes.findIndex(({ main }) => main === corrupt.main);
     let sentBelow = 0;
-    for (let start = 0; start < intactEnd; ) {
+    for (let start = 0; start < intactEnd;) {
       const end = Math.min(intactEnd, findResponseEnd(changes, start, withPrevious));
       const response = changes.slice(start, end);
       const revision = end === changes.length ? throughRevision : changes[end]!.main - 1;

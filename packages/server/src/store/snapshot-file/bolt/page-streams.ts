@@ -85,7 +85,7 @@ class PageStream {
       return this.#advance(offset, length);
     // The range continues in the prefetched window. Joining the parts avoids reading that window again.
     const joined = Buffer.allocUnsafe(length);
-    for (let done = this.#window.copy(joined, 0, offset - this.#windowStart); done < length; ) {
+    for (let done = this.#window.copy(joined, 0, offset - this.#windowStart); done < length;) {
       const part = await this.#advance(
         offset + done,
         Math.min(length - done, READ_AHEAD_BYTES_MAX),

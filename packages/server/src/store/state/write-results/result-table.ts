@@ -139,7 +139,7 @@ export class ResultTable {
     const heads = this.#heads;
     const bucket = this.#bucketOf(key0, key1, key2);
     if (heads === undefined || heads[2 * bucket + 1]! < index) return undefined;
-    for (let offset = heads[2 * bucket]! - this.#firstPage * PAGE_BYTES; offset > 0; ) {
+    for (let offset = heads[2 * bucket]! - this.#firstPage * PAGE_BYTES; offset > 0;) {
       const { view, bytes, lastIndex } = this.#pages[Math.floor(offset / PAGE_BYTES)]!;
       // Every attempt follows its position, and each older record would cost a miss in the CPU's cache.
       if (lastIndex < index) break;

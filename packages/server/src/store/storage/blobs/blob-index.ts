@@ -93,7 +93,7 @@ export class BlobIndex {
     const ranks = (this.#firstRanks ??= new Float64Array(this.#pages.length));
     const rank = rankAt(key, keyStart);
     let count = 0;
-    for (let high = ranks.length; count < high; ) {
+    for (let high = ranks.length; count < high;) {
       const middle = (count + high) >>> 1;
       const start = middle * KEY_BYTES;
       const middleRank = (ranks[middle] ||= rankAt(firstKeys, start + 1));

@@ -49,7 +49,7 @@ export class BlobIterator implements EngineIterator {
   #take(maxItems: number): { entries: EngineEntry[]; handles: (BlobHandle | undefined)[] } {
     const entries: EngineEntry[] = [];
     const handles: (BlobHandle | undefined)[] = [];
-    for (let bytes = 0; entries.length < maxItems && bytes < READ_AHEAD_BYTES; ) {
+    for (let bytes = 0; entries.length < maxItems && bytes < READ_AHEAD_BYTES;) {
       const inline = this.#inline[this.#position];
       const blob = this.#blob;
       if (inline !== undefined && (blob === undefined || compareBytes(inline[0], blob.key) < 0)) {

@@ -46,7 +46,7 @@ export class BlockDirectory {
   load(key: Uint8Array, bytes: Uint8Array): void {
     const page = toBuffer(bytes);
     const blocks: string[] = [];
-    for (let pos = 0; pos < bytes.length; ) {
+    for (let pos = 0; pos < bytes.length;) {
       const end = pos + 1 + bytes[pos]!;
       if (end === pos + 1 || end > bytes.length) {
         throw new CorruptionError("bucket keyValueBlocks", bytesToKey(key), "invalid key");

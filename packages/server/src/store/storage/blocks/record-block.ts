@@ -61,7 +61,7 @@ export function writeHeader(
 
 /** Writes the checksums of the records in [start, end). */
 export function sealRecords(bytes: Uint8Array, start: number, end: number): void {
-  for (let pos = start; pos < end; ) {
+  for (let pos = start; pos < end;) {
     pos = sealRecord(bytes, pos);
   }
 }
@@ -199,7 +199,7 @@ export function withoutRecords(
   /** Start and end offsets of each run of surviving records. */
   const keptRuns: number[] = [];
   let keptBytes = 0;
-  for (let pos = 0; pos < bytes.length; ) {
+  for (let pos = 0; pos < bytes.length;) {
     const end = intactRecordEnd(bytes, pos) || corruptRecordEnd(bytes, pos);
     const keyStart = pos + HEADER_BYTES;
     if (!dropped.has(bytes.toString("latin1", keyStart, keyStart + keyLengthAt(bytes, pos)))) {

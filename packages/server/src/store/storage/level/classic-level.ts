@@ -428,7 +428,7 @@ class ClassicLevelEngine implements Engine {
     if (this.#failure !== undefined) throw this.#failure;
     try {
       const chained = this.#db.batch();
-      for (let index = this.#addSlice(chained, batch, 0); index < batch.size; ) {
+      for (let index = this.#addSlice(chained, batch, 0); index < batch.size;) {
         // Large batches need many long checksums, both here and in the write-ahead log.
         useNativeChecksums();
         await yieldToEventLoop(this.#clock);

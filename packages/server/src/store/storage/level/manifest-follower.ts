@@ -70,7 +70,7 @@ export class ManifestFollower {
 
   /** Consumes the complete fragments. LevelDB may still be appending the last one. */
   *#parseRecords(tail: Buffer): Generator<Buffer> {
-    for (let pos = 0; pos + HEADER_BYTES <= tail.length; ) {
+    for (let pos = 0; pos + HEADER_BYTES <= tail.length;) {
       const restOfPage = PAGE_BYTES - (this.#offset % PAGE_BYTES);
       const isPadding = restOfPage < HEADER_BYTES;
       const length = isPadding ? restOfPage : HEADER_BYTES + tail.readUInt16LE(pos + 4);

@@ -200,7 +200,7 @@ function readHandles(index: Buffer, table: TableKeys, needsCheck: BlockFilter): 
   const end = index.length - 4 * (index.readUInt32LE(index.length - 4) + 1);
   const handles: Handle[] = [];
   const reader = new VarintReader(index);
-  for (let lowerBucket = table.firstKey[0]!; reader.pos < end; ) {
+  for (let lowerBucket = table.firstKey[0]!; reader.pos < end;) {
     const shared = reader.next();
     const unshared = reader.next();
     const valueBytes = reader.next();

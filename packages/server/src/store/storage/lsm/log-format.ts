@@ -213,7 +213,7 @@ function isTruncated(bytes: Buffer, pos: number): boolean {
 }
 
 function hasUnwrittenSector(bytes: Buffer, start: number): boolean {
-  for (let pos = start; pos < bytes.length; ) {
+  for (let pos = start; pos < bytes.length;) {
     const end = Math.min(bytes.length, pos - (pos % SECTOR_BYTES) + SECTOR_BYTES);
     if (isZero(bytes, pos, end)) return true;
     pos = end;

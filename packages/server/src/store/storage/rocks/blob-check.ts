@@ -51,7 +51,7 @@ export async function checkBlobFile(
     const repaired = bytes.subarray(offset, Math.max(stop, checksumOffset + CHECKSUM_BYTES));
     patches.push({ offset, bytes: Buffer.from(repaired), reason: MISMATCH });
   };
-  for (let pos = HEADER.length; pos < end; ) {
+  for (let pos = HEADER.length; pos < end;) {
     verify(pos, pos + LENGTHS_BYTES, pos + LENGTHS_BYTES);
     const keyStart = pos + RECORD_HEADER_BYTES;
     const valueStart = keyStart + bytes.readUInt32LE(pos);

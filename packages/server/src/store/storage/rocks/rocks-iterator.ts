@@ -69,7 +69,7 @@ export class RocksIterator implements EngineIterator {
   #read(count: number): EngineEntry[] {
     const { gte, lt, valuesOnly } = this.#options;
     const entries: EngineEntry[] = [];
-    for (let bytes = 0; entries.length < count && bytes < READ_BYTES_MAX; ) {
+    for (let bytes = 0; entries.length < count && bytes < READ_BYTES_MAX;) {
       const result = this.#inner?.next();
       if (result === undefined || result.done === true) {
         this.#release();

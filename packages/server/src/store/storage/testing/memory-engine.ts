@@ -74,7 +74,7 @@ function decodeJournal(bytes: Uint8Array): { batches: EngineBatch[]; end: number
 
 function decodeBatch(bytes: Uint8Array, start: number, end: number): EngineBatch {
   const batch = new ListBatch();
-  for (let pos = start; pos < end; ) {
+  for (let pos = start; pos < end;) {
     const keyEnd = pos + 4 + getUint32(bytes, pos);
     const key = bytes.slice(pos + 4, keyEnd);
     const length = getUint32(bytes, keyEnd);

@@ -49,7 +49,7 @@ export class OverlayReader implements EngineReader {
     return {
       async next(maxItems) {
         const batch: EngineEntry[] = [];
-        for (let bytes = 0; batch.length < maxItems && bytes < BATCH_BYTES; ) {
+        for (let bytes = 0; batch.length < maxItems && bytes < BATCH_BYTES;) {
           const { done, value: entry } = await entries.next();
           if (done === true) break;
           batch.push([valuesOnly ? EMPTY : entry[0], keysOnly ? EMPTY : entry[1]]);

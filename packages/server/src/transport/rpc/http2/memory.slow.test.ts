@@ -43,7 +43,7 @@ test("slow read: unread rejections make the server stop reading, then close the 
     const [attacker, serverSocket] = openNonReadingClient(toy);
     const block = attacker.block(UNKNOWN_METHOD_HEADERS);
     const before = toy.server.retainedBytes;
-    for (let id = 1; !serverSocket.isPaused() && id < 200_000; ) {
+    for (let id = 1; !serverSocket.isPaused() && id < 200_000;) {
       const frames: Buffer[] = [];
       for (let count = 0; count < 10; count++, id += 2) {
         const flags = Flag.END_HEADERS | Flag.END_STREAM;

@@ -66,7 +66,7 @@ export class Output {
 
   /** Writes the next `count` bytes of a message. */
   appendFrom(message: LongMessage, count: number): void {
-    for (let remaining = count; remaining > 0; ) {
+    for (let remaining = count; remaining > 0;) {
       const borrowed = remaining > COPY_BYTES_MAX ? message.borrow?.(remaining) : undefined;
       if (borrowed !== undefined) {
         this.#seal();

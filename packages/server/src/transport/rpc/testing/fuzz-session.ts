@@ -104,7 +104,7 @@ class FrameGenerator {
   #headers(id: number): Buffer[] {
     const block = this.#block();
     const frames: Buffer[] = [];
-    for (let pos = 0; pos === 0 || pos < block.length; ) {
+    for (let pos = 0; pos === 0 || pos < block.length;) {
       const length = this.#random.nextInt(4) === 0 ? this.#random.nextInt(16_384) : 16_384;
       const type = pos === 0 ? FrameType.HEADERS : FrameType.CONTINUATION;
       const part = block.subarray(pos, pos + Math.max(1, length));
@@ -234,7 +234,7 @@ export async function runFuzzSession(seed: number): Promise<void> {
     encodeSettings([]),
     ...new FrameGenerator(random).frames(),
   ]);
-  for (let pos = 0; pos < bytes.length; ) {
+  for (let pos = 0; pos < bytes.length;) {
     const length = 1 + random.nextInt(random.nextInt(3) === 0 ? 20 : 4000);
     if (!socket.destroyed) socket.push(bytes.subarray(pos, pos + length));
     pos += length;

@@ -14,7 +14,7 @@ export async function sendRaw(port: number, request: string): Promise<[string, B
 
 export function splitChunks(body: Buffer): string[] {
   const chunks: string[] = [];
-  for (let at = 0; at < body.length; ) {
+  for (let at = 0; at < body.length;) {
     const start = body.indexOf("\r\n", at) + 2;
     const end = start + Number.parseInt(body.toString("latin1", at, start), 16);
     assert.equal(body.toString("latin1", end, end + 2), "\r\n");
@@ -28,7 +28,7 @@ export function splitChunks(body: Buffer): string[] {
 /** Returns the first byte and the payload of each complete frame. */
 export function splitFrames(bytes: Buffer): [head: number, payload: string][] {
   const frames: [number, string][] = [];
-  for (let at = 0; at + 2 <= bytes.length; ) {
+  for (let at = 0; at + 2 <= bytes.length;) {
     const short = bytes[at + 1]!;
     const start = at + ({ 126: 4, 127: 10 }[short] ?? 2);
     if (start > bytes.length) break;
