@@ -1,5 +1,4 @@
 /** Machines with `--auto-join` on a network without faults, for tests that script one sequence of events. */
-import { createDeferred } from "../../../packages/server/src/base/lib/deferred.ts";
 import { Prng } from "../../../packages/server/src/base/lib/testing/prng.ts";
 import type { MemberSettings } from "../../../packages/server/src/member/member-options.ts";
 import { randomSettings } from "../../../packages/server/src/testing/sim/cluster-config.ts";
@@ -21,7 +20,7 @@ export class Scenario implements World {
   readonly takesSilenceForEmpty = false;
   /** The `--initial-cluster` of the machines that start next. */
   listed: readonly Machine[];
-  readonly #failure = createDeferred<never>();
+  readonly #failure = Promise.withResolvers<never>();
   readonly #recorders = new Map<bigint, CommitRecorder>();
 
   constructor(...names: string[]) {

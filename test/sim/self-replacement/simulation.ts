@@ -5,7 +5,6 @@
  * members with an incomplete `--initial-cluster`. Joins are abandoned, successors are refused, and lost disks return.
  */
 import type { KvorumMember } from "../../../packages/server/src/features/features.ts";
-import { createDeferred } from "../../../packages/server/src/base/lib/deferred.ts";
 import { Prng } from "../../../packages/server/src/base/lib/testing/prng.ts";
 import type { MemberSettings } from "../../../packages/server/src/member/member-options.ts";
 import { randomSettings } from "../../../packages/server/src/testing/sim/cluster-config.ts";
@@ -43,7 +42,7 @@ export class Simulation implements World {
   readonly #clock = this.time.createClock();
   readonly #keepsQuorum: boolean;
   readonly #print: ((line: string) => void) | undefined;
-  readonly #failure = createDeferred<never>();
+  readonly #failure = Promise.withResolvers<never>();
   readonly #recorders = new Map<bigint, CommitRecorder>();
   readonly #acknowledged: { readonly clusterId: bigint; readonly key: string }[] = [];
   #partitions: (readonly [Machine, Machine])[] = [];

@@ -4,7 +4,6 @@ import { adviseResume, formatResumeCaveat } from "@kvorum/proto/text";
 import { type Step, step } from "../advice/step.ts";
 import { kvorumctl } from "../advice/suggested-command.ts";
 import { CLUSTER, type Finding, type Gap } from "./finding.ts";
-import { groupBy } from "./group-by.ts";
 import { isKnownOnlyByLinks } from "./liveness.ts";
 import { type ClusterState, type MemberState, responsiveMembers } from "./observations.ts";
 import { findRecordedSettings } from "./recorded-settings.ts";
@@ -158,7 +157,7 @@ function examineLocation(
 }
 
 function findDifference(setting: string, candidates: readonly Candidate[]): Finding[] {
-  const byValue = groupBy(candidates, ({ own }) => COMPARED[setting]!(own));
+  const byValue = Map.groupBy(candidates, ({ own }) => COMPARED[setting]!(own));
   if (byValue.size < 2) return [];
   const parts = [...byValue].map(
     ([value, holders]) => `${value} (${holders.map(({ name }) => name).join(", ")})`,

@@ -7,7 +7,6 @@ import type {
   TrustedCa,
 } from "@kvorum/proto";
 import { formatAge } from "../printers/format-age.ts";
-import { groupBy } from "./group-by.ts";
 
 /** A certificate is due after a third of its lifetime, and overdue after half, as in the members' metrics. */
 export function isOverdue({ renewAtMs, notAfterMs }: ServedCertificate, now: number): boolean {
@@ -48,7 +47,7 @@ export function trustedCas(views: readonly PkiDetails[]): readonly TrustedCa[] {
 export function keyHolders(views: readonly PkiDetails[]): readonly KeyHolder[] {
   const trusted = new Set(trustedCas(views).map(({ fingerprint }) => fingerprint));
   const holders = views.flatMap((view) => view.keyHolders).filter(({ ca }) => trusted.has(ca));
-  return [...groupBy(holders, ({ id, ca }) => `${id} ${ca}`).values()].flatMap(
+  return [...Map.groupBy(holders, ({ id, ca }) => `${id} ${ca}`).values()].flatMap(
     (reports) => reports.find(({ isRemoved }) => isRemoved) ?? reports.slice(0, 1),
   );
 }

@@ -5,7 +5,6 @@ import { formatKey } from "../printers/format-key.ts";
 import { formatTime } from "../printers/wall-time.ts";
 import { displayWidth } from "../printers/display-width.ts";
 import { type Finding, TOO_EARLY } from "./finding.ts";
-import { groupBy } from "./group-by.ts";
 import { type Diagnosis, isHealthy } from "./diagnose.ts";
 import { formatRoundTrip, formatTimeouts, type RoundTripReport } from "./round-trips.ts";
 
@@ -59,8 +58,11 @@ export function findingLines(
 
 /** Groups the gaps, so that members and checks that share a reason share a line. */
 export function gapLines({ gaps }: Pick<Diagnosis, "gaps">, { dim }: Style): readonly string[] {
-  const groups = groupBy(gaps, ({ where, reason }) => `${sanitize(where)}\n${sanitize(reason)}`);
-  const merged = groupBy(groups, ([groupKey, group]) => {
+  const groups = Map.groupBy(
+    gaps,
+    ({ where, reason }) => `${sanitize(where)}\n${sanitize(reason)}`,
+  );
+  const merged = Map.groupBy(groups, ([groupKey, group]) => {
     const names = group.map(({ check }) => check).join(", ");
     return `(${groupKey.split("\n")[1]}): ${names}`;
   });

@@ -7,7 +7,6 @@ import { formatKey } from "../printers/format-key.ts";
 import { findRecordedSettings } from "./recorded-settings.ts";
 import type { Diagnosis } from "./diagnose.ts";
 import type { Note } from "./finding.ts";
-import { groupBy } from "./group-by.ts";
 import { type ClusterState, responsiveMembers, type Restraints, valueOf } from "./observations.ts";
 import { clientSelector, formatClient } from "./traffic/client-name.ts";
 
@@ -46,15 +45,20 @@ function truncate(kind: "block" | "limit", notes: readonly Note[]): readonly Not
 
 function blockNotes(all: readonly MemberRestraints[]): Note[] {
   const blocks = all.flatMap(({ name, blocks }) => blocks.map((block) => ({ name, ...block })));
-  return [...groupBy(blocks, ({ user, address }) => `${address} ${user}`).values()].map((group) => {
-    const remaining = formatAge(0, Math.max(1000, ...group.map(({ remainingMs }) => remainingMs)));
-    return {
-      kind: "block",
+  return [...Map.groupBy(blocks, ({ user, address }) => `${address} ${user}`).values()].map(
+    (group) => {
+      const remaining = formatAge(
+        0,
+        Math.max(1000, ...group.map(({ remainingMs }) => remainingMs)),
+      );
+      return {
+        kind: "block",
 
-      text: `${formatClient(group[0]!)} is blocked on ${names(group)} for another ${remaining}`,
-      next: [step`to end the block: ${kvorumctl("block unset", clientSelector(group[0]!))}`],
-    };
-  });
+        text: `${formatClient(group[0]!)} is blocked on ${names(group)} for another ${remaining}`,
+        next: [step`to end the block: ${kvorumctl("block unset", clientSelector(group[0]!))}`],
+      };
+    },
+  );
 }
 
 function limitNotes(all: readonly MemberRestraints[]): Note[] {
@@ -66,7 +70,7 @@ function limitNotes(all: readonly MemberRestraints[]): Note[] {
       return { name, rejected, kind: user === "" ? "prefix" : "user", bytes };
     }),
   );
-  return [...groupBy(limits, ({ kind, bytes }) => kind + bytes.toString("hex")).values()].map(
+  return [...Map.groupBy(limits, ({ kind, bytes }) => kind + bytes.toString("hex")).values()].map(
     (group) => {
       const { kind, bytes } = group[0]!;
       const label = bytes.length === 0 ? "" : formatKey(bytes);

@@ -1,6 +1,5 @@
 /** Collects the evidence of split brain, from every endpoint that responded, whether or not it is in the member list. */
 import type { EndpointProber, EndpointView } from "./endpoint-prober.ts";
-import { groupBy } from "./group-by.ts";
 import { type Responder, UNKNOWN_LEADER, valueOf } from "./observations.ts";
 
 type Prober = Pick<EndpointProber, "probe" | "read">;
@@ -13,10 +12,11 @@ export async function observeSides(
   probes: readonly EndpointView[],
   prober: Prober,
 ): Promise<Responder[]> {
-  const responders = [...groupBy(probes, ({ endpoint }) => endpoint).values()].flatMap(([probe]) =>
-    probe !== undefined && "value" in probe.status
-      ? [{ endpoint: probe.endpoint, status: probe.status.value, about: probe.about }]
-      : [],
+  const responders = [...Map.groupBy(probes, ({ endpoint }) => endpoint).values()].flatMap(
+    ([probe]) =>
+      probe !== undefined && "value" in probe.status
+        ? [{ endpoint: probe.endpoint, status: probe.status.value, about: probe.about }]
+        : [],
   );
   const led = responders.filter(({ status }) => ![0n, UNKNOWN_LEADER].includes(status.leader));
   const confirmations = await Promise.all(
@@ -52,7 +52,7 @@ async function confirmDuplicates(
 }
 
 function withDuplicate(responders: readonly Response[]): Response[] {
-  const members = groupBy(
+  const members = Map.groupBy(
     responders,
     ({ status: { header } }) => `${header?.clusterId} ${header?.memberId}`,
   );

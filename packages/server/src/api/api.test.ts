@@ -23,7 +23,6 @@ import {
   Watch,
 } from "@kvorum/proto";
 import { InvariantError } from "../base/lib/assert.ts";
-import { createDeferred } from "../base/lib/deferred.ts";
 import { Reply } from "../base/lib/reply.ts";
 import type { Credentials } from "../member/interfaces.ts";
 import { type ApiClient, type ServeOptions, serveApi } from "./testing/api-client.ts";
@@ -273,8 +272,8 @@ test("a streamed range carries its header, with the read revision, in the last m
   ));
 
 test("a stream's keep-alives do not wait for one another", () => {
-  const pending = createDeferred<number>();
-  const last = createDeferred<void>();
+  const pending = Promise.withResolvers<number>();
+  const last = Promise.withResolvers<void>();
   const leaseRenew = (id: bigint): Promise<number> => {
     if (id === 2000n) last.resolve();
     return pending.promise;
@@ -293,7 +292,7 @@ test("a stream's keep-alives do not wait for one another", () => {
 test("keep-alives run concurrently, respond in order, and return TTL 0 for an unknown lease", () => {
   const first = new Reply<number>();
   const requested: bigint[] = [];
-  const last = createDeferred<void>();
+  const last = Promise.withResolvers<void>();
   return withApi(
     {
       leaseRenew: (id) => {

@@ -1,9 +1,8 @@
-import { createDeferred } from "../base/lib/deferred.ts";
 import type { Call, ResponseSink } from "../transport/rpc/service.ts";
 
 /** Resolves when the sink is writable or the call is canceled. Replaces the sink's drain listener. */
 export async function waitForWritable(call: Call, sink: ResponseSink<never>): Promise<void> {
-  const { promise, resolve } = createDeferred<void>();
+  const { promise, resolve } = Promise.withResolvers<void>();
   const { signal } = call;
   // Remove the abort listener after each wait, because a call may wait many times.
   const stop = (): void => resolve();

@@ -22,7 +22,6 @@ import {
 } from "@kvorum/proto";
 import type { Clock, Timer } from "../base/env/env.ts";
 import { sleep } from "../base/env/sleep.ts";
-import { createDeferred, type Deferred } from "../base/lib/deferred.ts";
 import { TurnBudget } from "../base/lib/turn-budget.ts";
 import { WATCH_STREAM_BYTES } from "../base/memory/memory-sizes.ts";
 import type { MemberInterface, WatchId, WatchStreamInterface } from "../member/interfaces.ts";
@@ -107,7 +106,7 @@ class WatchSession implements RequestReceiver<WatchRequest> {
   readonly #delayed: DelayedResponse[] = [];
   #delayedBytes = 0;
   /** Resolves when the stream may read its next request. */
-  #drained: Deferred<void> | undefined;
+  #drained: PromiseWithResolvers<void> | undefined;
   #watcherCount = 0;
   /** The watchers that the member has canceled. As in etcd, the client's cancel request still gets a response. */
   #endedIds: Set<WatchId> | undefined;
@@ -178,7 +177,7 @@ class WatchSession implements RequestReceiver<WatchRequest> {
     this.#updateCharge();
     if (this.#hasRoom || this.#call.isCanceled)
       return this.#budget.pace(this.#clock.monotonicMs(), TURN_MS);
-    this.#drained ??= createDeferred<void>();
+    this.#drained ??= Promise.withResolvers<void>();
     return this.#drained.promise;
   }
 

@@ -5,7 +5,6 @@ import { test } from "node:test";
 import { connect as connectTls } from "node:tls";
 import { DIAGNOSIS_PATH, STARTUP_DISK_FULL } from "@kvorum/proto";
 import { nodeClock } from "../base/env/node-env.ts";
-import { createDeferred } from "../base/lib/deferred.ts";
 import { TestCa } from "../transport/tls/testing/test-ca.ts";
 import { ClientPorts } from "./client-ports.ts";
 
@@ -20,7 +19,7 @@ test("a member that a full disk keeps from opening its data says so when asked f
 
 test("connections that waited for the member are served over several iterations", async (t) => {
   const count = 100;
-  const [allHeld, allServed] = [createDeferred<void>(), createDeferred<void>()];
+  const [allHeld, allServed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   let [held, served] = [0, 0];
   // This is asked once for each connection that is held.
   const isDiskFull = (): boolean => {

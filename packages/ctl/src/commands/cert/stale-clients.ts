@@ -1,6 +1,5 @@
 /** Finds the clients that still use a certificate of the CA that a rotation retires. */
 import { Certificates } from "@kvorum/proto";
-import { groupBy } from "../../diagnosis/group-by.ts";
 import { Prober } from "../../diagnosis/prober.ts";
 import type { Session } from "../../session/session.ts";
 import type { MemberPki } from "../shared/signers.ts";
@@ -43,14 +42,14 @@ export async function readStaleClients(
       : [],
   );
   // A client connects to one member at a time, so the others never see its new certificate.
-  const renewed = groupBy(
+  const renewed = Map.groupBy(
     responses.flatMap((response) => ("value" in response ? response.value.renewedClients : [])),
     keyOf,
   );
   const isStale = (client: (typeof reports)[number]): boolean =>
     client.isConnected ||
     (renewed.get(keyOf(client)) ?? []).every(({ lastSeen }) => lastSeen < client.lastSeen);
-  const groups = groupBy(reports.filter(isStale), keyOf);
+  const groups = Map.groupBy(reports.filter(isStale), keyOf);
   return {
     clients: [...groups.values()].map((group) => ({
       name: group[0]?.name ?? "",

@@ -3,7 +3,6 @@ import type { SettingState } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { badArguments } from "../../ctl-error.ts";
 import { type Observation, valueOf } from "../../diagnosis/observations.ts";
-import { groupBy } from "../../diagnosis/group-by.ts";
 import { Prober } from "../../diagnosis/prober.ts";
 import { alignLines } from "../../printers/columns.ts";
 import { SETTINGS_UNSUPPORTED } from "./config.ts";
@@ -33,7 +32,7 @@ function toSetting({ name, cluster }: SettingState, responses: readonly MemberSe
 
 /** "2GiB (m1, m2), 4GiB (m3)". */
 function formatFlagValues(flags: Setting["flags"]): string {
-  const groups = [...groupBy(flags, ({ value }) => value)];
+  const groups = [...Map.groupBy(flags, ({ value }) => value)];
   const parts = groups.map(
     ([value, own]) => `${value} (${own.map(({ member }) => member).join(", ")})`,
   );

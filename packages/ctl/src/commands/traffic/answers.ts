@@ -1,7 +1,6 @@
 /** Prints what the members answered, and makes the members that did not answer visible to people and scripts. */
 import type { CommandContext } from "../../command.ts";
 import { CtlError, SilentExit } from "../../ctl-error.ts";
-import { groupBy } from "../../diagnosis/group-by.ts";
 import {
   type Answer,
   failuresOf,
@@ -12,7 +11,7 @@ import type { Listing } from "../../report.ts";
 
 /** Returns "m1, m2: connection refused; m3: no response". */
 export function formatFailures(failures: readonly MemberFailure[]): string {
-  const groups = [...groupBy(failures, ({ reason }) => reason)];
+  const groups = [...Map.groupBy(failures, ({ reason }) => reason)];
   return groups
     .map(([reason, group]) => `${group.map(({ member }) => member).join(", ")}: ${reason}`)
     .join("; ");

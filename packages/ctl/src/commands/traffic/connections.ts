@@ -4,7 +4,6 @@ import { formatDurationMs, quote } from "@kvorum/proto/go";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { CommandContext } from "../../command.ts";
 import { commandError } from "../../ctl-error.ts";
-import { groupBy } from "../../diagnosis/group-by.ts";
 import { formatClient } from "../../diagnosis/traffic/client-name.ts";
 import { type FoundMember, openMemberFinder } from "../../diagnosis/traffic/member-finder.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
@@ -118,7 +117,7 @@ export function blockLines(
   blocks: readonly Block[],
   { hasEnded = false, expected = [] }: { hasEnded?: boolean; expected?: readonly string[] } = {},
 ): readonly string[] {
-  const groups = groupBy(blocks, ({ user, address }) => JSON.stringify([user, address]));
+  const groups = Map.groupBy(blocks, ({ user, address }) => JSON.stringify([user, address]));
   return [...groups.values()].map((group) => {
     const [client, members] = [
       formatClient(group[0]!),

@@ -8,7 +8,6 @@ import { kvorumctl } from "../../advice/suggested-command.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { compareSteps, KEEP_BOTH_STEP } from "../data-advice.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
-import { groupBy } from "../group-by.ts";
 import { type ClusterState, type MemberState, valueOf } from "../observations.ts";
 
 export const agreement: Check = {
@@ -42,7 +41,7 @@ function compareLists(current: readonly MemberState[]): Finding[] {
   const entriesOf = ({ memberList }: MemberState): string[] =>
     (valueOf(memberList!) ?? []).map(formatEntry).sort();
   const listing = current.filter((member) => entriesOf(member).length > 0);
-  const sides = [...groupBy(listing, (member) => entriesOf(member).join()).values()];
+  const sides = [...Map.groupBy(listing, (member) => entriesOf(member).join()).values()];
   if (sides.length < 2) return [];
   const differences = [...new Set(listing.flatMap(entriesOf))].flatMap((entry) => {
     const holders = listing.filter((member) => entriesOf(member).includes(entry));
@@ -77,7 +76,7 @@ function findUnlistedPeers(current: readonly MemberState[], { members }: Cluster
 /** `split-brain` covers leaders that were shown to serve at the same time. */
 function compareLeaders(current: readonly MemberState[], { members }: ClusterState): Finding[] {
   const leaderOf = ({ status }: MemberState): bigint => valueOf(status)?.leader ?? 0n;
-  const sides = groupBy(
+  const sides = Map.groupBy(
     current.filter((member) => leaderOf(member) > 0n),
     (member) => hexId(leaderOf(member)),
   );

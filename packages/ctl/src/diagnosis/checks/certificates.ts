@@ -19,7 +19,6 @@ import {
   unfinishedRotation,
 } from "../cluster-pki.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
-import { groupBy } from "../group-by.ts";
 import { isPresumedRunning } from "../liveness.ts";
 import { type ClusterState, type MemberState, responsiveMembers } from "../observations.ts";
 import { findOutdatedNames } from "./shared-names.ts";
@@ -199,7 +198,7 @@ function differingCas({ views, isManaged }: PkiState): readonly Finding[] {
         .map(shortFingerprint)
         .toSorted()
         .join(" and ");
-    const groups = [...groupBy(views, trusted)].filter(([cas]) => cas !== "");
+    const groups = [...Map.groupBy(views, trusted)].filter(([cas]) => cas !== "");
     if (groups.length < 2) return [];
     const parts = groups.map(
       ([cas, group]) => `${group.map(({ name }) => name).join(", ")}: ${cas}`,
@@ -235,7 +234,7 @@ function rotationInProgress({ views }: PkiState): readonly Finding[] {
 
 function removedKeyHolders(pki: PkiState): readonly Finding[] {
   const removed = keyHolders(pki.views).filter(({ isRemoved }) => isRemoved);
-  return [...groupBy(removed, ({ ca }) => ca)].map(([ca, holders]) => {
+  return [...Map.groupBy(removed, ({ ca }) => ca)].map(([ca, holders]) => {
     const names = holders.map(({ name, id }) => (name === "" ? id : `${name} (${id})`)).join(", ");
     const noun = holders.length === 1 ? "member" : "members";
     return {
@@ -274,7 +273,7 @@ function expiringClients(
     .flatMap((view) => view.expiringClients ?? [])
     .filter(({ name, notAfterMs }) => name !== caller?.user || notAfterMs !== caller.notAfterMs)
     .toSorted((a, b) => a.notAfterMs - b.notAfterMs);
-  return [...groupBy(clients, ({ name }) => name)].map(([name, [first]]) => ({
+  return [...Map.groupBy(clients, ({ name }) => name)].map(([name, [first]]) => ({
     where: CLUSTER,
     severity: "warning",
     problem: `the client certificate of ${name || "a client without a name"} ${formatExpiry(first!.notAfterMs, now)}`,

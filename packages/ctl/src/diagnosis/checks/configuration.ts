@@ -11,7 +11,6 @@ import {
   quotaUsage,
 } from "../observations.ts";
 import { type Check, CLUSTER, type Finding, checkEachMember } from "../finding.ts";
-import { groupBy } from "../group-by.ts";
 import { isSecurityDifference } from "./security-settings.ts";
 
 const RETENTION = "auto-compaction-retention";
@@ -52,7 +51,7 @@ function findDifferences({ members }: ClusterState, name: string): readonly Find
     const value = settingValue(member, name);
     return value === undefined ? [] : [{ value, name: member.name }];
   });
-  const byValue = groupBy(known, ({ value }) => value);
+  const byValue = Map.groupBy(known, ({ value }) => value);
   if (byValue.size < 2) return [];
   // 0 turns a setting off, so it loses a tie. For auto-compaction it always loses, because it is only the default.
   const weigh = (value: string, count: number): number =>
@@ -101,7 +100,7 @@ export const versions: Check = {
     if (isMigrating(state)) return unfinishedMigration(state);
     const members = responsiveMembers(state).map(([member]) => member);
     const isKvorum = members.some(({ about }) => about !== undefined);
-    const byRelease = groupBy(members, (member) => releaseName(member, isKvorum));
+    const byRelease = Map.groupBy(members, (member) => releaseName(member, isKvorum));
     if (byRelease.size < 2) return [];
     const parts = [...byRelease].map(
       ([release, group]) => `${release} (${group.map(({ name }) => name).join(", ")})`,

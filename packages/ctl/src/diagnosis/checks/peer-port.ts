@@ -3,7 +3,6 @@ import { type Step, step, withEffect } from "../../advice/step.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { type Check, CLUSTER } from "../finding.ts";
-import { groupBy } from "../group-by.ts";
 import type { ClusterState, MemberState } from "../observations.ts";
 
 const REASONS = {
@@ -67,7 +66,7 @@ function isWeakness({ about }: MemberState): boolean {
 
 function describe({ members }: ClusterState) {
   const open = members.filter(({ about }) => about?.openPeerPort !== undefined);
-  return [...groupBy(open, ({ about }) => about!.openPeerPort!.cause)].map(([cause, group]) => {
+  return [...Map.groupBy(open, ({ about }) => about!.openPeerPort!.cause)].map(([cause, group]) => {
     const names = group.map(({ name }) => name).join(", ");
     return {
       isWeakness: group.some(isWeakness),

@@ -2,7 +2,6 @@
 import { SECURITY_DEFAULTS, type SecuritySetting } from "@kvorum/proto";
 import { unfinishedRotation } from "../cluster-pki.ts";
 import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
-import { groupBy } from "../group-by.ts";
 import {
   type ClusterState,
   type MemberState,
@@ -100,9 +99,9 @@ function compare(state: ClusterState, name: SecuritySetting, withContents = true
   const etcd = readEtcd(state, name);
   const isList = /-allowed-|^cipher-suites$/.test(name);
   const groups = [
-    groupBy(withContents ? exact : [], ({ value }) => value),
-    groupBy([...exact, ...etcd], ({ value }) => simplify(name, value)),
-    groupBy(withContents && isList ? etcd : [], ({ value }) => sortList(value)),
+    Map.groupBy(withContents ? exact : [], ({ value }) => value),
+    Map.groupBy([...exact, ...etcd], ({ value }) => simplify(name, value)),
+    Map.groupBy(withContents && isList ? etcd : [], ({ value }) => sortList(value)),
   ].find(({ size }) => size > 1);
   if (groups === undefined) return [];
   const parts = [...groups].map(

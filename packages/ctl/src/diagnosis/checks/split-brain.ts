@@ -4,7 +4,6 @@ import { step } from "../../advice/step.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
-import { groupBy } from "../group-by.ts";
 import type { ClusterState, Responder } from "../observations.ts";
 import { getInstanceId } from "../sides.ts";
 
@@ -38,7 +37,7 @@ export function findSplitBrain(state: ClusterState): Finding | undefined {
   const contested = responders(state).filter(({ hasRivalLeader }) => hasRivalLeader);
   if (contested.length > 0) return { ...finding, ...describeLeaders(contested, state) };
   const duplicated = responders(state).filter(({ hasDuplicate }) => hasDuplicate);
-  const [processes] = groupBy(duplicated, idOf).values();
+  const [processes] = Map.groupBy(duplicated, idOf).values();
   return processes && { ...finding, ...describeDuplicates(processes, state) };
 }
 
@@ -147,7 +146,7 @@ function describeRivalRescues(rescues: readonly RescueSummary[]): Description {
 }
 
 function describeLeaders(contested: readonly Responder[], state: ClusterState): Description {
-  const groups = [...groupBy(contested, ({ status }) => hexId(status.leader))];
+  const groups = [...Map.groupBy(contested, ({ status }) => hexId(status.leader))];
   const sides = groups.map(([id, group]) => {
     const isRescued = group.some(({ about }) => about?.rescue?.own !== undefined);
     const endpoints = group.map(({ endpoint }) => endpoint).join(", ");
@@ -165,7 +164,7 @@ function describeLeaders(contested: readonly Responder[], state: ClusterState): 
 }
 
 function describeDuplicates(duplicated: readonly Responder[], state: ClusterState): Description {
-  const processes = [...groupBy(duplicated, (item) => getInstanceId(item) ?? "").values()];
+  const processes = [...Map.groupBy(duplicated, (item) => getInstanceId(item) ?? "").values()];
   const places = processes.map(([first]) => first!.endpoint).join(", ");
   const name = findName(idOf(duplicated[0]!), state);
   return {

@@ -3,7 +3,6 @@ import { type LimitState, type TopResponse, TopRequest_Order } from "@kvorum/pro
 import { UNSUPPORTED } from "../../session/error-summary.ts";
 import { isNearConnectionLimit } from "../checks/network.ts";
 import type { EndpointView } from "../endpoint-prober.ts";
-import { groupBy } from "../group-by.ts";
 import { type MemberTraffic, type Observation, valueOf } from "../observations.ts";
 import { NO_RESPONSE, type Prober } from "../prober.ts";
 import type { ClientName } from "./client-name.ts";
@@ -110,7 +109,7 @@ async function findMostConnections(
   const clients = (valueOf(list)?.connections ?? []).map(
     ({ user, address }): ClientName => ({ user, address: withoutPort(address) }),
   );
-  const groups = [...groupBy(clients, (client) => JSON.stringify(client)).values()];
+  const groups = [...Map.groupBy(clients, (client) => JSON.stringify(client)).values()];
   const [largest = []] = groups.toSorted((a, b) => b.length - a.length);
   const [client] = largest;
   // A client with a small share of the connections is not the cause of their number.

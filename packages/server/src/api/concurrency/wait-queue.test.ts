@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EtcdErrors } from "@kvorum/proto";
 import { CALL_CANCELED, checkNotCanceled } from "../../base/lib/call-state.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { type LocalMember, openLocalMember, ASSIGNED_LEASE } from "../testing/local-member.ts";
 import { type HeldKey, WaitQueue } from "./wait-queue.ts";
 
@@ -174,7 +173,7 @@ for (const isHeld of [false, true]) {
   test(`cleanup that waited for a leader ${isHeld ? "spares a key that now holds the lock" : "deletes a waiting key"}`, async () => {
     const local = await openLocalMember(1n, 2n);
     await new Contender(local, 1n).held;
-    const healed = createDeferred<void>();
+    const healed = Promise.withResolvers<void>();
     const member = { ...local.member, leaderId: 0n };
     member.withCall = (call) => ({
       ...member,
@@ -204,7 +203,7 @@ async function abortOnStalledMember(
   lease: bigint,
   value?: string,
 ): Promise<() => Promise<void>> {
-  const resumed = createDeferred<void>();
+  const resumed = Promise.withResolvers<void>();
   const member = { ...local.member };
   member.withCall = () => ({
     ...member,

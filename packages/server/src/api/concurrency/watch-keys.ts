@@ -1,5 +1,4 @@
 import { WatchCreateRequest, type WatchResponse } from "@kvorum/proto";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { isLazy, type LongMessage } from "../../base/lib/long-message.ts";
 import { readEvents } from "../../base/lib/read-events.ts";
 import type { WatchInterface } from "../../member/interfaces.ts";
@@ -14,7 +13,7 @@ export async function* watchKeys(
   watchers: readonly Partial<WatchCreateRequest>[],
   signal: AbortSignal,
 ): AsyncGenerator<Pick<WatchResponse, "header" | "events">, void, void> {
-  let next = createDeferred<[WatchResponse?, (Uint8Array | LongMessage | undefined)?]>();
+  let next = Promise.withResolvers<[WatchResponse?, (Uint8Array | LongMessage | undefined)?]>();
   const stop = (): void => next.resolve([]);
   const stream = member.openWatchStream({
     send(response, encoded) {
@@ -30,7 +29,7 @@ export async function* watchKeys(
     while (!signal.aborted) {
       const [response, encoded] = await next.promise;
       if (response === undefined || response.canceled) return;
-      next = createDeferred();
+      next = Promise.withResolvers();
       if (isLazy(encoded)) {
         try {
           for await (const event of readEvents(encoded))

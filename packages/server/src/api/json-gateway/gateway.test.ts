@@ -5,7 +5,6 @@ import { type AddressInfo, connect, type Socket } from "node:net";
 import { test } from "node:test";
 import { GrpcCode, KV, Watch } from "@kvorum/proto";
 import { nodeClock } from "../../base/env/node-env.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { bidi, unary } from "../../transport/rpc/service.ts";
 import { RpcError } from "../../transport/rpc/status.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
@@ -13,7 +12,7 @@ import { Gateway } from "./gateway.ts";
 
 test("a client that disconnects mid-request cancels the call without causing an error", async () => {
   const errors: unknown[] = [];
-  const ended = createDeferred<number>();
+  const ended = Promise.withResolvers<number>();
   let { promise, resolve } = ended;
   const gateway = new Gateway({
     methods: [
@@ -43,7 +42,7 @@ test("a client that disconnects mid-request cancels the call without causing an 
     client = connect(port, "127.0.0.1");
     client.write(`POST ${path} HTTP/1.1\r\nhost: a\r\ncontent-length: 100\r\n\r\n{"key":`);
     assert.equal(await promise, GrpcCode.Canceled, path);
-    ({ promise, resolve } = createDeferred<number>());
+    ({ promise, resolve } = Promise.withResolvers<number>());
   }
   await new Promise((next) => setImmediate(next));
   assert.deepEqual(errors, []);

@@ -1,7 +1,6 @@
 /** Computes the SHA-256 of a long input in a worker thread, while the caller processes the same bytes. */
 import { createHash } from "node:crypto";
 import type { Worker } from "node:worker_threads";
-import { createDeferred } from "../lib/deferred.ts";
 import { startThread } from "./start-thread.ts";
 
 /** Hashing a shorter input takes about as long as starting a thread. */
@@ -46,7 +45,7 @@ export class ThreadSha256 implements Sha256 {
   #used = 0;
   #digest: Buffer | undefined;
   #failure: Error | undefined;
-  #changed = createDeferred<void>();
+  #changed = Promise.withResolvers<void>();
 
   constructor(worker: Worker) {
     this.#worker = worker;
@@ -100,7 +99,7 @@ export class ThreadSha256 implements Sha256 {
 
   #notify(): void {
     this.#changed.resolve();
-    this.#changed = createDeferred<void>();
+    this.#changed = Promise.withResolvers<void>();
   }
 
   async #waitUntil(isDone: () => boolean): Promise<void> {

@@ -3,7 +3,6 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { createDeferred } from "../lib/deferred.ts";
 import { watchFiles } from "./watch-files.ts";
 
 type Locate = (name: string) => string;
@@ -33,7 +32,7 @@ const CHANGES: Record<string, [string, (at: Locate) => void]> = {
 for (const [name, [file, change]] of Object.entries(CHANGES)) {
   test(`${name} is reported`, { timeout: 30_000 }, async (t) => {
     const at = setUp(t);
-    const changed = createDeferred<string>();
+    const changed = Promise.withResolvers<string>();
     const unwatch = await watchFiles([at(`tls/${file}`)], () => changed.resolve("changed"));
     if (unwatch === undefined) return t.skip("the temporary directory cannot be watched");
     // The watchers do not keep the process alive.

@@ -1,5 +1,4 @@
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import { createDeferred, type Deferred } from "./deferred.ts";
 import { FairQueue, type Share } from "./fair-queue.ts";
 
 export interface TaskOptions {
@@ -11,7 +10,7 @@ export interface TaskOptions {
 
 /** Runs a limited number of tasks at a time. The others queue, and clients take turns. */
 export class FairLimiter {
-  readonly #queue = new FairQueue<Deferred<void>>(1);
+  readonly #queue = new FairQueue<PromiseWithResolvers<void>>(1);
   readonly #queuedMax: number;
   #free: number;
 
@@ -46,7 +45,7 @@ export class FairLimiter {
       if (evicted === undefined) throw error;
       evicted.reject(error);
     }
-    const slot = createDeferred<void>();
+    const slot = Promise.withResolvers<void>();
     const position = this.#queue.push(share, slot, weight);
     signal?.addEventListener("abort", () => {
       if (this.#queue.delete(share, position)) slot.reject(signal.reason);

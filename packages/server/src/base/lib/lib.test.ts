@@ -16,7 +16,6 @@ import {
   tryGetUint64,
 } from "./bytes.ts";
 import { crc32c, setNativeCrc32c } from "./crc32c.ts";
-import { createDeferred } from "./deferred.ts";
 import { DueQueue } from "./due-queue.ts";
 import { errorCode, toError } from "./error-code.ts";
 import { Heap } from "./heap.ts";
@@ -231,10 +230,10 @@ test("the generator is approximately uniform", () => {
 });
 
 test("a deferred can be resolved or rejected", async () => {
-  const good = createDeferred<number>();
+  const good = Promise.withResolvers<number>();
   good.resolve(5);
   assert.equal(await good.promise, 5);
-  const bad = createDeferred<number>();
+  const bad = Promise.withResolvers<number>();
   bad.reject(new Error("no"));
   await assert.rejects(bad.promise, /no/);
 });

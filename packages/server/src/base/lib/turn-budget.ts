@@ -1,5 +1,3 @@
-import { createDeferred, type Deferred } from "./deferred.ts";
-
 /** A turn is one iteration of the event loop. */
 export interface TurnBudgetOptions {
   readonly clock: { defer(callback: () => void): void };
@@ -13,7 +11,7 @@ export class TurnBudget {
   #spent = 0;
   #isRefillScheduled = false;
   #firstPacedMs = 0;
-  #refilled: Deferred<void> | undefined;
+  #refilled: PromiseWithResolvers<void> | undefined;
   readonly #refill = (): void => {
     this.#isRefillScheduled = false;
     this.#spent = 0;
@@ -47,7 +45,7 @@ export class TurnBudget {
     if (!this.#isRefillScheduled) this.#firstPacedMs = nowMs;
     this.spend(0);
     if (nowMs < this.#firstPacedMs + turnMs) return undefined;
-    this.#refilled ??= createDeferred<void>();
+    this.#refilled ??= Promise.withResolvers<void>();
     return this.#refilled.promise;
   }
 }

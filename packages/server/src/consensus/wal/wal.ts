@@ -12,7 +12,6 @@
 import type { Clock, Log } from "../../base/env/env.ts";
 import type { FileDamage } from "../../base/env/file-damage.ts";
 import { assert, fail } from "../../base/lib/assert.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { toError } from "../../base/lib/error-code.ts";
 import type { Entry, HardState } from "../raft/messages.ts";
 import { WalError } from "./errors.ts";
@@ -124,7 +123,7 @@ export class Wal {
       return Promise.resolve();
     }
     this.#encode(records);
-    const waiter = createDeferred<void>();
+    const waiter = Promise.withResolvers<void>();
     this.#filling.waiters.push(waiter);
     this.#writing ??= this.#writeGroups();
     return waiter.promise;

@@ -1,7 +1,6 @@
 import { fail } from "../../base/lib/assert.ts";
 import { getUint32, putBigUint64, putUint32, putUint64 } from "../../base/lib/bytes.ts";
 import { crc32c } from "../../base/lib/crc32c.ts";
-import type { Deferred } from "../../base/lib/deferred.ts";
 import { ENTRY_TYPES, type Entry, type HardState } from "../raft/messages.ts";
 import { sealHeader } from "./header-seal.ts";
 import {
@@ -31,7 +30,7 @@ export interface LogHead {
  * added, so the disk never waits for the encoder. The buffer is reused across groups.
  */
 export class WriteGroup {
-  readonly waiters: Deferred<void>[] = [];
+  readonly waiters: PromiseWithResolvers<void>[] = [];
   #buffer: Buffer = Buffer.alloc(INITIAL_BYTES);
   #length = 0;
   #last: LogPosition;

@@ -13,7 +13,6 @@ import { createNodeEnv } from "../../base/env/node-env.ts";
 import { isOutOfSpace } from "../../base/env/out-of-space.ts";
 import { onProcessExit } from "../../base/env/process-exit.ts";
 import { parseRestore } from "../init/init-options.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { toError } from "../../base/lib/error-code.ts";
 import { redact } from "../../base/lib/redact.ts";
 import { ValueError } from "../../base/lib/value-error.ts";
@@ -35,7 +34,7 @@ export async function rehearse(flags: FlagSet, onLog: (line: string) => void): P
   const directory = new RehearsalDirectory(tmpdir(), env.random);
   const member = new RehearsalMember(directory, env);
   const exit = handleExits(directory, member);
-  const ended = createDeferred<never>();
+  const ended = Promise.withResolvers<never>();
   const onStopped = (failure = new Error("the member has stopped")): void => ended.reject(failure);
   const run = async (): Promise<void> => {
     const options = await parseOptions(flags);

@@ -7,7 +7,6 @@ import { type ConfigInput, requireConfig } from "../../config/parse-config.ts";
 import { MemberRunner } from "../startup/member-runner.ts";
 import type { LogFormat, LogLevel } from "../../base/env/env.ts";
 import { createNodeEnv } from "../../base/env/node-env.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { joinHostPort } from "../../base/lib/member-url.ts";
 import { ValueError } from "../../base/lib/value-error.ts";
 import { expandPath } from "../../config/expand-paths.ts";
@@ -97,7 +96,7 @@ export async function startCluster(members: readonly MemberOptions[]): Promise<R
     .map((plan) => `${plan.name}=${loopbackUrl(plan, plan.peerPort)}`)
     .join(",");
   // After one failure, the others could wait for a quorum forever.
-  const failure = createDeferred<Error>();
+  const failure = Promise.withResolvers<Error>();
   const starts = plans.map((plan) => start(plan, initialCluster, failure.promise));
   for (const started of starts) started.catch(failure.resolve);
   const results = await Promise.allSettled(starts);
@@ -128,7 +127,7 @@ async function start(
   otherFailure: Promise<Error>,
 ): Promise<RunningMember> {
   const { name, dataDir, isTemporary, options } = plan;
-  const ended = createDeferred<Error | undefined>();
+  const ended = Promise.withResolvers<Error | undefined>();
   let runner: MemberRunner | undefined;
   const stop = async (): Promise<void> => {
     await runner?.stop();

@@ -21,7 +21,6 @@ import { loadConfigInput } from "../embed/config-input.ts";
 import type { Env } from "../../base/env/env.ts";
 import { readFile } from "../../base/env/file-io.ts";
 import { findFreePorts, findLoopbackAddress } from "../../base/env/free-ports.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { toError } from "../../base/lib/error-code.ts";
 import { ValueError } from "../../base/lib/value-error.ts";
 import { listHosts, LOCAL_HOSTS } from "../../features/pki/member-hosts.ts";
@@ -47,7 +46,7 @@ export async function enableAuth(
   const { createClient } = await import("@kvorum/client");
   const [port = 0] = await findFreePorts(1);
   const url = httpsUrl(await findLoopbackAddress(), port);
-  const stopped = createDeferred<Error | undefined>();
+  const stopped = Promise.withResolvers<Error | undefined>();
   const runner = new MemberRunner({
     isInit: true,
     input: await loadConfigInput([], {}),

@@ -5,7 +5,6 @@ import { Daemon } from "../daemon.ts";
 import { releaseMemory } from "../../base/env/process-memory.ts";
 import { stayAlive } from "../../base/env/stay-alive.ts";
 import { assert } from "../../base/lib/assert.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { toError } from "../../base/lib/error-code.ts";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
 import { RestartForSnapshotError } from "../../member/snapshots/snapshot-transfer.ts";
@@ -27,7 +26,7 @@ export interface MemberRunnerOptions extends StartupOptions {
 
 export class MemberRunner {
   readonly #options: MemberRunnerOptions;
-  readonly #serving = createDeferred<void>();
+  readonly #serving = Promise.withResolvers<void>();
   #config: Config;
   #daemon: Daemon | undefined;
   /** Set from the moment that this run has added the member to a cluster until the member serves. */

@@ -3,7 +3,6 @@ import { createServer } from "node:http";
 import { connect, type ConnectionOptions } from "node:tls";
 import { listenAddresses } from "../listen-addresses.ts";
 import { findLoopbackAddress } from "../../base/env/free-ports.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { isSecureUrl, isSocketUrl, type MemberUrl } from "../../base/lib/member-url.ts";
 import { parseHex } from "../../member/peer/identity.ts";
 import { HEADERS } from "../../member/peer/protocol.ts";
@@ -102,7 +101,7 @@ export async function verifyInbound(
   const expected = peers.filter(({ kind, id }) => kind === "responding" && id !== undefined);
   if (expected.length === 0) return [];
   const missing = new Map(expected.map((peer) => [peer.id, peer]));
-  const done = createDeferred<void>();
+  const done = Promise.withResolvers<void>();
   const server = createServer((request, response) => {
     missing.delete(parseHex(request.headers[HEADERS.from]));
     response.writeHead(503, { connection: "close" }).end();

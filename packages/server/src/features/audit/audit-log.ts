@@ -4,7 +4,6 @@
  */
 import type { Clock, Log, Timer } from "../../base/env/env.ts";
 import { formatTimestamp } from "../../base/env/timestamp.ts";
-import { createDeferred, type Deferred } from "../../base/lib/deferred.ts";
 import { counter, gauge, labels, type MetricFamily } from "../../base/metrics/metric-family.ts";
 import { TokenBucket } from "../../transport/rpc/http2/token-bucket.ts";
 import type { WriteResult } from "./audit-file.ts";
@@ -78,7 +77,7 @@ export class AuditLog {
   #isWriting = false;
   #isFailing = false;
   readonly #warnedMs = new Map<string, number>();
-  #closed: Deferred<void> | undefined;
+  #closed: PromiseWithResolvers<void> | undefined;
   #isSinkClosed = false;
 
   constructor(options: AuditLogOptions) {
@@ -137,11 +136,11 @@ export class AuditLog {
     ];
   }
 
-  #finish(): Deferred<void> {
+  #finish(): PromiseWithResolvers<void> {
     this.#gapTimer?.cancel();
     this.#enqueueGap();
     this.#enqueue("lifecycle", { category: "audit", action: "audit.stop" });
-    this.#closed = createDeferred();
+    this.#closed = Promise.withResolvers();
     return this.#closed;
   }
 

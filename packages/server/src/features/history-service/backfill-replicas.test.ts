@@ -4,7 +4,6 @@ import { setImmediate } from "node:timers/promises";
 import { stayAlive } from "../../base/env/stay-alive.ts";
 import type { SegmentSource } from "../../store/history/segments/backfill.ts";
 import { singleKey } from "../../store/history/segments/key-ranges.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { Prng } from "../../base/lib/testing/prng.ts";
 import { HistoryLog } from "../../store/history/testing/history-log.ts";
 import { changesOf, unknownRangesAt } from "../../store/history/testing/history-queries.ts";
@@ -126,7 +125,7 @@ test("a backfill starts only after a reset has removed the old files", async (t)
   const [old, replaced] = [await log.open(), await log.open()];
   await writeRound(log);
   const remove = replaced.fs.remove.bind(replaced.fs);
-  const removal = createDeferred<void>();
+  const removal = Promise.withResolvers<void>();
   t.mock.method(replaced.fs, "remove", (path: string) => removal.promise.then(() => remove(path)));
   const source = toSegmentSource(old);
   const list = t.mock.method(source, "list");

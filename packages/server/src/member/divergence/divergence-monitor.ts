@@ -15,7 +15,6 @@ import {
 } from "@kvorum/proto";
 import type { Clock, Log } from "../../base/env/env.ts";
 import { supports } from "../../base/lib/capabilities.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { formatId } from "../../store/membership/member.ts";
 import { payloadsSize } from "../../consensus/raft/log/entry-size.ts";
 import type { Message, NodeId } from "../../consensus/raft/messages.ts";
@@ -74,7 +73,7 @@ const REPLAY_STALL_MS = 1_000;
 export class DivergenceMonitor {
   readonly #options: DivergenceMonitorOptions;
   readonly #peers = new Map<NodeId, PeerState>();
-  readonly #halted = createDeferred<void>();
+  readonly #halted = Promise.withResolvers<void>();
   /** Set until the entries that were committed before the start are in the hash again. */
   #replay: { readonly commit: number; index: number; sinceMs: number } | undefined;
   #isHalted = false;

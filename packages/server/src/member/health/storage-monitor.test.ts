@@ -6,7 +6,6 @@ import { nodeClock } from "../../base/env/node-env.ts";
 import { FaultFileSystem, type FaultPlan } from "../../base/env/testing/fault-file-system.ts";
 import { ManualClock, runEventLoop } from "../../base/env/testing/manual-clock.ts";
 import { silentLog } from "../../base/env/testing/silent-log.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { ApplyStallDetector } from "./apply-stall-detector.ts";
 import { StorageMonitor } from "./storage-monitor.ts";
 
@@ -52,7 +51,7 @@ for (const [directory, subject] of [
 }
 
 test("a stall clears when the operation completes", async () => {
-  const thaw = createDeferred<FileDamage[]>();
+  const thaw = Promise.withResolvers<FileDamage[]>();
   const { check, advance } = await setUp(undefined, () => thaw.promise);
   assert.equal((await check()).length, 1);
   thaw.resolve([]);

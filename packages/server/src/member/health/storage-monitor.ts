@@ -9,7 +9,6 @@ import type { FileDamage } from "../../base/env/file-damage.ts";
 import { writeFully } from "../../base/env/file-io.ts";
 import { isOutOfSpace } from "../../base/env/out-of-space.ts";
 import { sleep } from "../../base/env/sleep.ts";
-import { createDeferred, type Deferred } from "../../base/lib/deferred.ts";
 import { errorCode, toError } from "../../base/lib/error-code.ts";
 
 export interface StorageMonitorOptions {
@@ -43,8 +42,8 @@ export class StorageMonitor {
   readonly #results = new Map<string, readonly MemberFault[]>();
   #stall: MemberFault | undefined;
   /** The callers of `check` that the current round serves, and those that wait for the next one. */
-  #current: Deferred<void> | undefined;
-  #next: Deferred<void> | undefined;
+  #current: PromiseWithResolvers<void> | undefined;
+  #next: PromiseWithResolvers<void> | undefined;
   #isRunning = false;
   #isStopped = false;
   #nextFileCheckMs: number;
@@ -66,7 +65,7 @@ export class StorageMonitor {
    */
   check(): Promise<void> {
     if (this.#stall !== undefined || this.#isStopped) return Promise.resolve();
-    const { promise } = (this.#next ??= createDeferred<void>());
+    const { promise } = (this.#next ??= Promise.withResolvers<void>());
     if (!this.#isRunning) void this.#run();
     return promise;
   }

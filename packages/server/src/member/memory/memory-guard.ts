@@ -13,7 +13,6 @@ import {
 import { quote } from "@kvorum/proto/go";
 import type { Log } from "../../base/env/env.ts";
 import type { ProcessMemory } from "../../base/env/process-memory.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import {
   MEMORY_KINDS,
   type MemorySizes,
@@ -124,7 +123,7 @@ export class MemoryGuard implements MemoryPressure {
   fault: MemberFault | undefined = undefined;
   readonly #options: MemoryGuardOptions;
   readonly #peers: PeerMemory;
-  readonly #outgrown = createDeferred<void>();
+  readonly #outgrown = Promise.withResolvers<void>();
   #budget: MemoryBudget | undefined;
   #reserved = NO_MEMORY;
   #level: MemoryReport["level"] = "ok";

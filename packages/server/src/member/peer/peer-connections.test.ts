@@ -4,7 +4,6 @@ import { connect } from "node:net";
 import { test } from "node:test";
 import { ManualClock } from "../../base/env/testing/manual-clock.ts";
 import { nodeClock } from "../../base/env/node-env.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import type { PeerRequests } from "../interfaces.ts";
 import { Dialer } from "./dialer.ts";
 import type { PeerCall } from "./peer-client.ts";
@@ -64,7 +63,7 @@ test("sequential requests share a connection", async () => {
 test("the pool grows while requests are queued, and each request gets its own response", async () => {
   const two = await pair();
   const count = 3 * IN_FLIGHT_INITIAL;
-  const allArrived = createDeferred<void>();
+  const allArrived = Promise.withResolvers<void>();
   let arrived = 0;
   // The later requests complete only if they are all in flight together.
   two.two.host.leaseRenew = async (id) => {

@@ -4,7 +4,6 @@ import { test } from "node:test";
 import { setImmediate as nextIteration } from "node:timers/promises";
 import { EtcdError, EtcdErrors, LeaseTimeToLiveResponse, ResponseHeader } from "@kvorum/proto";
 import { ManualClock } from "../../base/env/testing/manual-clock.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { StreamCalls } from "./stream-calls.ts";
 import { startPeer } from "./testing/peer-fixture.ts";
 import { Relay } from "./testing/relay.ts";
@@ -21,7 +20,7 @@ async function connect() {
 test("thousands of renewals are in flight on the stream, and a slow one delays no other", async () => {
   const { peer, relay, host } = await connect();
   const ids = [...Array(5_000).keys()];
-  const allArrived = createDeferred<void>();
+  const allArrived = Promise.withResolvers<void>();
   let arrived = 0;
   host.leaseRenew = async (id) => {
     if (id < 0n) return new Promise(() => undefined);

@@ -7,7 +7,6 @@ import { replaceFile } from "../../base/env/file-io.ts";
 import { nodeClock } from "../../base/env/node-env.ts";
 import { MemoryFileSystem } from "../../base/env/testing/memory-file-system.ts";
 import { silentLog } from "../../base/env/testing/silent-log.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { createMessage } from "../../consensus/raft/messages.ts";
 import { TestCa } from "../../transport/tls/testing/test-ca.ts";
 import { ReachedUrls } from "../../store/membership/reached-urls.ts";
@@ -89,7 +88,7 @@ test("a second update and a reverted one leave the connections alone", async () 
 
 test("a new URL that works takes over, and no call in flight fails", async () => {
   const { one, two, old } = await connect();
-  const renewal = createDeferred<number>();
+  const renewal = Promise.withResolvers<number>();
   two.host.leaseRenew = () => renewal.promise;
   const call = one.transport.peer(2n)!.leaseRenew(7n);
   one.transport.updatePeer(2n, [two.url]);

@@ -6,7 +6,6 @@ import { ClusterMemberAttrSetRequest } from "@kvorum/proto";
 import { MEMBER } from "../../store/auth/caller.ts";
 import type { Clock, Log } from "../../base/env/env.ts";
 import { LOCAL_BUILD } from "../../base/lib/capabilities.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { CLUSTER_VERSION, isOlderVersion } from "../../base/lib/version.ts";
 import type { StateMachine } from "../../store/state/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
@@ -34,7 +33,7 @@ const RETRY_MS = 500;
 
 export class Publisher {
   readonly #options: PublisherOptions;
-  readonly #published = createDeferred<void>();
+  readonly #published = Promise.withResolvers<void>();
   /** The number of the latest attempt. Only that attempt is retried. */
   #attempt = 0;
   #isPublished = false;

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../../base/env/testing/manual-clock.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { put, SimWorld } from "../../testing/sim/sim-cluster.ts";
 import { MaintenanceService, type MaintenanceServiceOptions } from "./maintenance-service.ts";
 
@@ -31,8 +30,8 @@ test("a leader transfer fails early if the transferee becomes unavailable", asyn
 
 test("a snapshot gives up on its own stalled checkpoint, but not because of a later one", () =>
   SimWorld.run(async (world) => {
-    const checkpointed = createDeferred<void>();
-    const opened = createDeferred<never>();
+    const checkpointed = Promise.withResolvers<void>();
+    const opened = Promise.withResolvers<never>();
     const openSnapshotFile = async (_directory: string, checkpoint: () => Promise<unknown>) => {
       await checkpoint();
       checkpointed.resolve();

@@ -23,7 +23,6 @@ import {
   type SnapshotFileOptions,
 } from "../../store/snapshot-file/snapshot-stream.ts";
 import type { Clock, Log, Timer } from "../../base/env/env.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { sleep } from "../../base/env/sleep.ts";
 import { ETCD_VERSION, KVORUM_VERSION, STORAGE_VERSION } from "../../base/lib/version.ts";
 import {
@@ -309,7 +308,7 @@ export class MaintenanceService {
     // would also fail then, and terminate a member that may hold the only copy.
     const hasLostFiles = (await state.backend.findDamage()).some(({ kind }) => kind === "lost");
     if (!hasLostFiles && !disk.isFull) {
-      const checkpointed = createDeferred<void>();
+      const checkpointed = Promise.withResolvers<void>();
       const opening = this.#openCheckpointedFile(options, checkpointed.resolve);
       const hasStalled = await this.#stallsBefore(Promise.race([checkpointed.promise, opening]));
       if (!hasStalled) return opening;

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { get, put, SimWorld } from "../../testing/sim/sim-cluster.ts";
 
 const SETTINGS = { settings: { snapshotCount: 5, catchupEntries: 2 } };
@@ -20,7 +19,7 @@ async function startTransfer(world: SimWorld) {
   await world.clock.sleep(6_000);
   await write(20);
   assert.equal(core.retainedLog.bytes, 0, "a member that is down pins nothing");
-  const gate = createDeferred<void>();
+  const gate = Promise.withResolvers<void>();
   const send = core.transport.sendSnapshot.bind(core.transport);
   const snapshots: number[] = [];
   core.transport.sendSnapshot = async (message, chunks) => {

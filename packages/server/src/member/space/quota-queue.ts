@@ -1,6 +1,5 @@
 /** The writes that exceed the quota, and wait for an early compaction before they are proposed. */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import { createDeferred, type Deferred } from "../../base/lib/deferred.ts";
 import { toError } from "../../base/lib/error-code.ts";
 import { checkCounter, sumOf } from "../../base/lib/invariants.ts";
 
@@ -11,7 +10,7 @@ const WAIT_MS_MAX = 30_000;
 interface QueuedWrite {
   readonly bytes: number;
   readonly sinceMs: number;
-  readonly admitted: Deferred<void>;
+  readonly admitted: PromiseWithResolvers<void>;
 }
 
 export class QuotaQueue {
@@ -26,7 +25,7 @@ export class QuotaQueue {
     if (this.#writes.length >= WRITES_MAX || this.#bytes + bytes > BYTES_MAX) {
       throw EtcdError.from(EtcdErrors.tooManyRequests);
     }
-    const admitted = createDeferred<void>();
+    const admitted = Promise.withResolvers<void>();
     this.#writes.push({ bytes, sinceMs, admitted });
     this.#bytes += bytes;
     return admitted.promise;

@@ -1,6 +1,5 @@
 import { BinaryWriter, KeyValue } from "@kvorum/proto";
 import type { Log } from "../../base/env/env.ts";
-import { createDeferred, type Deferred } from "../../base/lib/deferred.ts";
 import type { SlabArena } from "../../base/lib/slab-arena.ts";
 import type { SlabPool } from "../../base/lib/slab-pool.ts";
 import type { Backend } from "../storage/backend.ts";
@@ -122,7 +121,7 @@ export class StoreCounts {
  */
 class ReadPins {
   readonly #counts = new Map<number, number>();
-  #waiters: { readonly minRevision: number; readonly done: Deferred<void> }[] = [];
+  #waiters: { readonly minRevision: number; readonly done: PromiseWithResolvers<void> }[] = [];
 
   /** True while a compaction waits for a pin. */
   get blocksCompaction(): boolean {
@@ -167,7 +166,7 @@ class ReadPins {
 
   async waitForUnpinnedBelow(revision: number): Promise<void> {
     if (this.#isPinnedBelow(revision)) {
-      const done = createDeferred<void>();
+      const done = Promise.withResolvers<void>();
       this.#waiters.push({ minRevision: revision, done });
       await done.promise;
     }

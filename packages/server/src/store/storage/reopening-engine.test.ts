@@ -7,7 +7,6 @@ import { nodeClock, nodeRandom } from "../../base/env/node-env.ts";
 import { LimitedSpaceFileSystem } from "../../base/env/testing/limited-space-file-system.ts";
 import { immediateClock } from "../../base/env/testing/immediate-clock.ts";
 import { silentLog } from "../../base/env/testing/silent-log.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { buckets } from "./buckets.ts";
 import { type Engine, ListBatch } from "./engine.ts";
 import { ReopeningEngine, type ReopeningEngineOptions } from "./reopening-engine.ts";
@@ -157,7 +156,7 @@ function createEngine(
 }
 
 test("a replacement is opened only after compactions have stopped changing the files", async () => {
-  const compaction = createDeferred<void>();
+  const compaction = Promise.withResolvers<void>();
   const steps: string[] = [];
   const replacement = { write: async () => void steps.push("written") } as unknown as Engine;
   const engine = createEngine({ compact: () => compaction.promise }, async () => {

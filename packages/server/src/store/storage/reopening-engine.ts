@@ -7,7 +7,6 @@
  */
 import type { DiskSpaceMonitor } from "../../base/env/disk-space-monitor.ts";
 import type { FileDamage } from "../../base/env/file-damage.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { Mutex } from "../../base/lib/mutex.ts";
 import type { SlabArena } from "../../base/lib/slab-arena.ts";
 import {
@@ -64,7 +63,7 @@ const RESTART_REQUIRED =
 /** One engine instance and a reference count of its open views and iterators. */
 class Generation {
   readonly engine: Engine;
-  readonly #unused = createDeferred<void>();
+  readonly #unused = Promise.withResolvers<void>();
   #views = 0;
   #isRetired = false;
 

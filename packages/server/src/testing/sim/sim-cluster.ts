@@ -10,7 +10,6 @@ import {
   type RestoreResponse,
 } from "@kvorum/proto";
 import { Catalog, type Timeline } from "../../store/archive/catalog.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { Prng } from "../../base/lib/testing/prng.ts";
 import type { ObjectStore } from "../../base/object-store/object-store.ts";
 import type { MemberSettings } from "../../member/member-options.ts";
@@ -51,7 +50,7 @@ export class SimWorld {
   readonly clock: SimClock = this.time.createClock();
   readonly prng: Prng = new Prng(1);
   readonly archive: SimArchive = new SimArchive(this);
-  readonly failure = createDeferred<never>();
+  readonly failure = Promise.withResolvers<never>();
 
   /** Runs a scenario in simulated time. */
   static run(scenario: (world: SimWorld) => Promise<void>): Promise<void> {

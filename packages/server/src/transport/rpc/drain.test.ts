@@ -5,7 +5,6 @@ import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { Lease } from "@kvorum/proto";
 import { ManualClock } from "../../base/env/testing/manual-clock.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { Http2Code } from "./http2/error-codes.ts";
 import { FrameType } from "./http2/frames.ts";
 import { listen } from "./listener.ts";
@@ -40,7 +39,7 @@ test("an endless stream ends after the GOAWAY, and one that crosses it is refuse
 });
 
 test("a drain completes a finite stream, and a lock that waits only for its own write", async () => {
-  const release = createDeferred<string>();
+  const release = Promise.withResolvers<string>();
   const methods = [
     serverStream(Toy.count, (_request, _call, sink) => release.promise.then(() => sink.end())),
     openEnded(unary(Toy.echo, () => release.promise)),

@@ -6,7 +6,6 @@ import { text as readText } from "node:stream/consumers";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { nodeClock } from "../../base/env/node-env.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { serveHttp1 } from "./http1-first-request.ts";
 import { createHttp1Server, type Http1ServerOptions } from "./http1-server.ts";
 
@@ -141,7 +140,7 @@ test("idle connections close with the server", () =>
 
 test("a pipelined response is closed when its client disconnects", async () => {
   const responses: ServerResponse[] = [];
-  const received = createDeferred<void>();
+  const received = Promise.withResolvers<void>();
   await withServer(
     async (open) => {
       const socket = await open();
@@ -222,7 +221,7 @@ test("whatever follows a complete request cannot replace its response", () =>
   ));
 
 test("a stream that is followed by junk ends when its client disconnects", async () => {
-  const opened = createDeferred<ServerResponse>();
+  const opened = Promise.withResolvers<ServerResponse>();
   await withServer(
     async (open) => {
       const socket = await open();

@@ -5,7 +5,6 @@ import { readFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { test } from "node:test";
 import { TCP_KEEP_ALIVE } from "../../base/lib/keep-alive.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
 import { listen } from "./listener.ts";
 
@@ -27,7 +26,7 @@ function readSocketTimer(local: number, remote: number): readonly [kind: string,
 }
 
 test("accepted connections use TCP keep-alive", { skip }, async () => {
-  const { promise, resolve } = createDeferred<Socket>();
+  const { promise, resolve } = Promise.withResolvers<Socket>();
   const address = { url: "", hostname: "127.0.0.1", port: 0, socketPath: "" };
   const listener = await listen(address, resolve);
   closeAfterTest(() => listener.close());

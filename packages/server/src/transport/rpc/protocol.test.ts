@@ -6,7 +6,6 @@ import { connect } from "node:net";
 import { test } from "node:test";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { getUint32 } from "../../base/lib/bytes.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { Http2Code } from "./http2/error-codes.ts";
 import { encodeRstStream, encodeWindowUpdate, Flag, FrameType } from "./http2/frames.ts";
 import { Setting } from "./http2/settings.ts";
@@ -553,8 +552,8 @@ test("slow event-loop iterations send more data, up to a limit", async () => {
 });
 
 test("a long message arrives while many short requests are being handled", () => {
-  const longArrived = createDeferred<void>();
-  const allStarted = createDeferred<void>();
+  const longArrived = Promise.withResolvers<void>();
+  const allStarted = Promise.withResolvers<void>();
   const shortRequests = Array.from({ length: 290 }, () => "x".repeat(60_000));
   let started = 0;
   const handler = unary(Toy.echo, async (text) => {
@@ -578,7 +577,7 @@ test("a long message arrives while many short requests are being handled", () =>
 });
 
 test("a stream that the client resets is discarded along with its queued data", () => {
-  const canceled = createDeferred<void>();
+  const canceled = Promise.withResolvers<void>();
   return withRawClient(
     async (client, toy) => {
       client.headers(1, CHAT);
@@ -604,7 +603,7 @@ test("a stream that the client resets is discarded along with its queued data", 
 });
 
 test("draining: the last stream is served to completion, and later streams are refused", async () => {
-  const release = createDeferred<string>();
+  const release = Promise.withResolvers<string>();
   const toy = await startToyServer([
     unary(Toy.echo, (text) => (text === "x" ? release.promise : text)),
   ]);

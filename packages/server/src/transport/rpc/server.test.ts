@@ -8,7 +8,6 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { test } from "node:test";
 import { Client, credentials } from "@grpc/grpc-js";
 import { GrpcCode } from "@kvorum/proto";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { Reply } from "../../base/lib/reply.ts";
 import {
   bidi,
@@ -100,8 +99,8 @@ test("a unary handler sees the call's metadata, peer, path and deadline", async 
 });
 
 test("a unary handler is notified when the client cancels", async () => {
-  const canceled = createDeferred<boolean>();
-  const started = createDeferred<void>();
+  const canceled = Promise.withResolvers<boolean>();
+  const started = Promise.withResolvers<void>();
   const toy = await startToyServer([
     unary(Toy.echo, (_request, call) => {
       call.onCancel(() => canceled.resolve(call.signal.aborted && call.isCanceled));
@@ -178,7 +177,7 @@ test("a server stream delivers messages in order, including pre-encoded ones, an
 
 test("lazy messages keep their order, and one that cannot be loaded resets the stream with Internal", async () => {
   const texts = ["a".repeat(100_000), "b", "c"];
-  const received = createDeferred<void>();
+  const received = Promise.withResolvers<void>();
   const toy = await startToyServer([
     serverStream(Toy.count, async (_request, _call, sink) => {
       for (const text of texts) sink.writeEncoded(toLazyMessage(Buffer.from(text)));
@@ -265,7 +264,7 @@ test("a bidi stream delivers requests in order, one at a time", async () => {
 
 test("a bidi stream respects the handler's concurrency, and calls onEnd last", async () => {
   const replies: Reply<void>[] = [];
-  const notified = createDeferred<void>();
+  const notified = Promise.withResolvers<void>();
   let hasEnded = false;
   const toy = await startToyServer([
     bidi(Toy.chat, (_call, sink) => ({
@@ -362,7 +361,7 @@ test("a bidi stream is canceled when a request is malformed or the handler throw
 });
 
 test("a bidi handler is notified when the client cancels", async () => {
-  const canceled = createDeferred<void>();
+  const canceled = Promise.withResolvers<void>();
   const toy = await startToyServer([
     bidi(Toy.chat, (call) => {
       call.onCancel(canceled.resolve);
@@ -378,8 +377,8 @@ test("a bidi handler is notified when the client cancels", async () => {
 });
 
 test("stop() ends open streams with the stop status and waits for unary calls", async () => {
-  const release = createDeferred<string>();
-  const started = createDeferred<void>();
+  const release = Promise.withResolvers<string>();
+  const started = Promise.withResolvers<void>();
   const toy = await startToyServer([
     unary(Toy.echo, () => {
       started.resolve();
@@ -406,7 +405,7 @@ test("stop() ends open streams with the stop status and waits for unary calls", 
 });
 
 test("stop() aborts the remaining calls after the grace period", async () => {
-  const started = createDeferred<void>();
+  const started = Promise.withResolvers<void>();
   const toy = await startToyServer([
     unary(Toy.echo, () => {
       started.resolve();

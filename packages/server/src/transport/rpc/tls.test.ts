@@ -15,7 +15,6 @@ import { test } from "node:test";
 import { connect as connectTls, type TlsOptions } from "node:tls";
 import * as fc from "fast-check";
 import { nodeClock } from "../../base/env/node-env.ts";
-import { createDeferred } from "../../base/lib/deferred.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
 import { TestCa } from "../tls/testing/test-ca.ts";
 import { getClient } from "./client.ts";
@@ -271,7 +270,7 @@ test("a TLS port can also serve plaintext connections", () =>
 test("the first bytes of a plaintext connection are buffered for its receiver", async () => {
   const address = { url: "", hostname: "127.0.0.1", port: 0, socketPath: "" };
   const secure = { clock: nodeClock, options: () => ({ cert, key }) };
-  const { promise, resolve } = createDeferred<Socket>();
+  const { promise, resolve } = Promise.withResolvers<Socket>();
   const listener = await listen({ ...address, secure, allowsPlaintext: true }, resolve);
   closeAfterTest(() => listener.close());
   const client = connect(listener.port, "127.0.0.1");

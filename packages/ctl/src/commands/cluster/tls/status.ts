@@ -7,7 +7,6 @@ import { badArguments, SilentExit } from "../../../ctl-error.ts";
 import { peerPort } from "../../../diagnosis/checks/peer-port.ts";
 import { formatRelative } from "../../../diagnosis/cluster-pki.ts";
 import { diagnose } from "../../../diagnosis/diagnose.ts";
-import { groupBy } from "../../../diagnosis/group-by.ts";
 import type { MemberState } from "../../../diagnosis/observations.ts";
 import { ExitCode } from "../../../exit-codes.ts";
 import { alignLines } from "../../../printers/columns.ts";
@@ -58,7 +57,10 @@ export const tlsStatus: Command = async ({ args, session: openSession, print }) 
   const session = await openSession();
   const state = await observeListed(session);
   const { members } = state;
-  const byAddress = groupBy(await readPlaintextClients(session, members), ({ address }) => address);
+  const byAddress = Map.groupBy(
+    await readPlaintextClients(session, members),
+    ({ address }) => address,
+  );
   const clients = [...byAddress].map(([address, group]) => ({
     address,
     connected: group.some(({ isConnected }) => isConnected),

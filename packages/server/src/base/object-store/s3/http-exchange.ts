@@ -6,7 +6,6 @@ import {
   request,
 } from "node:http";
 import type { Clock } from "../../env/env.ts";
-import { createDeferred } from "../../lib/deferred.ts";
 import type { Route } from "./connections.ts";
 import {
   FINAL_TIMEOUT,
@@ -40,7 +39,7 @@ export class HttpExchange {
   readonly #origin: string;
   readonly #isServerAlive: ExchangeOptions["isServerAlive"];
   readonly #request: ClientRequest;
-  readonly #response = createDeferred<IncomingMessage>();
+  readonly #response = Promise.withResolvers<IncomingMessage>();
   #chunks: AsyncIterator<Buffer> | undefined;
   #failure: S3Failure | undefined;
 

@@ -6,7 +6,6 @@ import { AwsV4Signer } from "aws4fetch";
 import type { Env } from "../../env/env.ts";
 import { sleep, yieldToEventLoop } from "../../env/sleep.ts";
 import { stayAlive } from "../../env/stay-alive.ts";
-import { createDeferred } from "../../lib/deferred.ts";
 import { ValueError } from "../../lib/value-error.ts";
 import type { S3Url } from "../store-url.ts";
 import { Connections } from "./connections.ts";
@@ -230,7 +229,7 @@ export class S3Client {
 
   async #unlessClosed<T>(work: () => Promise<T>): Promise<T> {
     if (this.#closedFailure !== undefined) throw this.#closedFailure;
-    const closed = createDeferred<never>();
+    const closed = Promise.withResolvers<never>();
     this.#aborts.add(closed.reject);
     try {
       return await Promise.race([work(), closed.promise]);

@@ -23,7 +23,6 @@ import { summarize, type TimelineSummary } from "../../../store/archive/summary.
 import { recordVerification } from "../../../store/archive/verifications.ts";
 import { createPrivateDirectory } from "../../../base/env/private-directory.ts";
 import { stayAlive } from "../../../base/env/stay-alive.ts";
-import { createDeferred } from "../../../base/lib/deferred.ts";
 import { toError } from "../../../base/lib/error-code.ts";
 import {
   restoreMember,
@@ -104,7 +103,7 @@ export class ArchiveReader implements BackupArchive {
   readonly url: string;
   readonly #source: ArchiveSource;
   readonly #catalog: Catalog;
-  readonly #closed = createDeferred<void>();
+  readonly #closed = Promise.withResolvers<void>();
 
   constructor(source: ArchiveSource) {
     this.url = source.store.url;

@@ -18,7 +18,6 @@ import {
 } from "../../../store/snapshot-file/snapshot-stream.ts";
 import { sleep } from "../../../base/env/sleep.ts";
 import { stayAlive } from "../../../base/env/stay-alive.ts";
-import { createDeferred } from "../../../base/lib/deferred.ts";
 import { toError } from "../../../base/lib/error-code.ts";
 import { encodeApplied } from "../../../store/state/applied.ts";
 import { findEtcdSubstitute, applyRequest } from "../../../store/state/entry-kinds.ts";
@@ -64,7 +63,7 @@ export class ReplayedStore {
   readonly #state: StateMachine;
   readonly #initialSettings: RawSettings;
   readonly #failure: { error?: unknown };
-  readonly #closed = createDeferred<void>();
+  readonly #closed = Promise.withResolvers<void>();
   #checkpoint: Promise<unknown> = Promise.resolve();
   #view: FrozenView | undefined;
 

@@ -9,7 +9,6 @@ import {
   MUTATING_KINDS,
 } from "../../../base/env/testing/fault-file-system.ts";
 import { silentLog } from "../../../base/env/testing/silent-log.ts";
-import { createDeferred } from "../../../base/lib/deferred.ts";
 import { Prng } from "../../../base/lib/testing/prng.ts";
 import { Cluster } from "../../../store/membership/cluster.ts";
 
@@ -97,7 +96,7 @@ test("after a power failure at any point, etcd's files are intact or guarded, an
   for (let step = 0, isDone = false; !isDone; step++) {
     for (const outcome of ["lost", "kept"] as const) {
       fs.loadImage(image);
-      const failed = createDeferred<boolean>();
+      const failed = Promise.withResolvers<boolean>();
       const act = (): void => {
         fs.crash(outcome, new Prng(step));
         failed.resolve(false);

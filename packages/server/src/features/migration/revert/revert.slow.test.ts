@@ -10,7 +10,6 @@ import {
 } from "../../../base/env/testing/fault-file-system.ts";
 import type { MemoryFileSystem } from "../../../base/env/testing/memory-file-system.ts";
 import { silentLog } from "../../../base/env/testing/silent-log.ts";
-import { createDeferred } from "../../../base/lib/deferred.ts";
 import { Prng } from "../../../base/lib/testing/prng.ts";
 import { encodeRaftRequest } from "../../../store/state/raft-request.ts";
 import { openStoreDir } from "../../../store/storage/store-dir.ts";
@@ -91,7 +90,7 @@ test("after a power failure at any point, only a complete state can start, and t
   for (let step = 0, isDone = false; !isDone; step++) {
     for (const outcome of ["lost", "kept"] as const) {
       fs.loadImage(image);
-      const failed = createDeferred<boolean>();
+      const failed = Promise.withResolvers<boolean>();
       const act = (): void => {
         fs.crash(outcome, new Prng(step));
         failed.resolve(false);

@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Permission, Permission_Type, prefixRange } from "@kvorum/proto";
-import { createDeferred } from "../../../base/lib/deferred.ts";
 import { type AuthServer, PASSWORD, startAuthServer } from "./testing/auth-server.ts";
 
 const both = (...paths: string[]) => ({ kv: { read: paths, write: paths } });
@@ -80,7 +79,7 @@ test("a request stops if its caller loses the root role", async () => {
 });
 
 test("a request that has begun is completed after its client disconnects", async () => {
-  const proposed = createDeferred<void>();
+  const proposed = Promise.withResolvers<void>();
   const server: AuthServer = await startAuthServer("simple", async (entry) => {
     if (entry !== "authRoleAdd") return;
     await server.disconnect();

@@ -5,7 +5,6 @@ import { test } from "node:test";
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { type ScriptedMember, createScriptedMember } from "../../../api/testing/scripted-member.ts";
 import { nodeClock } from "../../../base/env/node-env.ts";
-import { createDeferred } from "../../../base/lib/deferred.ts";
 import { UNSLICED } from "../../../base/lib/sliced-text.ts";
 import { ReadAdmission } from "../../../transport/rpc/memory/read-admission.ts";
 import { RpcError } from "../../../transport/rpc/status.ts";
@@ -160,8 +159,8 @@ test("unknown methods, unknown paths and oversized bodies are rejected without c
 
 /** An event source that the test controls. */
 class ScriptedEvents implements EventSource {
-  readonly closed = createDeferred<undefined>();
-  readonly event = createDeferred<object>();
+  readonly closed = Promise.withResolvers<undefined>();
+  readonly event = Promise.withResolvers<object>();
 
   async *[Symbol.asyncIterator](): AsyncGenerator<object> {
     const event = await Promise.race([this.event.promise, this.closed.promise]);

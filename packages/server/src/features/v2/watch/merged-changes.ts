@@ -1,5 +1,4 @@
 import { EtcdError } from "@kvorum/proto";
-import { createDeferred } from "../../../base/lib/deferred.ts";
 import type { Slicer } from "../../../base/lib/steps.ts";
 import { type KeyChange, RangeChanges, type ChangeSource } from "./range-changes.ts";
 import type { WatchedRange } from "./watched-path.ts";
@@ -7,7 +6,7 @@ import type { WatchedRange } from "./watched-path.ts";
 /** Merges the changes of several key ranges in revision order. */
 export class MergedChanges {
   readonly #ranges: RangeChanges[] = [];
-  #update = createDeferred<void>();
+  #update = Promise.withResolvers<void>();
   #isClosed = false;
 
   /**
@@ -71,7 +70,7 @@ export class MergedChanges {
   /** Calls `find` after each update until it returns a value. Resolves to undefined after `close`. */
   async #waitFor<T>(find: () => T | undefined): Promise<T | undefined> {
     while (!this.#isClosed) {
-      this.#update = createDeferred();
+      this.#update = Promise.withResolvers();
       const found = find();
       if (found !== undefined) return found;
       await this.#update.promise;

@@ -14,7 +14,6 @@ import {
   WatchCreateRequest_FilterType,
   type WatchResponse,
 } from "@kvorum/proto";
-import { createDeferred, type Deferred } from "../../../base/lib/deferred.ts";
 import { toError } from "../../../base/lib/error-code.ts";
 import { isLazy, type LongMessage } from "../../../base/lib/long-message.ts";
 import { readEvents } from "../../../base/lib/read-events.ts";
@@ -72,7 +71,7 @@ export class RangeChanges {
   #stream: WatchStreamInterface;
   readonly #buffered: Change[] = [];
   #bufferedBytes = 0;
-  #drained: Deferred<void> | undefined;
+  #drained: PromiseWithResolvers<void> | undefined;
   #syncedRevision: number;
   #isClosed = false;
   /** Set while responses are being decoded in slices. Later ones queue behind it. */
@@ -304,7 +303,7 @@ export class RangeChanges {
       }
       onUpdate();
       if (this.#isFull) {
-        this.#drained = createDeferred();
+        this.#drained = Promise.withResolvers();
         await this.#drained.promise;
       }
       if (this.#isClosed) return;

@@ -5,7 +5,6 @@ import type { LeaseTimeToLiveRequest, LeaseTimeToLiveResponse } from "@kvorum/pr
 import type { Clock } from "../../../base/env/env.ts";
 import { nodeClock, nodeRandom } from "../../../base/env/node-env.ts";
 import { silentLog } from "../../../base/env/testing/silent-log.ts";
-import { createDeferred } from "../../../base/lib/deferred.ts";
 import { FIRST_VERSION } from "../../../base/lib/version.ts";
 import type { DiskBudget, PeerHandler } from "../../interfaces.ts";
 import type { Message } from "../../../consensus/raft/messages.ts";
@@ -34,7 +33,7 @@ export class AsyncQueue<T> {
   next(): Promise<T> {
     const value = this.#values.shift();
     if (value !== undefined) return Promise.resolve(value);
-    const { promise, resolve } = createDeferred<T>();
+    const { promise, resolve } = Promise.withResolvers<T>();
     this.#waiter = resolve;
     return promise;
   }

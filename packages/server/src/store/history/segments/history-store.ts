@@ -15,7 +15,6 @@
  */
 import type { Clock, Deflate, Log } from "../../../base/env/env.ts";
 import type { FileSystem } from "../../../base/env/file-system.ts";
-import { createDeferred } from "../../../base/lib/deferred.ts";
 import type {
   CompactionJob,
   CompactionContext,
@@ -75,9 +74,9 @@ export class HistoryStore implements VersionRecorder {
   readonly #ages: RevisionAges;
   /** Ensures that readers see each version exactly once, either in the index or in a segment. */
   readonly #lock = new UpgradableLock();
-  readonly #started = createDeferred<void>();
+  readonly #started = Promise.withResolvers<void>();
   /** Resolves when the history first becomes readable. */
-  readonly #readable = createDeferred<void>();
+  readonly #readable = Promise.withResolvers<void>();
   /** The newest compaction that has changed the index. */
   #compactedTo = 0;
   #lastTickMs = -Infinity;

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RangeResponse, RequestOp, TxnRequest, TxnResponse } from "@kvorum/proto";
 import { runEventLoop } from "../../../base/env/testing/manual-clock.ts";
-import { createDeferred } from "../../../base/lib/deferred.ts";
 import { isEncodable, toBytes } from "../../../base/lib/long-message.ts";
 import { Prng } from "../../../base/lib/testing/prng.ts";
 import { ReadQueued } from "../../../base/memory/read-memory.ts";
@@ -173,7 +172,7 @@ async function waitForCompactions({ store }: TestStore): Promise<void> {
 
 test("a response that never gets its memory does not hold up a compaction", async () => {
   const { atOnce, sliced } = await setUp(1);
-  const admitted = createDeferred<void>();
+  const admitted = Promise.withResolvers<void>();
   const reserve = (): void => {
     throw new ReadQueued(admitted.promise);
   };

@@ -9,7 +9,6 @@
 import { KeyValue, type RangeRequest, RangeResponse } from "@kvorum/proto";
 import { assert } from "../../../base/lib/assert.ts";
 import { bytesToKey, copyBytes, EMPTY, keyToBytes } from "../../../base/lib/bytes.ts";
-import { createDeferred, type Deferred } from "../../../base/lib/deferred.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { Change } from "../change.ts";
 import { CorruptRecordError, ResponseUnavailableError } from "../records/corrupt-records.ts";
@@ -261,12 +260,12 @@ export class WriteTxn {
 /** Asserts that transactions do not overlap. */
 export class TxnGuard {
   #openTxn: WriteTxn | undefined = undefined;
-  #ended: Deferred<void> | undefined = undefined;
+  #ended: PromiseWithResolvers<void> | undefined = undefined;
 
   /** Resolves when the open transaction ends; undefined if there is none. */
   get ended(): Promise<void> | undefined {
     if (this.#openTxn === undefined) return undefined;
-    this.#ended ??= createDeferred<void>();
+    this.#ended ??= Promise.withResolvers<void>();
     return this.#ended.promise;
   }
 

@@ -16,7 +16,6 @@ import { useNativeChecksums } from "../../../base/env/native-checksums.ts";
 import { openFilesMax } from "../../../base/env/process-usage.ts";
 import { yieldToEventLoop } from "../../../base/env/sleep.ts";
 import { EMPTY } from "../../../base/lib/bytes.ts";
-import { createDeferred } from "../../../base/lib/deferred.ts";
 import { Mutex } from "../../../base/lib/mutex.ts";
 import type { SlabArena } from "../../../base/lib/slab-arena.ts";
 import { buckets } from "../buckets.ts";
@@ -170,7 +169,7 @@ class ClassicLevelSnapshot implements EngineSnapshot {
 
   /** Keeps a promise in `open` for as long as the snapshot is open. */
   constructor(inner: LevelSnapshot, open: Set<Promise<void>>) {
-    const { promise, resolve } = createDeferred<void>();
+    const { promise, resolve } = Promise.withResolvers<void>();
     this.inner = inner;
     open.add(promise);
     this.#onClosed = () => {

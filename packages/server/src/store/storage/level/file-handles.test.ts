@@ -3,7 +3,6 @@ import { test } from "node:test";
 import type { File } from "../../../base/env/file-system.ts";
 import { MemoryFileSystem } from "../../../base/env/testing/memory-file-system.ts";
 import { nodeClock } from "../../../base/env/node-env.ts";
-import { createDeferred } from "../../../base/lib/deferred.ts";
 import { FileHandles, fileHandlesMax } from "./file-handles.ts";
 
 /** A file system that records which files are open. */
@@ -91,7 +90,7 @@ test("a file stays open until its reads finish", async () => {
   const fs = await createTrackingFs();
   const handles = new FileHandles(fs, "store", 1000);
   await handles.update(["1.ldb"]);
-  const { promise, resolve } = createDeferred<string>();
+  const { promise, resolve } = Promise.withResolvers<string>();
   const read = handles.read("1.ldb", () => promise);
   const updated = handles.update([]);
   assert.equal(fs.opened.size, 1);

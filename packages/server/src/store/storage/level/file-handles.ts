@@ -1,5 +1,4 @@
 import type { File, FileSystem } from "../../../base/env/file-system.ts";
-import { createDeferred, type Deferred } from "../../../base/lib/deferred.ts";
 import { errorCode } from "../../../base/lib/error-code.ts";
 
 /** Matches LevelDB's tables and logs. */
@@ -18,7 +17,7 @@ interface FileHandle {
   /** Number of in-flight reads. */
   reads: number;
   /** Set once the file is being closed, and resolved when the last read finishes. */
-  idle: Deferred<void> | undefined;
+  idle: PromiseWithResolvers<void> | undefined;
 }
 
 /** Returns how many files to keep open, given the process's open-file limit. */
@@ -120,7 +119,7 @@ export class FileHandles {
       this.#files.delete(name);
       this.version += 1;
       if (handle.reads > 0) {
-        handle.idle = createDeferred();
+        handle.idle = Promise.withResolvers();
         await handle.idle.promise;
       }
       // Nothing was written through this descriptor, so errors can be ignored.

@@ -8,7 +8,6 @@ import { tryStat } from "../../../base/env/file-io.ts";
 import { yieldToEventLoop } from "../../../base/env/sleep.ts";
 import { toBuffer } from "../../../base/lib/bytes.ts";
 import { CorruptionError } from "../../../base/lib/corruption-error.ts";
-import { createDeferred, type Deferred } from "../../../base/lib/deferred.ts";
 import { Mutex } from "../../../base/lib/mutex.ts";
 import { CorruptionLatch } from "../corruption-latch.ts";
 import {
@@ -72,7 +71,7 @@ export function checkedRocksOpener(
 
 class RocksSnapshot implements EngineSnapshot {
   readonly transaction: RocksTransaction;
-  readonly closed: Deferred<void> = createDeferred<void>();
+  readonly closed: PromiseWithResolvers<void> = Promise.withResolvers<void>();
   readonly #open: Set<RocksSnapshot>;
 
   /** The snapshot is in `open` until it is closed. */

@@ -2,7 +2,6 @@
  * Runs one drawn combination of a client that misbehaves, other activities, a member's state and sizes, and checks that the
  * bystanders are served in time. All clients speak gRPC to the daemon's RPC server.
  */
-import { createDeferred } from "../../../base/lib/deferred.ts";
 import { toError } from "../../../base/lib/error-code.ts";
 import { Prng } from "../../../base/lib/testing/prng.ts";
 import { checkBetweenSteps } from "../check-invariants.ts";
@@ -117,7 +116,7 @@ export async function runBystanderSeed(options: BystanderSeedOptions): Promise<B
   const time = new SimTime();
   const events = new EventLog(options.print);
   const report = (event: string): void => events.add(time.nowMs, event);
-  const failure = createDeferred<never>();
+  const failure = Promise.withResolvers<never>();
   const onViolation = (error: Error): void => failure.reject(error);
   const { evidence } = options;
   const plan = drawPlan(prng);

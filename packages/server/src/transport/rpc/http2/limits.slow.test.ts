@@ -4,7 +4,6 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createDeferred } from "../../../base/lib/deferred.ts";
 import { bidi, type Call, unary } from "../service.ts";
 import { assertEnhanceYourCalm, attack, flood } from "../testing/attack.ts";
 import { GRPC_HEADERS, grpcMessage, type ReceivedFrame, RawClient } from "../testing/raw-client.ts";
@@ -54,7 +53,7 @@ test("rapid reset: abandoned handlers are bounded", () => {
 });
 
 test("a call waits for the handlers that its connection has abandoned, and then succeeds", () => {
-  const release = createDeferred<string>();
+  const release = Promise.withResolvers<string>();
   let started = 0;
   const slow = unary(Toy.echo, () => {
     started += 1;

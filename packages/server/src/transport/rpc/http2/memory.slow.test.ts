@@ -1,7 +1,6 @@
 /** Memory exhaustion attacks: clients that do not read, do not finish their requests, or open many connections. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createDeferred } from "../../../base/lib/deferred.ts";
 import { bidi, openEnded, type RequestReceiver, unary } from "../service.ts";
 import {
   assertEnhanceYourCalm,
@@ -297,7 +296,7 @@ test("large requests whose handlers wait for each other do not count as incomple
   const CALLS = 60;
   const size = 1_200_000;
   assert.ok(CALLS * size > limits.BUFFERED_REQUEST_BYTES_MAX + size);
-  const all = createDeferred<string>();
+  const all = Promise.withResolvers<string>();
   let running = 0;
   const slow = unary(Toy.echo, () => {
     running += 1;
@@ -355,7 +354,7 @@ test("under memory pressure, large connections get no new streams and the larges
   ));
 
 test("requests count until their handlers return, even after their connection has closed", async () => {
-  const release = createDeferred<string>();
+  const release = Promise.withResolvers<string>();
   let started = 0;
   const slow = unary(Toy.echo, () => {
     started += 1;

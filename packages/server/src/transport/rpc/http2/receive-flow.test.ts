@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect, type IncomingHttpHeaders } from "node:http2";
 import { test } from "node:test";
-import { createDeferred } from "../../../base/lib/deferred.ts";
 import { PREFIX_BYTES } from "../message-reader.ts";
 import { serverStream, unary } from "../service.ts";
 import { attack } from "../testing/attack.ts";
@@ -40,7 +39,7 @@ for (const { path } of [Toy.echo, Toy.count]) {
 }
 
 test("a delayed stream whose message has filled its window gets window for its half-close", () => {
-  const release = createDeferred<string>();
+  const release = Promise.withResolvers<string>();
   return attack(
     async ({ attacker: client, clock }) => {
       const lastId = 2 * ABANDONED_HANDLERS_MAX + 1;

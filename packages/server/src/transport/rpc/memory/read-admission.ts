@@ -11,7 +11,6 @@ import type { CallClient, LongCallKind } from "../service.ts";
 import { RpcError } from "../status.ts";
 import type { Clock } from "../../../base/env/env.ts";
 import { getConnectionShare } from "../../../base/lib/client-share.ts";
-import { createDeferred, type Deferred } from "../../../base/lib/deferred.ts";
 import { FairQueue } from "../../../base/lib/fair-queue.ts";
 import { ReadQueued } from "../../../base/memory/read-memory.ts";
 import { checkCounter, type SelfChecking, sumOf } from "../../../base/lib/invariants.ts";
@@ -253,7 +252,7 @@ interface LaneOptions {
   readonly onRejection: OnRejection;
 }
 
-interface Waiter extends Deferred<void> {
+interface Waiter extends PromiseWithResolvers<void> {
   readonly holder: Holder;
   readonly bytes: number;
 }
@@ -299,7 +298,7 @@ class Lane {
     if (fits && held > 0) return this.set(holder, bytes);
     if (fits && this.queued === 0 && !this.#hasStartedLargeRead) return this.#admit(holder, bytes);
     // Doubling limits how often a read restarts when its estimate keeps growing.
-    const waiter = { ...createDeferred<void>(), holder, bytes: Math.max(bytes, 2 * held) };
+    const waiter = { ...Promise.withResolvers<void>(), holder, bytes: Math.max(bytes, 2 * held) };
     const queue = this.#queues.get(holder.client) ?? new Map<Holder, Waiter>();
     this.#queues.set(holder.client, queue.set(holder, waiter));
     this.queued += 1;

@@ -1,7 +1,6 @@
 /** An attacker and a well-behaved client on the same server. */
 import assert from "node:assert/strict";
 import { nodeClock } from "../../../base/env/node-env.ts";
-import { createDeferred } from "../../../base/lib/deferred.ts";
 import { Http2Code } from "../http2/error-codes.ts";
 import { Flag, FrameType } from "../http2/frames.ts";
 import type { RpcServerOptions } from "../server.ts";
@@ -38,7 +37,7 @@ async function startBystander(toy: ToyServer): Promise<[RawClient, () => Promise
 const TIMEOUT_MS = 20_000;
 
 function withTimeout<T>(work: Promise<T>): Promise<T> {
-  const { promise, reject } = createDeferred<never>();
+  const { promise, reject } = Promise.withResolvers<never>();
   const text = "the test timed out";
   const timer = nodeClock.setTimer(TIMEOUT_MS, () => reject(new Error(text)));
   return Promise.race([work, promise]).finally(() => timer.cancel());
