@@ -22,7 +22,7 @@ import { discardDatabase, resetOptionsFile } from "./database.ts";
 import { checkedRocksOpener, type RocksEngine } from "./rocks-engine.ts";
 
 /**
- * The binding moves every value of 2 KiB or more to RocksDB's own blob files, and cannot be told otherwise. Those can
+ * RocksDB keeps every value of 2 KiB or more in its own blob files (see `minBlobSize`). Those can
  * only be rewritten all at once, and one corrupt value in them stops all writes. Record blocks therefore never reach
  * RocksDB. The prefix keeps it from deleting their files as its own.
  */

@@ -14,6 +14,8 @@ const OPTIONS = {
   keyEncoding: "binary",
   // `blob-check.ts` relies on this, and Kvorum's pages are already packed.
   compression: "none",
+  // This is the layout of existing stores. Without it, a compaction would copy their values into the tables.
+  minBlobSize: 2048,
   // There is only one writer. An optimistic transaction could still be refused, if a flush precedes its commit.
   pessimistic: true,
   // Flushed memtables are retained only to detect conflicts. 0 would select the default of 256 MiB.
