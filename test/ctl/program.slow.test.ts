@@ -90,7 +90,7 @@ END
       await bash(`
         cat >report <<'END'
           printf '[%s]' "$@" "$NAME" | od -An -tx1; cat; echo written >&3; cat <&7
-          ls /proc/$$/fd | cat; env | grep -v -e ^ETCD_LOCK -e ^_= -e ^SHLVL | sort | cksum
+          ls /proc/$$/fd; env | grep -av -e ^ETCD_LOCK -e ^_= -e ^SHLVL | sort | cksum
           grep -E '^Sig(Ign|Blk)' /proc/self/status
 END
         chmod +x report; trap "" HUP
