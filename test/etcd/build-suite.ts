@@ -5,6 +5,7 @@
 import { existsSync } from "node:fs";
 import { chmod, copyFile, cp, mkdir, readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { GO_ENV } from "../harness/go-tools.ts";
 import { runCommand } from "../harness/run-command.ts";
 
 const MODULE = "go.etcd.io/etcd/tests/v3@v3.7.1";
@@ -20,7 +21,7 @@ export interface BuiltSuite {
 }
 
 async function go(args: readonly string[], cwd: string = import.meta.dirname): Promise<string> {
-  const result = await runCommand("go", args, { cwd, env: process.env, timeoutMs: 600_000 });
+  const result = await runCommand("go", args, { cwd, env: GO_ENV, timeoutMs: 600_000 });
   if (result.code !== 0) throw new Error(`go ${args.join(" ")} failed:\n${result.stderr}`);
   return result.stdout;
 }

@@ -74,10 +74,13 @@ export type GoTool = keyof typeof PACKAGES;
 export type GoTools<T extends GoTool> =
   { readonly skip: false; readonly path: Readonly<Record<T, string>> } | { readonly skip: string };
 
-const GO_MINOR_MIN = 26;
+const GO_MINOR_MIN = 27;
+
+/** etcd's releases are built with Go's first JSON decoder. The one that Go 1.27 defaults to words its errors differently. */
+export const GO_ENV: NodeJS.ProcessEnv = { ...process.env, GOEXPERIMENT: "nojsonv2" };
 
 async function go(module: string, args: readonly string[]): Promise<string> {
-  const options = { cwd: module, env: process.env, timeoutMs: 600_000 };
+  const options = { cwd: module, env: GO_ENV, timeoutMs: 600_000 };
   const result = await runCommand("go", args, options);
   if (result.code !== 0) throw new Error(`go ${args.join(" ")} failed:\n${result.stderr}`);
   return result.stdout.trim();
