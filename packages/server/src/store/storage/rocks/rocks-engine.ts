@@ -44,6 +44,7 @@ const MANIFEST_BYTES_MAX = 2 * 1024 * 1024;
 /** RocksDB's blob files can only be rewritten all at once, which pays off above this fraction of garbage. */
 const BLOB_GARBAGE_FRACTION = 1 / 6;
 const CHECK_ATTEMPTS_MAX = 8;
+const REWRITE_PASSES_MAX = 3;
 const ANY_KEY = Buffer.of(0);
 
 /** Opens databases whose files have been verified, or that another thread has open. `onClosed` is called once. */
@@ -195,8 +196,21 @@ export class RocksEngine implements Engine {
         const tolerated = this.#property("live-blob-file-size") * BLOB_GARBAGE_FRACTION;
         if (this.#property("live-blob-file-garbage-size") <= tolerated) return;
       }
-      await this.#db.compact({ bottommost: true });
+      await this.#rewriteFiles();
     });
+  }
+
+  /**
+   * Resolves to whether every file was rewritten. A manual compaction skips the tables that an automatic one has
+   * written meanwhile, and those still refer to the old blob files, so it may need another pass.
+   */
+  async #rewriteFiles(): Promise<boolean> {
+    const before = this.#liveFileNumbers();
+    for (let pass = 0; pass < REWRITE_PASSES_MAX; pass++) {
+      await this.#db.compact({ bottommost: true });
+      if (this.#liveFileNumbers().isDisjointFrom(before)) return true;
+    }
+    return false;
   }
 
   async snapshotsClosed(): Promise<void> {
@@ -206,9 +220,7 @@ export class RocksEngine implements Engine {
   expunge(): Promise<void> {
     return this.#maintain(async () => {
       await this.#flush();
-      const before = this.#liveFileNumbers();
-      await this.#db.compact({ bottommost: true });
-      if ([...this.#liveFileNumbers()].some((number) => before.has(number))) {
+      if (!(await this.#rewriteFiles())) {
         throw new EngineError("engine/io", "the storage engine failed to rewrite all of its files");
       }
     });
