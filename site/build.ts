@@ -19,7 +19,12 @@ function generateApi(): void {
 
 /** Mermaid ships a bundle for browsers, which would be slow to bundle again. */
 function copyMermaid(): void {
-  for (const path of ["LICENSE", "dist/mermaid.esm.min.mjs", "dist/chunks/mermaid.esm.min"]) {
+  for (const path of [
+    "LICENSE",
+    "THIRD_PARTY_NOTICES",
+    "dist/mermaid.esm.min.mjs",
+    "dist/chunks",
+  ]) {
     cpSync(join(siteDir, "node_modules/mermaid", path), join(htmlDir, "mermaid", path), {
       recursive: true,
       filter: (file) => !file.endsWith(".map"),
