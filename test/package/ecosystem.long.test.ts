@@ -13,6 +13,8 @@ const project = await Project.create(PACKAGES, [
   "@rollup/plugin-commonjs@29.1.2",
   "@rollup/plugin-node-resolve@16.1.0",
   "@rollup/plugin-terser@1.1.0",
+  // The types of Node.js 26 need a newer TypeScript than the oldest that the package supports.
+  "@types/node@22.20.8",
   "jest-environment-jsdom@30.5.2",
   "rollup@4.71.1",
   "ts-jest@29.4.16",

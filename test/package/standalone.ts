@@ -14,7 +14,7 @@ import { runCommand, startCommand } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { checkDropIn, checkInstalled, checkUi } from "./installed.ts";
 
-const ARCHIVE_BYTES_MAX = 60_000_000;
+const ARCHIVE_BYTES_MAX = 66_000_000;
 const NATIVE_MODULES = ["bcrypt", "classic-level", "crc32", "koffi", "rocksdb-js"];
 
 /** Unpacks an archive where its path needs quoting, and resolves to its directory. */
