@@ -31,6 +31,12 @@ longTest(
   },
 );
 
+longTest("a write may expire when a small result table evicts a page of a larger one", async () => {
+  const { violation, counts } = await runSeed({ seed: 452537 });
+  assert.equal(violation, undefined);
+  assert.ok(counts.has("expired by an eviction after a snapshot"));
+});
+
 for (const plant of PLANTED_BUGS.slice(0, caseCount(1, PLANTED_BUGS.length))) {
   test(`the checks detect the planted bug ${plant}`, async () => {
     for (let seed = 1; seed <= SEEDS_MAX; seed++) {

@@ -501,6 +501,7 @@ class Simulation {
         fetchMembership: (url) => this.#fetchMembership(url),
       },
       diskLatencyMs: this.#prng.nextFloat() * (isDiskSlow() ? 250 : FAST_DISK_MS),
+      onLog: (message) => this.#writeIds?.onLog(name, message),
       applyMs: this.#prng.chance(0.25) ? this.#prng.nextFloat() * 8 : 0,
       clockReadMs: this.#prng.chance(0.3) ? this.#prng.nextFloat() : 0,
       skipsWalSync: this.#options.plant === "skips-wal-sync",

@@ -186,6 +186,10 @@ class WriteCheck {
       "an eviction or an older member": ledger.rollbackIndex <= endIndex,
       "an eviction":
         (countWrites(endIndex) - countWrites(index)) * BYTES_PER_WRITE >= ledger.tableBytesMin,
+      // One page of the sender's table can fill the receiver's, whose next write then evicts all of it.
+      "an eviction after a snapshot": ledger.largerTableIndexes.some(
+        (at) => index <= at && at <= endIndex,
+      ),
     };
     const [cause] =
       Object.entries(causes).find(([, applies]) => applies) ??

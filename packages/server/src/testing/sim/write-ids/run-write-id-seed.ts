@@ -260,6 +260,7 @@ class WriteIdRun {
       skipsWalSync: false,
       isTrusted: this.#hasAuth,
       backup: this.#backup?.configure(name),
+      onLog: (message) => this.#load.onLog(name, message),
     });
   }
 

@@ -56,6 +56,13 @@ export class WriteIdLoad {
     return { writeResultBytes };
   }
 
+  /** Call with each message that a member logs. */
+  onLog(name: string, message: string): void {
+    if (message !== "applied snapshot") return;
+    if (this.#tableBytes.get(name)! < Math.max(...this.#tableBytes.values()))
+      this.ledger.largerTableIndexes.push(this.#parts.record.lastIndex);
+  }
+
   async run(writers: number): Promise<void> {
     await Promise.all([this.clients.run(writers), this.#releases?.run()]);
   }

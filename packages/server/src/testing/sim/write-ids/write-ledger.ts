@@ -51,6 +51,8 @@ export class WriteLedger {
   readonly counts = new Map<string, number>();
   /** The size of the smallest result table. */
   tableBytesMin = Infinity;
+  /** The length of the committed log whenever a member applied a snapshot that may hold a larger table than its own. */
+  readonly largerTableIndexes: number[] = [];
   /** The length of the committed log at the first rollback. From there on, members can lose their tables. */
   rollbackIndex = Infinity;
   writesBeforeRescue = 0;
@@ -64,6 +66,7 @@ export class WriteLedger {
     this.count("rescue");
     this.writesBeforeRescue = this.writes.length;
     this.samples.length = 0;
+    this.largerTableIndexes.length = 0;
     for (const { attempts } of this.writes) attempts.length = 0;
   }
 }
