@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -58,7 +59,7 @@ func (r *recorder) record(kind, detail string) {
 }
 
 // recordError tells a request that no member served from one that a member decided to reject.
-func (r *recorder) recordError(request string, err error) {
+func (a *application) recordError(request string, err error) {
 	code := status.Code(err)
 	if known, ok := errors.AsType[rpctypes.EtcdError](err); ok {
 		code = known.Code()
@@ -66,10 +67,12 @@ func (r *recorder) recordError(request string, err error) {
 	kind := "rejected request"
 	// etcd passes the expiry of a request's context on with the code Unknown.
 	isExpired := code == codes.DeadlineExceeded || rpctypes.ErrorDesc(err) == context.DeadlineExceeded.Error()
-	if isExpired || code == codes.Unavailable {
+	// A member that sends its clients away is down for one that knows no other. The others must move without an error.
+	isSentAway := len(a.endpoints) == 1 && code == codes.Canceled && strings.Contains(err.Error(), "use another member")
+	if isExpired || isSentAway || code == codes.Unavailable {
 		kind = "unavailable"
 	}
-	r.record(kind, request+": "+err.Error())
+	a.record(kind, request+": "+err.Error())
 }
 
 func (r *recorder) countAttempt() {
