@@ -5,6 +5,9 @@ import { join } from "node:path";
 export const ARCHITECTURES = ["x64", "arm64"] as const;
 export type Architecture = (typeof ARCHITECTURES)[number];
 
+/** The major version in scripts/release/fetch-node.sh and deploy/Dockerfile, and the oldest that bin/check-node.js accepts. */
+export const SHIPPED_MAJOR = 26;
+
 export interface Runtime {
   readonly arch: Architecture;
   readonly version: string;
@@ -42,5 +45,9 @@ export function readRuntime(directory: string, expected?: Architecture): Runtime
     .map((part) => new RegExp(`#define NODE_${part}_VERSION (\\d+)`).exec(defines)?.[1])
     .join(".");
   if (!/^\d+\.\d+\.\d+$/.test(version)) throw new Error(`${header} has no version; ${remedy}`);
+  // The launchers would refuse to start, but only once the archive is installed.
+  if (Number.parseInt(version, 10) < SHIPPED_MAJOR) {
+    throw new Error(`${directory} has Node.js ${version}; use Node.js ${SHIPPED_MAJOR} or later`);
+  }
   return { arch, version, binary, license };
 }

@@ -2,9 +2,6 @@
 import { join } from "node:path";
 import { tryRun, npmInstall } from "./npm-install.ts";
 
-/** The major version in scripts/release/fetch-node.sh and deploy/Dockerfile. */
-export const SHIPPED_MAJOR = 26;
-
 const CURRENT_MAJOR = Number.parseInt(process.versions.node, 10);
 
 /** The path of the binary, or the reason why it is unavailable on this host. */

@@ -1,11 +1,10 @@
 /** Builds archives and system packages for tests. The first call needs the network, and Go for a package. */
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { type Architecture, readRuntime } from "../../scripts/archive/runtime.ts";
+import { type Architecture, readRuntime, SHIPPED_MAJOR } from "../../scripts/archive/runtime.ts";
 import { packSystemPackage, type PackageFormat } from "../../scripts/archive/system-package.ts";
 import { buildTree, packArchive, type Tree } from "../../scripts/archive/tree.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
-import { SHIPPED_MAJOR } from "../harness/node-releases.ts";
 import { npmInstall } from "../harness/npm-install.ts";
 
 export const HOST_ARCH = process.arch as Architecture;

@@ -88,8 +88,8 @@ test("the repository is the URL of its page", () => {
 test("the runtimes must be one release, each for its architecture", () => {
   const dir = makeTempDir("runtimes");
   const read = () => readOptions(["--dry-run", "--runtimes", dir]).runtimes;
-  const write = (arch: string, machine: number, patch: number): void => {
-    const parts = Object.entries({ MAJOR: 24, MINOR: 1, PATCH: patch });
+  const write = (arch: string, machine: number, patch: number, major = 26): void => {
+    const parts = Object.entries({ MAJOR: major, MINOR: 1, PATCH: patch });
     const defines = parts.map(([part, n]) => `#define NODE_${part}_VERSION ${n}\n`);
     writeFile(join(dir, arch, "include/node/node_version.h"), defines.join(""));
     writeFile(join(dir, arch, "LICENSE"), "");
@@ -103,7 +103,9 @@ test("the runtimes must be one release, each for its architecture", () => {
   write("arm64", 62, 0);
   assert.throws(read, /arm64.bin.node is for another platform/);
   write("arm64", 183, 1);
-  assert.throws(read, /has Node\.js 24\.1\.0 and 24\.1\.1/);
+  assert.throws(read, /has Node\.js 26\.1\.0 and 26\.1\.1/);
+  write("arm64", 183, 0, 24);
+  assert.throws(read, /has Node\.js 24\.1\.0; use Node\.js 26 or later/);
   write("arm64", 183, 0);
   assert.deepEqual(
     read().map(({ arch }) => arch),

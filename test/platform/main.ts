@@ -7,8 +7,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { build } from "esbuild";
+import { SHIPPED_MAJOR } from "../../scripts/archive/runtime.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
-import { SHIPPED_MAJOR } from "../harness/node-releases.ts";
 import { tryRun, npmInstall } from "../harness/npm-install.ts";
 import { runInNetns } from "../harness/netns.ts";
 import { minimalEnv } from "../harness/run-command.ts";
