@@ -72,7 +72,7 @@ const test: Tasks = {
   },
   extended: {
     usage: "[PART-OF-A-PATH ...]",
-    summary: "*.slow.test.ts, and the repeats on RocksDB and on other Node.js releases",
+    summary: "*.slow.test.ts, and the repeats on RocksDB",
     needs: "compile",
     programs: [["test/run.ts", "--tiers=extended"]],
   },

@@ -144,7 +144,7 @@ export interface CallOptions {
   readonly endpoint?: string | undefined;
   /** Omits the auth token. */
   readonly withoutToken?: boolean | undefined;
-  /** Aborts the call like `signal`. Unlike `AbortSignal.any`, it leaves nothing on a long-lived signal. @internal */
+  /** Aborts the call like `signal`. @internal */
   readonly parent?: CallScope | undefined;
 }
 
