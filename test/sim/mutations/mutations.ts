@@ -123,7 +123,7 @@ export const MUTATIONS: readonly Mutation[] = [
       countsAsQuorum("raft.tracker.ordered.length === 1"),
     ],
     symptom: /serves no linearizable read/,
-    firstSeed: 24,
+    firstSeed: 215,
   },
   {
     name: "renewals-capped",

@@ -21,10 +21,11 @@ export async function checkHistory(
   model: ReferenceModel,
 ): Promise<void> {
   const { store, purges } = model.state;
-  const { reach } = await api.features.history.service.revisionAt(
-    { revision: 0, time: 0 },
-    api.getCaller,
-  );
+  const { reach } = await api.features.history.service
+    .revisionAt({ revision: 0, time: 0 }, api.getCaller)
+    .catch((error: Error) => {
+      throw new Violation(`${name} serves no linearizable read of its history: ${error.message}`);
+    });
   const oldest = reach!.revision || 1;
   const step = Math.ceil((store.currentRevision - oldest + 1) / SAMPLES);
   for (let revision = oldest; revision <= store.currentRevision; revision += step) {
