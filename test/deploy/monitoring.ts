@@ -44,7 +44,8 @@ export async function checkAlerts(): Promise<void> {
     ["test", "rules", join(import.meta.dirname, "prometheus-rules-test.yml")],
     ["test", "rules", join(import.meta.dirname, "prometheus-backup-rules-test.yml")],
   ]) {
-    const { code, stdout, stderr } = await runCommand("promtool", args);
+    // The tests take seconds of CPU time, which the release tests share with other steps.
+    const { code, stdout, stderr } = await runCommand("promtool", args, { timeoutMs: 300_000 });
     assert.equal(code, 0, stdout + stderr);
   }
 }
