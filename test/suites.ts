@@ -47,7 +47,7 @@ const simulations = (): TieredSuite[] => [
   {
     name: "simulation, more seeds",
     tier: "extended",
-    script: ["test/sim/main.ts", "--from", "2", "--seeds", String(caseCount(5, 10))],
+    script: ["test/sim/main.ts", "--from", "2", "--seeds", String(caseCount(3, 10))],
     isScript: true,
   },
   {

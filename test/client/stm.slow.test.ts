@@ -9,6 +9,7 @@ import {
   type StmTransaction,
   toText,
 } from "@kvorum/client";
+import { longTest } from "../../packages/server/src/testing/long-test.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { connect, sharedCluster, startCluster } from "./connect.ts";
 
@@ -165,7 +166,7 @@ describe("software transactional memory", () => {
     await assert.rejects(aborted, (error: EtcdError) => error.is(EtcdErrors.contextCanceled));
   });
 
-  test("the sum of all accounts is constant while members are killed in turn", async (t) => {
+  longTest("the sum of all accounts is constant while members are killed in turn", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const clients = [1, 2, 3].map(() => connect(t, cluster));
     const [client] = clients as [Client];

@@ -4,6 +4,7 @@ import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { type Client, WatchCompactedError } from "@kvorum/client";
+import { longTest } from "../../packages/server/src/testing/long-test.ts";
 import { ArchiveCommands, waitForProgress, waitUntilArchived } from "../backup/archive-commands.ts";
 import { directoryLocation, readObjects } from "../backup/archive-location.ts";
 import { readPairs } from "../backup/contents.ts";
@@ -33,7 +34,7 @@ async function putAndArchive(client: Client, value: string): Promise<number> {
   return revision;
 }
 
-test("a full spool blocks no write, and its gap is recorded, shown and refused", async (t) => {
+longTest("a full spool blocks no write, and its gap is recorded, shown and refused", async (t) => {
   const { location, client, ctl } = await start(t, SMALL_SPOOL);
   await overflowSpool(location, client, ctl);
 });

@@ -3,13 +3,15 @@ import assert from "node:assert/strict";
 import { cp, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
+import { longTest } from "../../packages/server/src/testing/long-test.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
 for (const keepsRunning of [false, true]) {
   const how = keepsRunning ? "was paused meanwhile" : "restarts and would need a snapshot";
-  test(`a member that ${how} stops serving, and its writes can be exported`, async (t) => {
+  const declare = keepsRunning ? longTest : test;
+  declare(`a member that ${how} stops serving, and its writes can be exported`, async (t) => {
     const flags = { "snapshot-count": "10", "snapshot-catchup-entries": "1" };
     const cluster = await Cluster.start({ size: 3, flags });
     t.after(() => cluster.dispose());

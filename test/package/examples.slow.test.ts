@@ -3,6 +3,8 @@
 import { describe } from "node:test";
 import * as faults from "./examples/scenarios.ts";
 
+const IS_LONG = process.env["KVORUM_TEST_LONG"] !== undefined;
+
 describe("the examples", () =>
   faults.testExamples(
     { kind: "kvorum", ttlSeconds: 10 },
@@ -11,8 +13,8 @@ describe("the examples", () =>
       "a stall shorter than the TTL, and lose nothing": faults.shortStall,
       "a stall longer than the TTL": faults.longStall,
       "a revocation during the leader's write": faults.revokedLeader,
-      "a restore that lowers the revision": faults.restoreOlder("offline"),
+      ...(IS_LONG && { "a restore that lowers the revision": faults.restoreOlder("offline") }),
       "a live restore": faults.restore("live"),
-      "a loss of quorum longer than the TTL": faults.lostQuorum,
+      ...(IS_LONG && { "a loss of quorum longer than the TTL": faults.lostQuorum }),
     },
   ));
