@@ -41,6 +41,11 @@ for (const version of ETCD_VERSIONS) {
       withCluster({ version }, async (mixed) => {
         const [first, second, third] = mixed.members as [Member, Member, Member];
         const file = join(mixed.cluster.dir, "snapshot.db");
+        const hasVersion = async ({ clientUrl }: Member) =>
+          (await (await fetch(`${clientUrl}/version`)).text()).includes(
+            `"etcdcluster":"${version}.0"`,
+          );
+        await waitFor(() => hasVersion(first), "the cluster version before the snapshot");
         await mixed.ctl(first).out("put", "saved", "yes");
         await mixed.ctl(first).out("snapshot", "save", file);
         for (const leader of [first, third]) {
@@ -49,12 +54,11 @@ for (const version of ETCD_VERSIONS) {
             await restore(version, file, member, "--bump-revision=1000", "--mark-compacted");
             member.flags["election-timeout"] = member === leader ? "500" : "3000";
           }
-          await Promise.all([mixed.adopt(first), mixed.adopt(second), third.start()]);
-          const hasVersion = async () =>
-            (await (await fetch(`${third.clientUrl}/version`)).text()).includes(
-              `"etcdcluster":"${version}.0"`,
-            );
-          await waitFor(hasVersion, "the cluster version");
+          // etcd campaigns as soon as it reaches a peer, so Kvorum is sure to lead only if it starts first.
+          const adopted = Promise.all([mixed.adopt(first), mixed.adopt(second)]);
+          if (leader === first) await adopted;
+          await Promise.all([adopted, third.start()]);
+          await waitFor(() => hasVersion(third), "the cluster version");
           await mixed.ctl(second).out("put", "new", "yes");
           assert.equal(await mixed.ctl(first).out("get", "", "--prefix"), "new\nyes\nsaved\nyes\n");
           await mixed.checkHashes();

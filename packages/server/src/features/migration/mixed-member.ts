@@ -54,8 +54,11 @@ export class MixedMember implements MixedRole {
   /**
    * etcd does not count a snapshot as applied until an entry follows it. Until then it rejects all requests, including
    * the one with which it becomes ready.
+   *
+   * The first leadership needs an entry too. A directory that etcdutl 3.5 has restored has the cluster version in its
+   * database, where Kvorum reads it, but not in its v2 store, where etcd 3.5 does.
    */
-  #needsEntry = false;
+  #needsEntry = true;
   readonly #v2Keys = new V2KeyTracker();
 
   private constructor(options: MigrationOptions, opened: OpenedMember) {
