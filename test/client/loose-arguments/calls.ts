@@ -288,7 +288,7 @@ export function listCalls(endpoint: string): Call[] {
     ...[
       absent(
         "balancing probeIntervalMs clusterId onClusterId onForeignCluster foreignClusterIds isRestored onMembers " +
-          "dialTimeoutMs failFast onWait commandTimeoutMs keepaliveTimeMs keepaliveTimeoutMs maxRecvBytes maxSendBytes " +
+          "dialTimeoutMs failFast commandTimeoutMs keepaliveTimeMs keepaliveTimeoutMs maxRecvBytes maxSendBytes " +
           "receiveWindowBytes log guard autoSyncIntervalMs authToken",
       ),
       {
@@ -297,6 +297,8 @@ export function listCalls(endpoint: string): Call[] {
         probeIntervalMs: 5000,
         keepaliveTimeMs: 60_000,
         keepaliveTimeoutMs: 5000,
+        // With `false` or `0`, 0.7.0 fails the call and leaks a timer, so the suite would never exit.
+        onWait: null,
       },
       {
         maxSendBytes: 4096,

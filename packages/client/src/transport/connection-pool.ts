@@ -179,8 +179,8 @@ async function waitForChoice<T>(
     return undefined;
   } finally {
     state.isOver = true;
-    onWait?.(undefined);
     clearInterval(timer);
     for (const unsubscribe of subscriptions) unsubscribe();
+    onWait?.(undefined);
   }
 }

@@ -37,6 +37,24 @@ test("a client moves to a new connection before its stream IDs run out, and no c
   await closed;
 });
 
+test("a wait for a connection clears its timer even if onWait throws", async (t) => {
+  const started = t.mock.method(globalThis, "setInterval").mock;
+  const cleared = t.mock.method(globalThis, "clearInterval").mock;
+  const member = new FakeMember(1, new Set());
+  const client = createClient({
+    endpoints: [(await member.server.start()).endpoint],
+    onWait: () => assert.fail("a faulty callback"),
+  });
+  t.after(() => member.server.stop());
+  await assert.rejects(client.kv.range({ key: "k" }), /a faulty callback/);
+  client.close();
+  const timers = started.calls.map(({ result }) => result);
+  const left = timers.filter((timer) => !cleared.calls.some((call) => call.arguments[0] === timer));
+  for (const timer of left) clearInterval(timer);
+  assert.ok(timers.length > 0);
+  assert.equal(left.length, 0);
+});
+
 test("no option makes a timer overflow, which would fire it every millisecond", async (t) => {
   const timers = [
     t.mock.method(globalThis, "setTimeout"),
