@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { choosePorts, InitCluster, loopbackUrl } from "../harness/init-cluster.ts";
+import { waitFor } from "../harness/wait-for.ts";
 
 const wordsOf = (text: string, pattern: RegExp): string[] => {
   assert.match(text, pattern);
@@ -29,6 +30,10 @@ test("the advice starts a second voter, which the quorum needs, and then a learn
   await cluster.startNew("m2", m2, [...wordsOf(issued, /^ +--.*/gm), ...settings]);
   assert.doesNotMatch((await add("m2", m2.peer, "--if-not-exists")).stderr, /certificate/);
 
+  // The advice rests on the first member that responds, and m2 learns of the signers only after its start.
+  const viaM2 = ["--learner", "--dry-run", `--endpoints=${loopbackUrl(m2.client)}`];
+  const advises = async () => /member invite/.test((await add("m3", m3.peer, ...viaM2)).stderr);
+  await waitFor(advises, "m2 to learn of the signers");
   const { stderr } = await add("m3", m3.peer, "--learner", "--if-not-exists");
   const line = await host.ctl(...wordsOf(stderr, /member invite .*/g));
   await cluster.startNew("m3", m3, [
