@@ -59,12 +59,14 @@ export function etcdOutcome(role: Role, way: Way, signal: number): Outcome {
     return way.isInit === true ? 0 : 128 + signal;
   }
   if (numbers(...(way.ignores ?? [])).includes(signal)) return "continues";
-  if (TERMINATING.includes(signal)) return way.isInit === true ? 2 : 128 + signal;
+  if (TERMINATING.includes(signal)) return 128 + signal;
   if (THROWN.includes(signal)) return 2;
   return signal === SIGRTMIN ? defaultAction(signal, way) : "continues";
 }
 
 /** Each difference has a row under "Signals and descriptors" in docs/reference/compatibility.md. */
 export function kvorumOutcome(role: Role, way: Way, signal: number): Outcome {
-  return FAULTS.includes(signal) ? defaultAction(signal, way) : etcdOutcome(role, way, signal);
+  if (FAULTS.includes(signal)) return defaultAction(signal, way);
+  const outcome = etcdOutcome(role, way, signal);
+  return way.isInit === true && outcome === 128 + signal ? 2 : outcome;
 }
