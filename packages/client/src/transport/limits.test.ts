@@ -45,7 +45,10 @@ test("a wait for a connection clears its timer even if onWait throws", async (t)
     endpoints: [(await member.server.start()).endpoint],
     onWait: () => assert.fail("a faulty callback"),
   });
-  t.after(() => member.server.stop());
+  t.after(() => {
+    client.close();
+    member.server.stop();
+  });
   await assert.rejects(client.kv.range({ key: "k" }), /a faulty callback/);
   client.close();
   const timers = started.calls.map(({ result }) => result);
