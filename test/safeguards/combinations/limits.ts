@@ -19,13 +19,16 @@ const GARBAGE_SECONDS = 12;
 const WRITERS = 2;
 const PADDING_VALUE_BYTES = MIB / 2;
 
-/** Growing data takes about this share of the memory limit, also on disk. */
+/** Growing data takes about this share of the memory limit, and as much in the log. */
 const growthShare = ({ names }: Setup): number => (names.includes("growing-data") ? 0.1 : 0);
+
+/** The growing data consists of keys, which the store holds twice: in the record and in its metadata. */
+const storedGrowthBytes = (setup: Setup): number => 2 * growthShare(setup) * setup.bed.limitBytes;
 
 async function approachQuota(setup: Setup): Promise<void> {
   const { bed, target, valueBytes } = setup;
   const garbageBytes = GARBAGE_SECONDS * rewrittenBytesPerSecond(valueBytes);
-  const roomBytes = SPARE_BYTES + garbageBytes + growthShare(setup) * bed.limitBytes;
+  const roomBytes = SPARE_BYTES + garbageBytes + storedGrowthBytes(setup);
   const { dbSize } = await bed.client.maintenance.status(clientUrlOf(target));
   const count = Math.floor((QUOTA_BYTES - roomBytes - Number(dbSize)) / PADDING_VALUE_BYTES);
   await writeValues(bed, "padding/", count, PADDING_VALUE_BYTES);
@@ -43,10 +46,10 @@ async function approachMemoryLimit(setup: Setup): Promise<void> {
 
 async function approachFullDisk(setup: Setup): Promise<void> {
   const { bed, target, valueBytes } = setup;
-  const writtenBytes =
-    RUN_SECONDS * rewrittenBytesPerSecond(valueBytes) + growthShare(setup) * bed.limitBytes;
-  // Each write goes to the log and to the store.
-  const roomBytes = DISK_SPARE_BYTES + 2 * writtenBytes;
+  const rewrittenBytes = RUN_SECONDS * rewrittenBytesPerSecond(valueBytes);
+  const logBytes = rewrittenBytes + growthShare(setup) * bed.limitBytes;
+  const storeBytes = rewrittenBytes + storedGrowthBytes(setup);
+  const roomBytes = DISK_SPARE_BYTES + logBytes + storeBytes;
   const dir = dirname(target.flags["data-dir"]!);
   const { bavail, bsize } = statfsSync(dir);
   const paddingBytes = Math.max(0, Math.floor(bavail * bsize - roomBytes));
