@@ -130,8 +130,11 @@ END
   );
 
   test("a worker in another process group ends if the command is killed", async () => {
+    // The command reaps an orphan only after it has told the watchdog of the program.
+    const awaitWatchdog =
+      "orphan=$(sleep 0.1 >&2 & echo $!); while [ -e /proc/$orphan ]; do sleep 0.05; done";
     const output = await bash(`
-      ./ctl lead g --grace 1 -- sh -c 'timeout 100 sh worker pid; true' >/dev/null 2>&1 &
+      ./ctl lead g --grace 1 -- sh -c '${awaitWatchdog}; timeout 100 sh worker pid; true' >/dev/null 2>&1 &
       disown; await test -s pid; kill -9 $!; await ended pid; echo ended`);
     assert.equal(output, "ended\n");
   });
