@@ -34,6 +34,13 @@ export const EXCEPTIONS: readonly Exception[] = [
       "Both servers refuse a new stream that requires a leader during an election, and chance decides whether one is opened then.",
   },
   {
+    disturbances: OUTAGES,
+    kind: "ended watch",
+    detail: /^watch with prev_kv: etcdserver: mvcc: required revision has been compacted$/,
+    reason:
+      "This watch is idle, so its client resumes it at the revision of its list, which both servers refuse after a compaction. Chance decides whether it is on the member that goes down.",
+  },
+  {
     disturbances: ["large-deletion"],
     kind: "unavailable",
     detail: /^new watch: context deadline exceeded$/,
