@@ -182,9 +182,17 @@ export class Machine {
     }
     const [previous, current] = [process.state, store.currentRevision];
     if (current === previous?.revision || store.isClosed) return;
+    const readState = (revision: number): State =>
+      toState(revision, rangeSync(store, RangeRequest.create({ ...ALL_KEYS, revision })).kvs);
     if (previous === undefined) {
       for (const revision of this.states.keys()) {
         if (revision > current) this.states.delete(revision);
+      }
+      // A member replays its log before it can be observed, and may be the only one that has applied those entries.
+      const { trace } = this.#world;
+      for (let revision = current - 1; revision >= Math.max(1, store.compactRevision); revision--) {
+        if (trace.statesAt(revision).length > 0) break;
+        trace.addState(readState(revision));
       }
     }
     // A long entry, such as a restore, ends after its hook has run.
@@ -194,8 +202,7 @@ export class Machine {
       store.compactRevision,
     );
     for (let revision = Math.min(first, current); revision <= current; revision++) {
-      const { kvs } = rangeSync(store, RangeRequest.create({ ...ALL_KEYS, revision }));
-      process.state = this.#world.trace.addState(toState(revision, kvs));
+      process.state = this.#world.trace.addState(readState(revision));
       this.states.set(revision, process.state);
     }
     for (const [key, before] of previous?.values ?? []) {
