@@ -109,6 +109,8 @@ export class EtcdRoutes implements PeerExtension {
     this.#respond(request, response).catch((error: unknown) => {
       const known = PEER_ERRORS.find(([status]) => error instanceof EtcdError && error.is(status));
       const status = error instanceof Refusal ? error.status : (known?.[1] ?? 500);
+      // Node.js does not discard the rest of a body that was partly read, so etcd's next request on this connection would hang.
+      if (request.readableDidRead && !request.complete) response.setHeader("connection", "close");
       response.writeHead(status).end(`${known?.[2] ?? toError(error).message}\n`);
     });
   }
