@@ -108,7 +108,12 @@ function etcd(scope: Scope): Step[] {
   const sample = `--seed ${scope.seed} --one-in 10`;
   const suite = (name: string, flags: string): Step =>
     task(`etcd --suite ${name}`, scope.isFull ? "" : flags);
-  return [suite("common", sample), suite("e2e", sample), exclusive(suite("robustness", scenario))];
+  // Some of the e2e tests limit a watch's delay to 150 ms.
+  return [
+    suite("common", sample),
+    exclusive(suite("e2e", sample)),
+    exclusive(suite("robustness", scenario)),
+  ];
 }
 
 function deploy(scope: Scope): Step[] {
