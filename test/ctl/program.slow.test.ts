@@ -105,9 +105,11 @@ END
 
   const skip = spawnSync("script", ["--version"]).status !== 0 && "util-linux's script is missing";
   test("it reads the terminal, also after Ctrl-Z", { skip }, async () => {
+    // The SIGCONT that grants the terminal discards a pending SIGTSTP, so the key may have to be repeated.
     const output = await bash(`
       echo 'touch started; read -r line </dev/tty; echo "read $line"' >reader
-      { await test -e started; printf '\\032'; await grep -q suspended screen; echo text; await grep -q status screen; } |
+      warns() { printf '\\032'; sleep 0.5; grep -q suspended screen; }
+      { await test -e started; await warns; echo text; await grep -q status screen; } |
         SHELL=bash script -qfc 'set -m; ./ctl lead f -- sh reader; echo "status $?"' /dev/null >screen
       cat screen`);
     assert.match(output, /cannot be suspended[^]*read text\r\nstatus 0/);
