@@ -1,7 +1,7 @@
 /**
  * Finds the suites. A file's name gives its tier: `*.test.ts` is core, `*.slow.test.ts` extended, `*.long.test.ts` long.
  * A line `// @repeat KIND` in a file makes the extended tier run it again in another environment, and a line
- * `// @minutes N` replaces its time limit.
+ * `// @minutes N` replaces its time limit. A suite with a line `// @exclusive REASON` runs alone.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
@@ -104,6 +104,12 @@ function timeoutOf(file: string): Pick<Suite, "timeoutMs"> {
   return minutes === undefined ? {} : { timeoutMs: Number(minutes) * 60_000 };
 }
 
+function exclusivityOf(file: string): Pick<Suite, "isExclusive"> {
+  return /^\/\/ @exclusive /m.test(readFileSync(join(root, file), "utf8"))
+    ? { isExclusive: true }
+    : {};
+}
+
 /** All suites, in start order. unit.ts runs the tests beside the code. */
 export function allSuites(): TieredSuite[] {
   const files = readdirSync(join(root, "test"), { recursive: true, withFileTypes: true })
@@ -118,6 +124,7 @@ export function allSuites(): TieredSuite[] {
       tier: tierOf(file),
       repeats: repeatsOf(file),
       ...timeoutOf(file),
+      ...exclusivityOf(file),
       script: ["test/suite.ts", file],
     })),
   ];

@@ -1,3 +1,4 @@
+// @exclusive An election, a login and a write must fit into the default timeout of five seconds.
 /** Each situation gets one kind of auth and one topology. `SEED=1` rotates them. */
 import { goTools } from "../harness/go-tools.ts";
 import { SITUATIONS, testFailover } from "./matrix.ts";

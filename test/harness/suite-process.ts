@@ -20,6 +20,8 @@ export interface Suite {
   readonly isScript?: true;
   /** Set for a suite that computes for a long time without waiting. */
   readonly isCpuBound?: true;
+  /** Set if no other suite may run beside it, such as because it needs a fixed request rate. */
+  readonly isExclusive?: true;
   /** The Node executable that runs the script. Defaults to the current one. */
   readonly node?: string;
   /** Variables in addition to those of the runner. */
@@ -98,21 +100,23 @@ export function runSuite(suite: Suite, loaderFlags: readonly string[]): Promise<
 
 /**
  * Calls `run` for each suite in order, for several at a time. The CPU-bound suites run one after another while other
- * suites remain, so that they use the time that those spend waiting.
+ * suites remain, so that they use the time that those spend waiting. The exclusive suites come last.
  */
 export async function forEachSuite<T extends Suite>(
   suites: readonly T[],
   run: (suite: T) => Promise<void>,
   concurrency: number = configuredConcurrency(),
 ): Promise<void> {
-  const cpuBound = suites.filter(({ isCpuBound }) => isCpuBound);
-  const others = suites.filter(({ isCpuBound }) => !isCpuBound);
+  const shared = suites.filter(({ isExclusive }) => !isExclusive);
+  const cpuBound = shared.filter(({ isCpuBound }) => isCpuBound);
+  const others = shared.filter(({ isCpuBound }) => !isCpuBound);
   const work = async (_item: unknown, worker: number): Promise<void> => {
     for (const queue of worker === 0 ? [cpuBound, others] : [others, cpuBound]) {
       for (let suite = queue.shift(); suite !== undefined; suite = queue.shift()) await run(suite);
     }
   };
   await Promise.all(Array.from({ length: concurrency }, work));
+  for (const suite of suites) if (suite.isExclusive) await run(suite);
 }
 
 function configuredConcurrency(): number {

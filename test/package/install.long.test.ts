@@ -1,3 +1,4 @@
+// @exclusive It rebuilds dist/, which other suites pack.
 import { before, describe, test } from "node:test";
 import { skipWithoutRocks } from "../../packages/server/src/store/storage/testing/rocks-available.ts";
 import { makeTempDir } from "../harness/cleanup.ts";

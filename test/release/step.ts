@@ -3,10 +3,7 @@ import { sample } from "../harness/sample.ts";
 import type { Suite } from "../harness/suite-process.ts";
 
 /** Its name contains neither the seed nor the size, so that a failure is not forgotten when they change. */
-export interface Step extends Suite {
-  /** Set if no other step may run beside it, such as because it needs a fixed request rate. */
-  readonly isExclusive?: true;
-}
+export type Step = Suite;
 
 export interface Part {
   readonly name: string;

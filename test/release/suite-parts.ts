@@ -35,13 +35,6 @@ const MODEL_SUITES = [
   "test/linearizability/write-ids.long.test.ts",
   "test/procedures/procedures.long.test.ts",
 ];
-const EXCLUSIVE_SUITES = [
-  // These are the failover matrix on etcd and a sample of it, with the same timeouts.
-  "test/failover/etcd.long.test.ts",
-  "test/failover/sample.slow.test.ts",
-  // It rebuilds dist/, which the steps of `install` and `deploy` pack.
-  "test/package/install.long.test.ts",
-];
 /** These test the files that a release publishes, so they always run. */
 const ARTIFACT_SUITES = /^test\/(package\/(archive|publish|system-package)|docs\/site)\./;
 /** These run on RocksDB in addition to the suites that CI repeats on it. */
@@ -59,8 +52,6 @@ function longSteps(suites: readonly Step[], scope: Scope): Step[] {
       ...matrix,
       name: `${matrix.name} (rotation ${rotation})`,
       env: { SEED: String(rotation) },
-      // An election, a login and a write must fit into the default timeout of five seconds.
-      isExclusive: true as const,
     })),
     // These take the longest, so they start first.
     ...models.map((suite) => ({ ...suite, env: { SEED: String(scope.seed) } })),
@@ -78,9 +69,6 @@ export function suiteParts(scope: Scope): Part[] {
   const unitFlags = [`--seed=${scope.seed}`, ...(scope.isFull ? [] : ["--few-cases"])];
   const suites = allSuites()
     .filter(({ name }) => !(name in REPLACED_BY_TASK))
-    .map((suite) =>
-      EXCLUSIVE_SUITES.includes(suite.name) ? { ...suite, isExclusive: true as const } : suite,
-    )
     .map((suite) =>
       suite.script[0] === "test/unit.ts"
         ? { ...suite, script: [...suite.script, ...unitFlags] }
