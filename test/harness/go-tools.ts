@@ -76,8 +76,15 @@ export type GoTools<T extends GoTool> =
 
 const GO_MINOR_MIN = 27;
 
-/** etcd's releases are built with Go's first JSON decoder. The one that Go 1.27 defaults to words its errors differently. */
-export const GO_ENV: NodeJS.ProcessEnv = { ...process.env, GOEXPERIMENT: "nojsonv2" };
+/**
+ * Builds etcd as its releases are built. Go 1.27 defaults to a JSON decoder that words its errors differently, and to an
+ * HTTP/2 server that limits etcd's TLS connections to 250 streams.
+ */
+export const GO_ENV: NodeJS.ProcessEnv = {
+  ...process.env,
+  GOEXPERIMENT: "nojsonv2",
+  GOFLAGS: `${process.env["GOFLAGS"] ?? ""} -tags=http2legacy`,
+};
 
 async function go(module: string, args: readonly string[]): Promise<string> {
   const options = { cwd: module, env: GO_ENV, timeoutMs: 600_000 };
