@@ -118,6 +118,8 @@ export const ACTIVITIES: Readonly<Record<string, Factor>> = {
         REWRITTEN_PREFIX,
         "--erase",
         "-y",
+        // The manual advises this for a busy member.
+        "--command-timeout=30s",
       ]),
     ),
   },

@@ -1,4 +1,4 @@
-/** Runs an operator's commands with their default timeouts. The operator is a bystander, so a failed command counts. */
+/** Runs an operator's commands with the timeouts of the manual. The operator is a bystander, so a failed command counts. */
 import { Ctl, type CtlName } from "../../harness/ctl.ts";
 import type { Member } from "../../harness/member.ts";
 import { launcher } from "../../harness/server-kind.ts";
