@@ -21,8 +21,8 @@ export interface TieredSuite extends Suite {
 
 const root = join(import.meta.dirname, "..");
 
-/** The limit only ends a hang. Many long suites take several minutes while another suite shares the cores. */
-const LONG_SUITE_MINUTES = 15;
+/** The limit only ends a hang. On a slow host, some long suites take half of it. */
+const LONG_SUITE_MINUTES = 30;
 
 /** In one process, the unit tests would use only one core. Each test has a time limit of its own. */
 function unitShards(name: string, tier: Tier, ...flags: string[]): TieredSuite[] {
@@ -30,7 +30,7 @@ function unitShards(name: string, tier: Tier, ...flags: string[]): TieredSuite[]
     name: `${name} ${shard}`,
     tier,
     script: ["test/unit.ts", ...flags, `--shard=${shard}`],
-    timeoutMs: 2 * LONG_SUITE_MINUTES * 60_000,
+    timeoutMs: LONG_SUITE_MINUTES * 60_000,
   }));
 }
 

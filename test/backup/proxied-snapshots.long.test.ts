@@ -1,5 +1,4 @@
 // The first run also builds etcd 3.5 and 3.6.
-// @minutes 30
 import { test } from "node:test";
 import { findRelease, Unavailable } from "../migration/past/releases.ts";
 import { releasedBuild } from "../upgrade/released-build.ts";

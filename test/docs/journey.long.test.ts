@@ -1,5 +1,4 @@
 /** One cluster through the manual's procedures, under an application and the shipped snapshot job. */
-// @minutes 25
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,5 +1,4 @@
 // @exclusive An election, a login and a write must fit into the default timeout of five seconds.
-// @minutes 20
 /** Each situation gets one kind of auth, one engine and one topology. `SEED=1` rotates them. */
 import { skipWithoutRocks } from "../../packages/server/src/store/storage/testing/rocks-available.ts";
 import { testEngine } from "../harness/server-kind.ts";

@@ -6,7 +6,8 @@ import { atExit, makeTempDir } from "./cleanup.ts";
 import { REPORT_SIGNAL } from "./report-signal.ts";
 
 const root = join(import.meta.dirname, "../..");
-const SUITE_TIMEOUT_MS = 300_000;
+/** The limit only ends a hang. On a slow host, some suites take six minutes beside the others. */
+const SUITE_TIMEOUT_MS = 600_000;
 /** How long a timed-out suite gets to print its open handles. */
 const REPORT_MS = 5_000;
 /** Most suites wait for half of their time, so fewer would not fill two cores. With more, members miss their startup timeout. */

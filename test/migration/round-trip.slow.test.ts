@@ -1,5 +1,4 @@
 // @exclusive A new member must catch up while the application writes at a fixed rate.
-// @minutes 10
 /** Uses the release of etcd that other suites of this tier have built. */
 import { test } from "node:test";
 import { caseCount } from "../../packages/server/src/testing/cases.ts";

@@ -1,5 +1,4 @@
 /** Runs the unmodified programs of examples/ through faults. examples.long.test.ts adds etcd, slow links and other restores. */
-// @minutes 10
 import { describe } from "node:test";
 import * as faults from "./examples/scenarios.ts";
 
