@@ -2,7 +2,7 @@
  * Builds the Go binaries that the tests use. etcd's own tools and our clients of its Go library come from the module in
  * `test/clients/go`. The HTTP/2 and gRPC conformance tools, the last etcd release with the v2 API and its clients, and
  * recent patch releases of etcd 3.5 and 3.6 come from separate modules. Binaries are cached in their module's `bin` until
- * a file in the module changes.
+ * a file in the module changes, or this one, which has the build flags.
  */
 import { existsSync } from "node:fs";
 import { mkdir, readdir, rename, stat, writeFile } from "node:fs/promises";
@@ -113,7 +113,7 @@ async function skipReason(module: string): Promise<string | undefined> {
 }
 
 async function newestSourceMtime(module: string): Promise<number> {
-  let newest = 0;
+  let newest = (await stat(import.meta.filename)).mtimeMs;
   for (const entry of await readdir(module, { recursive: true, withFileTypes: true })) {
     if (!entry.isFile() || entry.parentPath === join(module, "bin")) continue;
     newest = Math.max(newest, (await stat(join(entry.parentPath, entry.name))).mtimeMs);
