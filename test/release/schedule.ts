@@ -17,5 +17,6 @@ export async function forEachStep(
     while (serial.length > 0) await forEachSuite(serial.shift()!, run, 1);
   };
   await Promise.all([forEachSuite(pooled, run).then(runSerialParts), runSerialParts()]);
-  for (const step of parts.flatMap(({ steps }) => steps)) if (step.isExclusive) await run(step);
+  const exclusive = parts.flatMap(({ steps }) => steps).filter(({ isExclusive }) => isExclusive);
+  await forEachSuite(exclusive, run);
 }
