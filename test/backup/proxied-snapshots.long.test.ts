@@ -1,4 +1,3 @@
-// The first run also builds etcd 3.5 and 3.6.
 import { test } from "node:test";
 import { findRelease, Unavailable } from "../migration/past/releases.ts";
 import { releasedBuild } from "../upgrade/released-build.ts";
