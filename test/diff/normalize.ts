@@ -40,7 +40,8 @@ export class Placeholders {
   maskText(text: string): string {
     let masked = this.#numbers.get(text.replace(/n$/, "")) ?? text;
     for (const [value, name] of this.#texts) masked = masked.replaceAll(value, name);
-    return masked;
+    // Go's protobuf library separates the fields of a message by one space or two, depending on a hash of the executable.
+    return masked.replace("  alarm:", " alarm:");
   }
 
   maskNumber(value: number): Tree {
