@@ -58,7 +58,7 @@ const generate: Tasks = {
 const test: Tasks = {
   "": {
     usage:
-      "[--tiers TIER,...] [--node MAJOR | --archive | --also-on-archive PART ...] [PART-OF-A-PATH ...]",
+      "[--tiers TIER,...] [--node MAJOR | --archive | --also-on-archive PART ...] [--except PART ...] [PART-OF-A-PATH ...]",
     summary: "the core tier, or the suites of any tier that match, such as diff/ or e2e/tls",
     needs: "compile",
     programs: [["test/run.ts"]],

@@ -4,10 +4,10 @@
  *
  * A path substring selects suites from any tier. The extended tier repeats a few suites on RocksDB. `--node 27` runs the
  * selection on that release of Node.js, where a deprecation warning fails the test, and `--archive` on the programs and the
- * runtime of the release archive. `--also-on-archive` adds suites that run on the archive to the selection. With the long
- * tier, randomized tests try more cases.
+ * runtime of the release archive. `--also-on-archive` adds suites that run on the archive to the selection, and `--except`
+ * removes suites from it. With the long tier, randomized tests try more cases.
  *
- * Usage: `pnpm test [--tiers core,extended,long] [--node MAJOR | --archive | --also-on-archive PART …] [part-of-a-path …]`
+ * Usage: `pnpm test [--tiers core,extended,long] [--node MAJOR | --archive | --also-on-archive PART …] [--except PART …] [part-of-a-path …]`
  */
 import { parseArgs } from "node:util";
 import { skipWithoutRocks } from "../packages/server/src/store/storage/testing/rocks-available.ts";
@@ -17,13 +17,14 @@ import { fetchNodeRelease } from "./harness/node-releases.ts";
 import { prebuildTools } from "./harness/prebuild-tools.ts";
 import { forEachSuite, type Outcome, runSuite, type Suite } from "./harness/suite-process.ts";
 import { transpileSources } from "./harness/transpiled-sources.ts";
-import { allSuites, onRocksdb, type Repeat, type TieredSuite, TIERS } from "./suites.ts";
+import { allSuites, onRocksdb, type Repeat, TIERS } from "./suites.ts";
 
 const { values: options, positionals: filters } = parseArgs({
   allowPositionals: true,
   options: {
     "also-on-archive": { type: "string", multiple: true, default: [] },
     archive: { type: "boolean", default: false },
+    except: { type: "string", multiple: true, default: [] },
     node: { type: "string" },
     tiers: { type: "string", default: "core" },
   },
@@ -94,10 +95,10 @@ function rocksdbSuites(): Suite[] {
   return reason === false ? selected : skipSuites(selected, reason);
 }
 
-function matchingSuites(parts: readonly string[]): TieredSuite[] {
-  const unmatched = parts.find((part) => !SUITES.some(({ name }) => name.includes(part)));
+function matchingSuites(parts: readonly string[], among: readonly Suite[] = SUITES): Suite[] {
+  const unmatched = parts.find((part) => !among.some(({ name }) => name.includes(part)));
   if (unmatched === undefined) {
-    return SUITES.filter(({ name }) => parts.some((part) => name.includes(part)));
+    return among.filter(({ name }) => parts.some((part) => name.includes(part)));
   }
   console.error(
     `no suite matches "${unmatched}"; try "pnpm test unit ${unmatched}", or see "pnpm test --help"`,
@@ -128,6 +129,10 @@ async function suitesForArchive(suites: readonly Suite[]): Promise<Suite[]> {
 
 const selection = filters.length === 0 ? suitesOfTiers() : matchingSuites(filters);
 const added = matchingSuites(archiveFilters);
+const excluded = matchingSuites(options.except, [
+  ...SUITES,
+  ...repeatedOn("rocksdb").map(onRocksdb),
+]);
 const [onArchive, programs, loaderFlags] = await Promise.all([
   suitesForArchive(options.archive ? selection : added),
   options.archive ? undefined : bundlePrograms(),
@@ -141,8 +146,13 @@ if (programs !== undefined) process.env["KVORUM_TEST_PROGRAMS"] = programs;
 let suites = options.archive ? onArchive : [...onArchive, ...selection];
 if (options.node !== undefined) suites = await suitesForNode(Number(options.node), suites);
 else if (tiers.includes("extended")) suites.push(...rocksdbSuites());
+const isExcluded = (suite: Suite): boolean => excluded.some(({ name }) => name === suite.name);
+for (const { name } of suites.filter(isExcluded)) console.log(`not run ${name}`);
 occupyDefaultPeerPort();
-await forEachSuite(suites, runAndReport);
+await forEachSuite(
+  suites.filter((suite) => !isExcluded(suite)),
+  runAndReport,
+);
 
 const sum = (select: (outcome: Outcome) => number): number =>
   outcomes.reduce((total, outcome) => total + select(outcome), 0);

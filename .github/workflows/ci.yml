@@ -28,7 +28,7 @@ jobs:
       - uses: ./.github/actions/test-vectors
       - uses: ./.github/actions/test-host
       # The suites that need a namespace or a mount, including the README's commands, are skipped without root.
-      - run: sudo --preserve-env env "PATH=$PATH" .ci/run
+      - run: sudo --preserve-env env "PATH=$PATH" .ci/run --all
 
   image:
     runs-on: ubuntu-24.04
