@@ -1,11 +1,11 @@
 /**
  * Runs the suites of one or more tiers (see suites.ts), each in its own process. The last line is `N passed, N failed`,
- * followed by `, N skipped` if something could not be tested on this machine.
+ * followed by `, N skipped` if something was excluded, or could not be tested on this machine.
  *
  * A path substring selects suites from any tier. The extended tier repeats a few suites on RocksDB. `--node 27` runs the
  * selection on that release of Node.js, where a deprecation warning fails the test, and `--archive` on the programs and the
  * runtime of the release archive. `--also-on-archive` adds suites that run on the archive to the selection, and `--except`
- * removes suites from it. With the long tier, randomized tests try more cases.
+ * skips suites. With the long tier, randomized tests try more cases.
  *
  * Usage: `pnpm test [--tiers core,extended,long] [--node MAJOR | --archive | --also-on-archive PART …] [--except PART …] [part-of-a-path …]`
  */
@@ -147,7 +147,7 @@ let suites = options.archive ? onArchive : [...onArchive, ...selection];
 if (options.node !== undefined) suites = await suitesForNode(Number(options.node), suites);
 else if (tiers.includes("extended")) suites.push(...rocksdbSuites());
 const isExcluded = (suite: Suite): boolean => excluded.some(({ name }) => name === suite.name);
-for (const { name } of suites.filter(isExcluded)) console.log(`not run ${name}`);
+skipSuites(suites.filter(isExcluded), "excluded by --except");
 occupyDefaultPeerPort();
 await forEachSuite(
   suites.filter((suite) => !isExcluded(suite)),
