@@ -1,4 +1,4 @@
-import { type Bytes, toBytes } from "@kvorum/proto";
+import { type Bytes, unpooled } from "@kvorum/proto";
 import { type CacheOptions, PrefixCache } from "./concurrency/cache/prefix-cache.ts";
 import { checkWaitOptions } from "./concurrency/check-recipe.ts";
 import {
@@ -38,8 +38,7 @@ export class Namespace extends KeyspaceClient {
   /** Returns a nested namespace. */
   namespace(prefix: Bytes): Namespace {
     checkBytes("prefix", prefix);
-    const bytes = Buffer.concat([this.prefix, toBytes(prefix)]);
-    return new Namespace(this.#invoker, bytes, this.lease);
+    return new Namespace(this.#invoker, unpooled(this.prefix, prefix), this.lease);
   }
 
   /** Creates a lease that is kept alive. Locks and elections need one. */

@@ -5,7 +5,7 @@
  * The client library and the server's lock and election services share these requests, so that their
  * sessions queue together.
  */
-import { type Bytes, toBytes } from "./requests/bytes.ts";
+import { type Bytes, unpooled } from "./requests/bytes.ts";
 import { compare, keyMissing } from "./requests/compare.ts";
 import { prefixRange } from "./requests/key-range.ts";
 import { type PutInput, toRangeRequest } from "./requests/request-input.ts";
@@ -37,11 +37,11 @@ export interface QueueEntry {
 }
 
 export function queuePrefix(name: Bytes): Uint8Array {
-  return Buffer.concat([toBytes(name), Buffer.from("/")]);
+  return unpooled(name, "/");
 }
 
 export function queueKey(prefix: Uint8Array, lease: bigint): Uint8Array {
-  return Buffer.concat([prefix, Buffer.from(lease.toString(16))]);
+  return unpooled(prefix, lease.toString(16));
 }
 
 /** Returns a request for the key at the head of the queue. */

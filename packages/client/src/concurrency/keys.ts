@@ -1,7 +1,7 @@
-import { type Bytes, toBuffer, toBytes } from "@kvorum/proto";
+import { type Bytes, toBuffer, toBytes, unpooled } from "@kvorum/proto";
 
 export function joinKey(...parts: readonly Bytes[]): Uint8Array {
-  return Buffer.concat(parts.map(toBytes));
+  return unpooled(...parts);
 }
 
 /** Converts a key to a latin1 string, for use in a `Map` or a `Set`. */

@@ -1,4 +1,4 @@
-import { toRangeFields, WatchCreateRequest, type WatchInput } from "@kvorum/proto";
+import { toRangeFields, unpooled, WatchCreateRequest, type WatchInput } from "@kvorum/proto";
 import { checkNumber, hasFields } from "../transport/check-argument.ts";
 import type { KeyPrefix } from "./key-prefix.ts";
 
@@ -33,7 +33,7 @@ export function toWatchRequest(
   const startRevision = Number.isNaN(given) ? (input.after?.revision ?? -1) + 1 : given;
   try {
     const request = WatchCreateRequest.create({ ...input, ...range, startRevision });
-    return WatchCreateRequest.decode(Buffer.from(WatchCreateRequest.encode(request)));
+    return WatchCreateRequest.decode(unpooled(WatchCreateRequest.encode(request)));
   } catch (cause) {
     throw new TypeError(`invalid watch options: ${(cause as Error).message}`, { cause });
   }

@@ -1,6 +1,6 @@
 /** One gRPC call on one HTTP/2 stream, which is never retried. It ends when its scope does. */
 import type { Metadata, ServiceError } from "@grpc/grpc-js";
-import { GrpcCode, grpcCodeName, isError, type MethodDefinition } from "@kvorum/proto";
+import { GrpcCode, grpcCodeName, isError, type MethodDefinition, unpooled } from "@kvorum/proto";
 import type { CallScope } from "./call-scope.ts";
 import type { GrpcSession, RawCall } from "./grpc-js-adapter.ts";
 
@@ -137,7 +137,10 @@ export class Call<Request = never, Response = unknown> {
     let response: Response;
     try {
       if (frame[0] !== 0) throw new Error("the message is compressed");
-      response = this.#method.responseType.decode(frame.subarray(PREFIX_BYTES));
+      // The response's keys and values are views, which the application may keep.
+      const message = frame.subarray(PREFIX_BYTES);
+      const isPooled = frame.buffer.byteLength > 2 * frame.length;
+      response = this.#method.responseType.decode(isPooled ? unpooled(message) : message);
     } catch (error) {
       return this.#fail(GrpcCode.Internal, describe("Response message parsing error", error));
     }

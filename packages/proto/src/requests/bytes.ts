@@ -18,6 +18,21 @@ function checkUntyped(value: unknown): void {
   );
 }
 
+/**
+ * Concatenates `parts` into memory of its own, for bytes that outlive a request. `Buffer.from`, `Buffer.concat` and
+ * `Buffer.allocUnsafe` cut small results from a shared pool, and each would keep a slab of 64 KiB alive.
+ */
+export function unpooled(...parts: readonly Bytes[]): Buffer {
+  const views = parts.map(toBytes);
+  const result = Buffer.allocUnsafeSlow(views.reduce((sum, view) => sum + view.length, 0));
+  let offset = 0;
+  for (const view of views) {
+    result.set(view, offset);
+    offset += view.length;
+  }
+  return result;
+}
+
 /** Decodes a key or value as UTF-8. Returns "" for undefined. */
 export function toText(bytes: Uint8Array | undefined): string {
   return toBuffer(bytes ?? new Uint8Array()).toString();

@@ -4,7 +4,7 @@
  */
 import { isBytes } from "../realm.ts";
 import { EMPTY_BYTES } from "../wire/reader.ts";
-import { type Bytes, toBytes } from "./bytes.ts";
+import { type Bytes, toBytes, unpooled } from "./bytes.ts";
 
 export interface KeyRange {
   readonly key: Uint8Array;
@@ -27,14 +27,14 @@ export function prefixEnd(prefix: Bytes): Uint8Array {
     length--;
   }
   if (length === 0) return ZERO;
-  const end = Buffer.from(bytes.subarray(0, length));
+  const end = unpooled(bytes.subarray(0, length));
   end[length - 1] = (end[length - 1] as number) + 1;
   return end;
 }
 
 /** The keys that begin with `prefix`; all keys for "". */
 export function prefixRange(prefix: Bytes): KeyRange {
-  const key = toBytes(prefix);
+  const key = unpooled(prefix);
   return key.length === 0 ? allKeys() : { key, rangeEnd: prefixEnd(key) };
 }
 

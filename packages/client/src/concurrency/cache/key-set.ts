@@ -1,4 +1,4 @@
-import { type Bytes, type Event, Event_EventType, KeyValue } from "@kvorum/proto";
+import { type Bytes, type Event, Event_EventType, KeyValue, unpooled } from "@kvorum/proto";
 import { keyToString } from "../keys.ts";
 
 /** A watch event whose `prevKv` is the version that the cache had, if any. The `kv` of a deletion has no value. */
@@ -89,8 +89,6 @@ export function isSameVersion(kv: KeyValue, other: KeyValue | undefined): boolea
 
 /** Copies the bytes out of the response, so that a key that rarely changes does not retain all events around it. */
 function detach(kv: KeyValue): KeyValue {
-  const bytes = Buffer.allocUnsafeSlow(kv.key.length + kv.value.length);
-  bytes.set(kv.key);
-  bytes.set(kv.value, kv.key.length);
+  const bytes = unpooled(kv.key, kv.value);
   return { ...kv, key: bytes.subarray(0, kv.key.length), value: bytes.subarray(kv.key.length) };
 }

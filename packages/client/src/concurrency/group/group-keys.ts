@@ -12,6 +12,7 @@ import {
   RangeRequest_SortOrder,
   RangeRequest_SortTarget,
   toText,
+  unpooled,
 } from "@kvorum/proto";
 
 const NUMBER_DIGITS = 10;
@@ -28,7 +29,7 @@ export interface GroupMember {
 }
 
 export function memberKey(prefix: Uint8Array, name: string): Uint8Array {
-  return Buffer.concat([prefix, Buffer.from(name)]);
+  return unpooled(prefix, name);
 }
 
 /** Throws a RangeError if the name is invalid. */

@@ -9,6 +9,7 @@ import {
   leaveQueue,
   ProclaimResponse,
   ResignResponse,
+  unpooled,
   updateInQueue,
 } from "@kvorum/proto";
 import type { KvInterface, MemberInterface } from "../../member/interfaces.ts";
@@ -54,7 +55,7 @@ export function electionMethods(member: MemberInterface): MethodRegistration[] {
     ),
     openEnded(
       scopedServerStream(member, Election.observe, (scoped, { name }, stream) => {
-        const leaders = observeLeader(scoped.withLogin(), Buffer.from(name), stream.call.signal);
+        const leaders = observeLeader(scoped.withLogin(), unpooled(name), stream.call.signal);
         return observe(leaders, headers, stream);
       }),
     ),

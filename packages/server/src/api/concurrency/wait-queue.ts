@@ -22,10 +22,11 @@ import {
   RangeRequest,
   RequestOp,
   type ResponseHeader,
-  updateInQueue,
   toQueueEntry,
   txnOp,
   TxnRequest,
+  unpooled,
+  updateInQueue,
   WatchCreateRequest_FilterType,
 } from "@kvorum/proto";
 import { CALL_CANCELED } from "../../base/lib/call-state.ts";
@@ -88,7 +89,7 @@ export class WaitQueue {
    */
   acquire({ name, lease, value }: AcquireRequest, signal: AbortSignal): Promise<HeldKey> {
     // Copy the bytes, because they would pin the whole request buffer during a potentially long wait.
-    const current = { name: Buffer.from(name), lease, value: value && Buffer.from(value) };
+    const current = { name: unpooled(name), lease, value: value && unpooled(value) };
     return lease === 0n
       ? this.#acquireWithNewLease(current, signal)
       : this.#acquire(current, signal);

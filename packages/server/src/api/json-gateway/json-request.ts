@@ -190,11 +190,13 @@ function getEnumValue({ enumType }: FieldInfo, name: string): number | undefined
 
 const BOOLEANS: Readonly<Record<string, boolean>> = { true: true, false: false };
 
-/** Node.js silently skips invalid base64 characters, so this detects them by checking the decoded length. */
+/**
+ * Node.js silently skips invalid base64 characters, so this detects them by checking the decoded length. The result is
+ * not pooled, because a watch or a lock keeps its request.
+ */
 function decodeDigits(digits: string): Buffer | undefined {
-  const bytes = Buffer.from(digits, "base64");
-  const isComplete =
-    digits.length % 4 !== 1 && bytes.length === Math.floor((digits.length * 3) / 4);
+  const bytes = Buffer.allocUnsafeSlow(Math.floor((digits.length * 3) / 4));
+  const isComplete = digits.length % 4 !== 1 && bytes.write(digits, "base64") === bytes.length;
   return isComplete ? bytes : undefined;
 }
 

@@ -5,6 +5,7 @@
 import { EventEmitter } from "node:events";
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
+import { unpooled } from "@kvorum/proto";
 import { WebSocket, WebSocketServer } from "ws";
 import { waitForDrain } from "../../base/lib/sliced-text.ts";
 import { trackRequestBytes } from "../../transport/rpc/memory/http1-memory.ts";
@@ -114,7 +115,7 @@ export class WebSocketChannel extends EventEmitter implements ResponseWriter {
     webSocket.on("pong", (payload) => this.#onControlFrame(payload));
     webSocket.on("ping", (payload) => {
       this.#onControlFrame(payload);
-      if (webSocket.unwrittenBytes > 0) this.#unansweredPing = Buffer.from(payload);
+      if (webSocket.unwrittenBytes > 0) this.#unansweredPing = unpooled(payload);
       // Pongs would accumulate without limit for a client that does not read.
       else if (!this.writableNeedDrain) webSocket.pong(payload);
     });
@@ -148,7 +149,7 @@ export class WebSocketChannel extends EventEmitter implements ResponseWriter {
       }
       // Copied, because a few bytes of an incomplete request would otherwise retain the buffer that they arrived in.
       for (let start = 0; start < message.length; start += PIECE_BYTES) {
-        yield Buffer.from(message.subarray(start, start + PIECE_BYTES));
+        yield unpooled(message.subarray(start, start + PIECE_BYTES));
       }
       this.#unreadBytes -= message.length;
       this.#trackMemory();

@@ -100,7 +100,7 @@ export function keyToBytes(key: string): Uint8Array {
   return Buffer.from(key, "latin1");
 }
 
-/** Returns a copy that does not retain the original's larger buffer. It retains at most Node's small shared pool. */
+/** Returns a short-lived copy that does not retain the original's buffer. See `unpooled` for one that is kept. */
 export function copyBytes(bytes: Uint8Array): Uint8Array {
   const copy = Buffer.allocUnsafe(bytes.length);
   copy.set(bytes);

@@ -1,4 +1,4 @@
-import { GrpcCode } from "@kvorum/proto";
+import { GrpcCode, unpooled } from "@kvorum/proto";
 import { FifoQueue, type QueueItem } from "../../base/lib/fifo-queue.ts";
 import type { LongMessage } from "../../base/lib/long-message.ts";
 import {
@@ -37,7 +37,7 @@ const MULTIPLE_REQUESTS = `${CARDINALITY} multiple request messages for non-clie
 
 /** Copies `bytes` if it is a view of a much larger buffer, because the decoded message may live as long as the call. */
 function detach(bytes: Buffer): Buffer {
-  return bytes.buffer.byteLength > 2 * bytes.length ? Buffer.from(bytes) : bytes;
+  return bytes.buffer.byteLength > 2 * bytes.length ? unpooled(bytes) : bytes;
 }
 
 /**

@@ -1,4 +1,4 @@
-import { GrpcCode } from "@kvorum/proto";
+import { GrpcCode, unpooled } from "@kvorum/proto";
 import type { LongMessage } from "../../base/lib/long-message.ts";
 import {
   isAsyncResult,
@@ -81,7 +81,7 @@ export class UnaryCall
     // As in grpc-go, data after the request is ignored.
     this.#reader?.stop();
     // The client may not have half-closed yet, so do not retain a larger buffer.
-    this.#message = bytes.buffer.byteLength > bytes.length ? Buffer.from(bytes) : bytes;
+    this.#message = bytes.buffer.byteLength > bytes.length ? unpooled(bytes) : bytes;
     this.connection.addBuffered(bytes.length);
   }
 

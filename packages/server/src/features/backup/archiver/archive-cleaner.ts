@@ -2,6 +2,7 @@
  * Reads back what is new in a timeline, because a broken backup must not wait for a restore to be noticed. Then it
  * prunes and merges. Small objects are merged from memory, and only the result is read back.
  */
+import { unpooled } from "@kvorum/proto";
 import { BadObjectError } from "../../../store/archive/archive-error.ts";
 import {
   type Catalog,
@@ -60,7 +61,7 @@ export interface CleaningResult {
 const SLOW_INTERVAL_MS = 3_600_000;
 /** Limits the objects that wait in memory for their merge. A pass is due when they reach half of it. */
 const HELD_BYTES_MAX = 32 * 1024 * 1024;
-/** A small buffer keeps its whole pool slab alive. */
+/** Charged besides an object's size, so that the number of tiny objects is limited too. */
 const HELD_OVERHEAD_BYTES = 8192;
 
 export class ArchiveCleaner {
@@ -87,7 +88,7 @@ export class ArchiveCleaner {
   hold({ object, frames }: LoadedObject): boolean {
     if (object.bytes >= SMALL_BYTES || this.#held.has(object.name)) return false;
     const wasBelow = this.#heldBytes < HELD_BYTES_MAX / 2;
-    this.#held.set(object.name, frames);
+    this.#held.set(object.name, unpooled(frames));
     this.#heldBytes += frames.length + HELD_OVERHEAD_BYTES;
     this.#trim(HELD_BYTES_MAX);
     return wasBelow && this.#heldBytes >= HELD_BYTES_MAX / 2;

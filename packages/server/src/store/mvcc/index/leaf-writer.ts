@@ -1,6 +1,6 @@
 /** Builds the frozen (encoded) leaves of an index from keys in ascending order. */
+import { unpooled } from "@kvorum/proto";
 import { trackIndexBuffer } from "../../../base/env/index-buffers.ts";
-import { copyBytes } from "../../../base/lib/bytes.ts";
 import { type BlockContent, BlockWriter, FrozenBlock, type PackedEntries } from "./frozen-block.ts";
 import type { KeyIndex } from "./key-index.ts";
 import type { KeySpan, StoredVersion } from "./packed-entry.ts";
@@ -93,7 +93,8 @@ export class LeafWriter {
 
   #flush(): void {
     const { bytes, blocks } = this.#blocks.take();
-    const chunk = trackIndexBuffer(copyBytes(bytes));
+    // The index takes over the whole buffer, so nothing else may share it.
+    const chunk = trackIndexBuffer(unpooled(bytes));
     for (const block of blocks) {
       this.#leaves.push(new FrozenBlock(chunk.subarray(block.start, block.end), block));
     }

@@ -4,13 +4,14 @@
  *
  * Only the engine that created a file appends to it. A hard-link clone therefore never modifies the original's files.
  */
+import { unpooled } from "@kvorum/proto";
 import type { Clock } from "../../../base/env/env.ts";
 import { checkFile, type FileDamage, lostFile } from "../../../base/env/file-damage.ts";
 import { writevFully } from "../../../base/env/file-io.ts";
 import type { File, FileSystem } from "../../../base/env/file-system.ts";
 import { yieldToEventLoop } from "../../../base/env/sleep.ts";
 import { fail } from "../../../base/lib/assert.ts";
-import { compareBytes, copyBytes } from "../../../base/lib/bytes.ts";
+import { compareBytes } from "../../../base/lib/bytes.ts";
 import { CorruptionError, REPLACE_MEMBER } from "../../../base/lib/corruption-error.ts";
 import type { FileExtent } from "../engine.ts";
 import {
@@ -224,8 +225,8 @@ export class BlobAppender {
       return entry;
     });
     // The caller may reuse the memory of its keys.
-    file.firstKey &&= copyBytes(file.firstKey);
-    file.lastKey &&= copyBytes(file.lastKey);
+    file.firstKey &&= unpooled(file.firstKey);
+    file.lastKey &&= unpooled(file.lastKey);
     const share = Math.min(FILE_BYTES_MAX, this.#files.bytes * STORE_FRACTION_PER_FILE);
     if (file.size >= Math.max(this.#fileBytes, share)) file.isSealed = true;
     try {

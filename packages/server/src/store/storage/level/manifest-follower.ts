@@ -1,4 +1,5 @@
 /** Tails the manifest of an open LevelDB database, because the API exposes neither its tables nor their changes. */
+import { unpooled } from "@kvorum/proto";
 import { readFile, withFile } from "../../../base/env/file-io.ts";
 import type { FileSystem } from "../../../base/env/file-system.ts";
 import { applyEdit, type TableFile } from "./manifest.ts";
@@ -8,7 +9,7 @@ import { HEADER_BYTES, KIND, PAGE_BYTES } from "../lsm/log-format.ts";
 const TRAILER_BYTES = 8;
 
 export function userKey(internalKey: Uint8Array): Buffer {
-  return Buffer.from(internalKey.subarray(0, -TRAILER_BYTES));
+  return unpooled(internalKey.subarray(0, -TRAILER_BYTES));
 }
 
 export function sequenceNumber(internalKey: Uint8Array): bigint {

@@ -2,9 +2,10 @@
  * Locates the blocks of a LevelDB table. The index is searched in its encoded form, so that a large store
  * needs no object per block.
  */
+import { unpooled } from "@kvorum/proto";
 import { readFully } from "../../../base/env/file-io.ts";
 import type { File } from "../../../base/env/file-system.ts";
-import { compareAt, compareBytes, copyBytes } from "../../../base/lib/bytes.ts";
+import { compareAt, compareBytes } from "../../../base/lib/bytes.ts";
 import { VarintReader } from "../../../base/lib/varint.ts";
 import { maskedCrc32c } from "../lsm/masked-crc.ts";
 import { decodeBlockEntries } from "./entries.ts";
@@ -63,7 +64,7 @@ export class TableIndex {
     if (handle === undefined) return undefined;
     const entries = decodeBlockEntries(await readAt(file, handle.offset, handle.bytes)) ?? [];
     const first = entries.find(({ key }) => compareBytes(key, from) >= 0);
-    return first === undefined ? undefined : new TableIndex(table.#index, copyBytes(first.key));
+    return first === undefined ? undefined : new TableIndex(table.#index, unpooled(first.key));
   }
 
   /** Returns the only block that can contain the key, or undefined if all keys are below it. */

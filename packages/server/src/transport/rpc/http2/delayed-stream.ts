@@ -2,6 +2,7 @@
  * Holds back a new stream of a client that cancels many calls. If the client cancels this one as quickly, no handler
  * has run. The connection is still read, so its open streams and its pings are not delayed.
  */
+import { unpooled } from "@kvorum/proto";
 import type { Clock, Timer } from "../../../base/env/env.ts";
 import type { ConnectionInput, Deliverer } from "./connection-input.ts";
 import { QUEUED_MESSAGE_OVERHEAD_BYTES, RAPID_RESET_MS } from "./limits.ts";
@@ -37,7 +38,7 @@ export class DelayedStream implements StreamOwner, Deliverer {
   }
 
   onData(bytes: Buffer, start: number, end: number): void {
-    this.#chunks.push(Buffer.from(bytes.subarray(start, end)));
+    this.#chunks.push(unpooled(bytes.subarray(start, end)));
     const charge = end - start + QUEUED_MESSAGE_OVERHEAD_BYTES;
     this.#bufferedBytes += charge;
     this.#options.flow.addBuffered(charge);

@@ -90,7 +90,7 @@ export class FrameReader {
     const remaining = chunk.length - offset;
     const isHeaderKnown = remaining >= FRAME_HEADER_BYTES;
     const bytes = FRAME_HEADER_BYTES + (isHeaderKnown ? this.#payloadLength(chunk, offset) : 0);
-    this.#partial = Buffer.allocUnsafe(bytes);
+    this.#partial = Buffer.allocUnsafeSlow(bytes);
     this.#partialBytes = 0;
     this.#append(chunk, offset);
   }
@@ -113,7 +113,7 @@ export class FrameReader {
       const header = this.#partial!;
       if (header.length === FRAME_HEADER_BYTES) {
         const bytes = FRAME_HEADER_BYTES + this.#payloadLength(header, 0);
-        this.#partial = Buffer.allocUnsafe(bytes);
+        this.#partial = Buffer.allocUnsafeSlow(bytes);
         header.copy(this.#partial);
       }
     }

@@ -4,6 +4,7 @@
  * Clients usually send the same headers repeatedly. While the dynamic table is unchanged, the same bytes decode to the
  * same head, so a few blocks are cached with their heads.
  */
+import { unpooled } from "@kvorum/proto";
 import { decodeHuffman } from "./hpack/huffman.ts";
 import { enhanceYourCalm } from "./error-codes.ts";
 import { DecodeCache, equalsRange } from "./hpack/decode-cache.ts";
@@ -24,7 +25,7 @@ export class HeaderReader {
 
   /** Buffers a fragment of an incomplete block. Throws `ConnectionError` if the block grows too large. */
   addFragment(bytes: Buffer, start: number, end: number): void {
-    this.#fragments.push(Buffer.from(bytes.subarray(start, end)));
+    this.#fragments.push(unpooled(bytes.subarray(start, end)));
     this.#fragmentBytes += end - start;
     // The first fragment came with HEADERS.
     if (this.#fragments.length > 1 + CONTINUATIONS_MAX) {
@@ -123,8 +124,8 @@ class HeadTemplates {
   }
 
   add(bytes: Buffer, start: number, end: number, id: Literal, head: RequestHead): void {
-    const before = Buffer.from(bytes.subarray(start, id.start));
-    const after = Buffer.from(bytes.subarray(id.end, end));
+    const before = unpooled(bytes.subarray(start, id.start));
+    const after = unpooled(bytes.subarray(id.end, end));
     this.#templates.unshift({ before, after, head });
     if (this.#templates.length > TEMPLATES_MAX) this.#templates.pop();
   }

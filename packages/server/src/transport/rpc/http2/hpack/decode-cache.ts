@@ -1,3 +1,5 @@
+import { unpooled } from "@kvorum/proto";
+
 const ENTRIES_MAX = 8;
 
 interface Entry<T> {
@@ -33,7 +35,7 @@ export class DecodeCache<T> {
 
   add(bytes: Buffer, start: number, end: number, decoded: T): void {
     if (end - start > this.#entryBytesMax) return;
-    this.#entries[this.#nextSlot] = { encoded: Buffer.from(bytes.subarray(start, end)), decoded };
+    this.#entries[this.#nextSlot] = { encoded: unpooled(bytes.subarray(start, end)), decoded };
     this.#nextSlot = (this.#nextSlot + 1) % ENTRIES_MAX;
   }
 
