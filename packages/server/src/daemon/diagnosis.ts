@@ -141,7 +141,7 @@ export function awaitDiagnosisRequest(
 ): () => void {
   const stop = (): void => void socket.off("readable", onReadable);
   const onReadable = (): void => {
-    const bytes = socket.read() as Buffer | null;
+    const bytes = socket.read(socket.readableLength) as Buffer | null;
     if (bytes === null) return;
     stop();
     socket.unshift(bytes);

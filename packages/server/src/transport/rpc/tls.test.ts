@@ -9,7 +9,7 @@ import {
 } from "node:http";
 import { type ClientHttp2Session, connect as connectHttp2 } from "node:http2";
 import { request as httpsRequest, type RequestOptions } from "node:https";
-import { connect, type Socket } from "node:net";
+import { connect, createServer, type Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { test } from "node:test";
 import { connect as connectTls, type TlsOptions } from "node:tls";
@@ -24,7 +24,7 @@ import { type Call, unary } from "./service.ts";
 import { RpcError } from "./status.ts";
 import { ListeningServer } from "./testing/listening-server.ts";
 import { Toy } from "./testing/toy-service.ts";
-import { isHelloComplete } from "./tls.ts";
+import { isHelloComplete, TlsAcceptor } from "./tls.ts";
 
 const issuer = new TestCa();
 const { cert, key } = issuer.issue();
@@ -335,6 +335,31 @@ test("concurrent handshakes start in separate event-loop iterations, with other 
   for (const client of clients) client.write(hello.subarray(100));
   await Promise.all(responses);
   assert.equal(new Set(started).size, clients.length);
+});
+
+test("a ClientHello that arrived in pieces while the connection waited is answered", async () => {
+  const acceptor = new TlsAcceptor({
+    port: { clock: nodeClock, options: () => ({ cert, key }) },
+    onSecure: (socket) => socket.destroy(),
+  });
+  const server = createServer().listen(0, "127.0.0.1");
+  closeAfterTest(() => void server.close());
+  await once(server, "listening");
+  const client = connect({
+    port: (server.address() as { port: number }).port,
+    host: "127.0.0.1",
+    noDelay: true,
+  });
+  closeAfterTest(() => client.destroy());
+  const [waiting] = (await once(server, "connection")) as [Socket];
+  const hello = await captureClientHello();
+  for (const end of [100, 200, hello.length]) {
+    client.write(hello.subarray(waiting.readableLength, end));
+    while (waiting.readableLength < end) await new Promise((next) => setImmediate(next));
+  }
+  acceptor.accept(waiting);
+  const [response] = (await once(client, "data")) as [Buffer];
+  assert.equal(response[0], hello[0], "a handshake record");
 });
 
 test("a client that never sends a ClientHello is dropped after the handshake timeout", () =>

@@ -1,6 +1,7 @@
 import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { createServer, type Server, type TlsOptions, type TLSSocket } from "node:tls";
+import { unpooled } from "@kvorum/proto";
 import type { Clock } from "../../base/env/env.ts";
 import { type CertificatePurpose, getPurpose } from "../../base/lib/certificate-purpose.ts";
 import { toError } from "../../base/lib/error-code.ts";
@@ -151,10 +152,11 @@ export class TlsAcceptor {
     const onTimeout = (): void => void socket.destroy();
     let received: Buffer = Buffer.alloc(0);
     const onReadable = (): void => {
-      const bytes = socket.read() as Buffer | null;
+      // Without a size, `read` returns only the first chunk, and no event announces the others.
+      const bytes = socket.read(socket.readableLength) as Buffer | null;
       // Null means that the client has disconnected.
       if (bytes === null) return;
-      received = Buffer.concat([received, bytes]);
+      received = unpooled(received, bytes);
       if (!isHelloComplete(received)) {
         if (received.length > HELLO_BYTES_MAX) socket.destroy();
         return;
