@@ -96,6 +96,11 @@ function streamRejectionStatus(
   return rejectionStatus(request, options) ?? (isTooOld ? STATUS_TOO_OLD : undefined);
 }
 
+/** For an upgrade with an unread body, Node passes a stream that is not a socket. No peer sends such a request. */
+function hasNoBody({ headers }: IncomingMessage): boolean {
+  return Number(headers["content-length"] ?? 0) === 0 && headers["transfer-encoding"] === undefined;
+}
+
 function rejectUpgrade(socket: Socket, status: number, fields: Record<string, string> = {}): void {
   socket.setTimeout(IDLE_TIMEOUT_MS, () => socket.destroy());
   const lines = Object.entries(fields)
@@ -324,7 +329,9 @@ export class PeerServer {
   }
 
   #createServer(): Server {
-    const server = createServer((request, response) => this.#handleRequest(request, response));
+    const server = createServer({ shouldUpgradeCallback: hasNoBody }, (request, response) =>
+      this.#handleRequest(request, response),
+    );
     server.timeout = this.#env.idleTimeoutMs ?? IDLE_TIMEOUT_MS;
     server.keepAliveTimeout = KEEP_ALIVE_MS;
     server.on("upgrade", (request: IncomingMessage, socket: Socket, head: Buffer) => {

@@ -349,6 +349,17 @@ test("a peer's hash is aborted when the peer stops waiting for it", async () => 
   await once(signal, "abort");
 });
 
+test("a request that offers an upgrade and has a body gets an ordinary response", async () => {
+  const two = await startPeer({ id: 2n });
+  for (const framing of ["Content-Length: 2", "Transfer-Encoding: chunked"]) {
+    const socket = connect(two.port, "127.0.0.1");
+    const offer = "Connection: Upgrade\r\nUpgrade: h2c";
+    socket.write(`POST /unknown HTTP/1.1\r\nHost: x\r\n${offer}\r\n${framing}\r\n\r\n`);
+    assert.match(String((await once(socket, "data"))[0]), /^HTTP\/1\.1 404 /);
+    socket.destroy();
+  }
+});
+
 test("a request that cannot reach the leader's handler fails as Unavailable, so that its client moves on", async () => {
   const [one, two] = await startPair();
   const peer = one.transport.peer(2n)!;
