@@ -102,6 +102,11 @@
         - name: Install with npm
           when: not kvorum_package.endswith('.tar.gz')
           block:
+            # A package that needs a later Node.js must not replace the programs.
+            - name: Check that the package supports this Node.js
+              ansible.builtin.command: npm install --global --engine-strict --dry-run /usr/local/lib/kvorum.tgz
+              changed_when: false
+
             # npm does not overwrite links that it did not create.
             - name: Unlink an archive's programs
               ansible.builtin.command: find /usr/local/bin -maxdepth 1 -lname '/usr/local/lib/kvorum/*' -delete
@@ -128,6 +133,10 @@
 
             - name: Install the package
               ansible.builtin.command: npm install --global /usr/local/lib/kvorum.tgz
+
+            - name: Check that the package runs here
+              ansible.builtin.command: kvorum --version
+              changed_when: false
 
         - name: Record the installed package
           ansible.builtin.copy:

@@ -113,12 +113,30 @@ function removeFirst(inventory: string): string {
   return inventory.replace(line, "").replace("hosts: {}\n", `hosts:\n${line}`);
 }
 
-/** Returns a package that differs from `tarball` by the file `upgraded`. */
-async function makeUpgrade(dir: string, tarball: string): Promise<string> {
-  const script = 'tar xf "$1" && touch package/dist/upgraded && tar czf upgrade.tgz package';
+/** Returns a package that differs from `tarball` by what the shell command `edit` changes. */
+async function repack(dir: string, tarball: string, name: string, edit: string): Promise<string> {
+  const script = `rm -rf package; tar xf "$1"; (cd package; ${edit}); tar czf ${name} package`;
   const { code, stderr } = await runCommand("sh", ["-ec", script, "sh", tarball], { cwd: dir });
   assert.equal(code, 0, stderr);
-  return join(dir, "upgrade.tgz");
+  return join(dir, name);
+}
+
+async function checkUnusablePackages(
+  dir: string,
+  variables: { readonly kvorum_package: string },
+  hosts: readonly Host[],
+): Promise<void> {
+  const readPids = (): Promise<string[]> =>
+    Promise.all(hosts.map((host) => runOn(host, "systemctl show -p MainPID kvorum")));
+  const install = async (name: string, edit: string): Promise<string> => {
+    const file = await repack(dir, variables.kvorum_package, name, edit);
+    return play(dir, { ...variables, kvorum_package: file });
+  };
+  const before = await readPids();
+  await assert.rejects(install("later.tgz", "npm pkg set engines.node='>=99'"), /EBADENGINE/);
+  for (const host of hosts) await runOn(host, "kvorum --version");
+  await assert.rejects(install("broken.tgz", "rm dist/kvorum.cjs"), /kvorum --version/);
+  assert.deepEqual(await readPids(), before);
 }
 
 /** Kills `kvorum init` once it has saved the member's settings, and before it has finished. */
@@ -217,7 +235,7 @@ export async function checkPlaybook(): Promise<void> {
   const dir = makeTempDir("ansible");
   const tarball = await packTarball();
   const npmEnv = await fillNpmCache(dir, tarball);
-  const upgrade = await makeUpgrade(dir, tarball);
+  const upgrade = await repack(dir, tarball, "upgrade.tgz", "touch dist/upgraded");
   cpSync(deployDir, join(dir, "deploy"), { recursive: true });
   await withHosts(3, async (hosts) => {
     const [m1, m2] = hosts;
@@ -244,5 +262,7 @@ export async function checkPlaybook(): Promise<void> {
     assert.match(await play(dir, variables, removal), /rotate the certificate authority/);
     assert.deepEqual(await listVoters(m1, m2), ["m2", "m3"]);
     assert.deepEqual(changeCounts(await play(dir, variables, removal)), [0, 0, 0]);
+
+    await checkUnusablePackages(dir, variables, hosts);
   });
 }
