@@ -14,7 +14,11 @@ const GO_CLIENT = { "user-agent": "grpc-go/1.82.1", "client-api-version": "3.7" 
 /** Makes a call with these headers, by default a put, and resolves to what the client gets. */
 async function send(headers: Record<string, string>) {
   const refuse = () => Promise.reject(error);
-  const api = await serveApi(createScriptedMember({ put: refuse, authenticate: refuse }));
+  const rangeStream = () => {
+    throw error;
+  };
+  const member = createScriptedMember({ put: refuse, authenticate: refuse, rangeStream });
+  const api = await serveApi(member);
   const session = connect(`http://127.0.0.1:${api.port}`);
   const result: { status?: string; message?: string; goaway?: [lastId: number, text: string] } = {};
   session.on("goaway", (code: number, lastId: number, data: Buffer) => {
@@ -48,6 +52,12 @@ test("the Go client repeats the login of a call, and that of a watch", async () 
   const login = { ...GO_CLIENT, ":path": Auth.authenticate.path };
   assert.equal((await send({ ...login, "grpc-timeout": "1H" })).status, String(GrpcCode.Canceled));
   assert.equal((await send(login)).status, String(GrpcCode.Unavailable));
+});
+
+test("a streamed list is refused for the Go client, which repeats it after no status", async () => {
+  const list = { ":path": KV.rangeStream.path };
+  assert.deepEqual(await send({ ...GO_CLIENT, ...list }), { goaway: [0, REASON] });
+  assert.equal((await send(list)).message, EtcdErrors.noSpace.message);
 });
 
 test("a redirect ends watches with Unavailable, and spares renewals and health checks", async () => {

@@ -5,7 +5,9 @@
  * - The Go client repeats any call that ends as Canceled while its context is alive, on its next endpoint. The error for
  *   learners would move it too, but must match to the letter, and so could not name the cause.
  * - jetcd never repeats a failed write, but grpc-java repeats a stream that a GOAWAY has refused.
- * - Reads and watches of the Go client, and all other clients, get Unavailable.
+ * - The Go client never repeats a server stream such as RangeStream, but grpc-go does so once if it was refused. The GOAWAY
+ *   takes this member out of the client's rotation meanwhile.
+ * - Watches and renewals of the Go client, and all other clients, get Unavailable.
  */
 import { findMethod, GrpcCode, Maintenance } from "@kvorum/proto";
 import type { Clock } from "../base/env/env.ts";
@@ -23,8 +25,11 @@ export function toRedirection({ code, message, reason }: RedirectError, call: Ca
     return new RpcError(GrpcCode.FailedPrecondition, reason);
   const isGoClient = agent.includes("grpc-go") && call.get("client-api-version") !== undefined;
   if (!isGoClient) return new RpcError(code, message);
+  const method = findMethod(call.path);
+  if (call.isStream && method?.requestStream === false)
+    return new Redirection(GrpcCode.Unavailable, reason, "refuse");
   // A watch logs in without a deadline. It repeats Unavailable forever, but ends after a hundred times Canceled.
-  const isLogin = findMethod(call.path)?.options.traffic === "login";
+  const isLogin = method?.options.traffic === "login";
   const isRepeated = call.isStream || (isLogin && call.deadlineMs === Infinity);
   return new Redirection(isRepeated ? GrpcCode.Unavailable : GrpcCode.Canceled, reason, "drain");
 }
