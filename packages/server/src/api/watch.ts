@@ -114,6 +114,8 @@ class WatchSession implements RequestReceiver<WatchRequest> {
   /** The watchers that the member has canceled. As in etcd, the client's cancel request still gets a response. */
   #endedIds: Set<WatchId> | undefined;
   #isHalfClosed = false;
+  /** True once the call is being aborted, or has ended. */
+  #isEnding = false;
   #endTimer: Timer | undefined;
 
   constructor({ member, clock, headers, budget }: SharedState, { call, sink }: Stream) {
@@ -137,6 +139,10 @@ class WatchSession implements RequestReceiver<WatchRequest> {
     });
     this.#charge = call.client.account?.charge(WATCH_STREAM_BYTES, (bytes) => this.#shed(bytes));
     sink.onDrain(() => this.#resume());
+    call.beforeAbort = () => {
+      this.#stopServing();
+      return this.#watchers.end();
+    };
     call.onCancel(() => this.#close());
     // Clients wait for the headers before they send their first request.
     call.sendInitialMetadata();
@@ -167,6 +173,7 @@ class WatchSession implements RequestReceiver<WatchRequest> {
 
   /** A request of an unknown kind is ignored. */
   #process(request: WatchRequest, admitted: Promise<void> | undefined): void | Promise<void> {
+    if (this.#isEnding) return;
     if (request.createRequest !== undefined) {
       const isFirst = this.#watcherCount === 0;
       const isRefused =
@@ -179,7 +186,7 @@ class WatchSession implements RequestReceiver<WatchRequest> {
     } else if (request.cancelRequest !== undefined) this.#cancel(request.cancelRequest);
     else if (request.progressRequest !== undefined) this.#watchers.requestProgress();
     this.#updateCharge();
-    if (this.#hasRoom || this.#call.isCanceled)
+    if (this.#hasRoom || this.#isEnding)
       return this.#budget.pace(this.#clock.monotonicMs(), TURN_MS);
     this.#drained ??= Promise.withResolvers<void>();
     return this.#drained.promise;
@@ -209,7 +216,7 @@ class WatchSession implements RequestReceiver<WatchRequest> {
   /** jetcd opens a stream for each watcher and never resets it, so such streams would fill its connection. */
   #endIfExhausted(): void {
     if (!this.#isHalfClosed || this.#watcherCount > 0 || this.#delayed.length > 0) return;
-    if (this.#endTimer !== undefined || this.#call.isCanceled) return;
+    if (this.#endTimer !== undefined || this.#isEnding) return;
     this.#endTimer = this.#clock.setTimer(END_DELAY_MS, () => {
       this.#close();
       this.#sink.end();
@@ -255,10 +262,10 @@ class WatchSession implements RequestReceiver<WatchRequest> {
     while (this.#delayed.length > 0) {
       const delayed = this.#delayed[0]!;
       await delayed.admitted;
-      while (delayed.watchId !== undefined && !this.#call.isCanceled && this.#isStillRefused()) {
+      while (delayed.watchId !== undefined && !this.#isEnding && this.#isStillRefused()) {
         await sleep(this.#clock, REFUSAL_DELAY_MS);
       }
-      if (this.#call.isCanceled) return;
+      if (this.#isEnding) return;
       this.#sink.write(delayed.response);
       if (delayed.watchId !== undefined) this.#watchers.release(delayed.watchId);
       this.#delayed.shift();
@@ -317,8 +324,14 @@ class WatchSession implements RequestReceiver<WatchRequest> {
   }
 
   #close(): void {
-    this.#endTimer?.cancel();
+    this.#stopServing();
     this.#watchers.close();
+  }
+
+  /** The charge is released at once, because the member would otherwise evict further streams. */
+  #stopServing(): void {
+    this.#isEnding = true;
+    this.#endTimer?.cancel();
     if (this.#charge !== undefined) this.#call.client.account!.release(this.#charge);
     this.#drained?.resolve();
   }

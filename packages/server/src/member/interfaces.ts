@@ -189,6 +189,8 @@ export interface WatchStreamInterface {
   requestProgress(): void;
   /** Call when the sink has drained. */
   resume(): void;
+  /** Stops the events, tells each watcher the revision after which it can resume, and then closes the stream. */
+  end(): Promise<void>;
   /** Cancels every watcher on the stream. */
   close(): void;
 }

@@ -522,6 +522,10 @@ class CheckedWatchStream implements WatchStreamInterface {
     this.#stream.resume();
   }
 
+  end(): Promise<void> {
+    return this.#stream.end();
+  }
+
   close(): void {
     this.#metered?.close();
     this.#stream.close();

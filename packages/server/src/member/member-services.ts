@@ -1,5 +1,5 @@
 /** Creates the components of a member from the parts that they share. */
-import { type EtcdStatus, GrpcCode, MEMORY_REFUSAL } from "@kvorum/proto";
+import { AlarmType, type EtcdStatus, GrpcCode, MEMORY_REFUSAL } from "@kvorum/proto";
 import { requiresTls } from "../store/state/requires-tls.ts";
 import { TimeSlicer } from "../base/scheduler/time-slicer.ts";
 import { CACHE_BYTES_MAX } from "../store/mvcc/store-state.ts";
@@ -145,6 +145,7 @@ const FRAGMENT_OVERHEAD_BYTES = 512 * 1024;
 export function createWatches(
   { settings, deps, state }: Pick<MemberParts, "settings" | "deps" | "state">,
   headerFields: () => HeaderFields,
+  hasDiverged: () => boolean,
   onFatal: (error: unknown) => void,
 ): WatchableStore {
   return new WatchableStore({
@@ -152,6 +153,7 @@ export function createWatches(
     store: state.store,
     scheduler: state.scheduler,
     headerFields,
+    isSuspect: () => hasDiverged() || state.alarms.isActive(AlarmType.CORRUPT),
     fragmentBytes: settings.requestBytesMax + FRAGMENT_OVERHEAD_BYTES,
     budgetBytes: settings.eventBytesMax,
     changeSource: settings.changeSource,

@@ -166,7 +166,12 @@ export class Member<F extends Features = Features> {
     const { core, disk, rules } = this;
     const { proposals, reads } = core;
     const space = this.#space;
-    this.watches = createWatches({ ...base, state }, () => this.headerFields(), onFatal);
+    this.watches = createWatches(
+      { ...base, state },
+      () => this.headerFields(),
+      () => this.divergence.isHalted,
+      onFatal,
+    );
     const memory = createMemoryGuard({ ...base, core }, this.watches, (reason) =>
       this.#halt(reason),
     );
@@ -174,6 +179,7 @@ export class Member<F extends Features = Features> {
     const parts = { ...base, state, proposals, reads, core, space, disk, memory, rules };
     this.health = new HealthMonitor(parts, this);
     this.redirector = createRedirector(parts, this.health);
+    this.redirector.onRedirect(() => this.watches.awaitReturn());
     this.kv = createKv(parts);
     this.#leaseExpiry = createLeaseExpiry(parts);
     this.leases = createLeases(parts, this.#leaseExpiry);

@@ -82,7 +82,7 @@ export class HttpCall extends BaseCall {
     return undefined;
   }
 
-  abort(status: RpcError): void {
+  abortNow(status: RpcError): void {
     this.cancel(status, this.context.onAbort);
   }
 

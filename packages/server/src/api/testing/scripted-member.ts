@@ -53,6 +53,10 @@ export class ScriptedWatchStream implements WatchStreamInterface {
 
   evict(): void {}
 
+  end(): Promise<void> {
+    return Promise.resolve();
+  }
+
   requestProgress(): void {
     this.progressRequests += 1;
     this.sink.send(WatchResponse.create({ watchId: -1 }));

@@ -40,6 +40,7 @@ export abstract class BaseCall implements Call {
   abstract readonly client: CallClient;
   abstract readonly exchange: Exchange | undefined;
   onRequest: ((request: unknown) => void) | undefined = undefined;
+  beforeAbort: (() => Promise<void>) | undefined = undefined;
   meter: CallMeter | undefined = undefined;
   requestBytes = 0;
   /** Monotonic milliseconds; Infinity if the client set no deadline. */
@@ -54,6 +55,7 @@ export abstract class BaseCall implements Call {
   #acceptedBy = 0;
   #listeners: (() => void)[] | undefined = undefined;
   #controller: AbortController | undefined = undefined;
+  #isAborting = false;
 
   constructor(counts: MethodCounts) {
     this.counts = counts;
@@ -63,7 +65,8 @@ export abstract class BaseCall implements Call {
   abstract setHeader(key: string, value: string | Uint8Array): void;
   abstract setTrailer(key: string, value: string | Uint8Array): void;
   abstract sendInitialMetadata(): void;
-  abstract abort(status: RpcError): void;
+  /** Like `abort`, without the handler's last responses. */
+  abstract abortNow(status: RpcError): void;
   /** Releases the call's resources. Runs whether the call completed or was canceled. */
   protected abstract onClosed(durationMs: number): void;
   /** The transport releases the reservation once it has sent or discarded the response. */
@@ -120,6 +123,13 @@ export abstract class BaseCall implements Call {
     }
   }
 
+  abort(status: RpcError): void {
+    if (this.beforeAbort === undefined) return this.abortNow(status);
+    if (this.#isAborting || !this.isOpen) return;
+    this.#isAborting = true;
+    void this.beforeAbort().then(() => this.abortNow(status));
+  }
+
   /** See `StreamOwner`. */
   onRetire(): void {
     if (this.isOpenEnded) this.abort(RETIRED);
@@ -135,7 +145,7 @@ export abstract class BaseCall implements Call {
   }
 
   onDeadline(): void {
-    this.abort(EXPIRED);
+    this.abortNow(EXPIRED);
   }
 
   /** Called when the client disconnects or resets the stream. */

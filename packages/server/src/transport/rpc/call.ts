@@ -208,7 +208,7 @@ export abstract class ServerCall extends BaseCall implements Expiring {
     if (this.isOpen) this.finish(this.context.errorToStatus(error, this));
   }
 
-  abort(error: RpcError): void {
+  abortNow(error: RpcError): void {
     if (!this.isOpen) return;
     this.#sendStatus(error);
     this.cancel(error);

@@ -195,7 +195,7 @@ export class RpcServer {
   }
 
   #forceStop(): void {
-    for (const call of this.#calls()) call.abort(this.#options.stopStatus);
+    for (const call of this.#calls()) call.abortNow(this.#options.stopStatus);
     this.#connections.closeAll();
   }
 

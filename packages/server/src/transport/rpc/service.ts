@@ -99,6 +99,8 @@ export interface Call extends ReadMemory {
   sendInitialMetadata(): void;
   /** Ends the call from outside its handler, which sees it as canceled. */
   abort(status: RpcError): void;
+  /** A handler sets this to write its last responses when the call is aborted. It must not wait for the client or the disk. */
+  beforeAbort: (() => Promise<void>) | undefined;
   /** Waits until `bytes` of working memory are reserved for the rest of the call. Rejects if the call ends first. */
   reserveUntilEnd(kind: LongCallKind, bytes: number): Promise<void>;
   /** The request and response of a unary call. Undefined until the request arrives, and always for open-ended calls. */

@@ -118,7 +118,7 @@ export class StreamingCall
       this.#reader.push(bytes, start, end);
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
-      this.abort(error);
+      this.abortNow(error);
     }
     if (isLast) this.onEnd();
   }
@@ -139,7 +139,7 @@ export class StreamingCall
   onEnd(): void {
     if (!this.isOpen) return;
     if (this.#reader.isPartial) {
-      this.abort(new RpcError(GrpcCode.Internal, "unexpected EOF"));
+      this.abortNow(new RpcError(GrpcCode.Internal, "unexpected EOF"));
       return;
     }
     this.#isHalfClosed = true;

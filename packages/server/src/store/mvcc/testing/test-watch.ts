@@ -31,6 +31,7 @@ export interface TestWatchOptions extends TestStoreOptions {
   readonly budgetBytes?: number | undefined;
   readonly changeSource?: ChangeSource;
   readonly messageBytesMax?: number;
+  readonly isSuspect?: boolean;
 }
 
 export class TestWatch {
@@ -48,6 +49,7 @@ export class TestWatch {
       budgetBytes: options.budgetBytes,
       changeSource: options.changeSource,
       messageBytesMax: options.messageBytesMax,
+      isSuspect: () => options.isSuspect === true,
       onFatal: (error) => {
         t.errors.push(error);
       },

@@ -85,6 +85,10 @@ export interface StreamOwner {
   readonly encoder: ResponseEncoder;
   readonly fragmentBytes: number;
   readonly throttle: WatchThrottle;
+  /** True if the store's history may differ from the cluster's. */
+  readonly isSuspect: boolean;
+  /** Reports whether a watcher with this start revision may be one that the member has sent away. */
+  expectsWatcher(startRevision: number): boolean;
   /** Events sent since startup. */
   eventsTotal: number;
   addWatcher(watcher: Watcher): void;
@@ -123,7 +127,8 @@ export class WatchStream implements WatcherStream, Throttled {
   #resumeTimer: Timer | undefined = undefined;
   #isPaused = false;
   #isThrottled = false;
-  #isRevoked = false;
+  /** Set once the stream sends no more events. */
+  #ended: PromiseWithResolvers<void> | undefined = undefined;
   #isClosed = false;
   /** The last revision passed to `canSendLive`. */
   #checkedRevision = 0;
@@ -155,7 +160,7 @@ export class WatchStream implements WatcherStream, Throttled {
   }
 
   get isPaused(): boolean {
-    return this.#isPaused || !this.#hasAccess();
+    return this.#isPaused || !this.#maySendEvents();
   }
 
   get isClosed(): boolean {
@@ -193,7 +198,7 @@ export class WatchStream implements WatcherStream, Throttled {
     onCreated(id);
     const watcher = new Watcher(this, id, spec);
     watcher.isSuspended = isSuspended;
-    if (this.#resumeTimer === undefined)
+    if (this.#resumeTimer === undefined && !this.#store.expectsWatcher(spec.startRevision))
       watcher.compactedAtStart = this.#store.state.compactRevision;
     this.#suspendedCount += Number(isSuspended);
     this.#watchers.set(id, watcher);
@@ -280,7 +285,28 @@ export class WatchStream implements WatcherStream, Throttled {
   recheckAccess(): void {
     const nextRevision = this.#store.currentRevision + 1;
     const isLive = this.#watchers.values().some((each) => each.startRevision <= nextRevision);
-    if (isLive) this.#hasAccess();
+    if (isLive) this.#maySendEvents();
+  }
+
+  /**
+   * Stops the events, tells each watcher how far it has come, and closes the stream. A client resumes after the last
+   * revision that it was told of, and the last event of a quiet key may be compacted. This waits for neither the client nor the disk.
+   */
+  end(): Promise<void> {
+    if (this.#isClosed) return Promise.resolve();
+    if (this.#ended === undefined) {
+      this.#ended = Promise.withResolvers();
+      // The store may be in the middle of delivering a revision.
+      this.#store.defer(() => {
+        // The other members may have events that this one lacks.
+        if (this.#store.isSuspect) return this.close();
+        this.#visitWatchers(
+          (watcher) => this.#sendPosition(watcher),
+          () => this.close(),
+        );
+      });
+    }
+    return this.#ended.promise;
   }
 
   /** Removes all watchers and stops sending. Idempotent. */
@@ -291,6 +317,7 @@ export class WatchStream implements WatcherStream, Throttled {
     this.#isClosed = true;
     for (const reader of this.#readers ?? []) reader.close();
     this.#store.removeStream(this);
+    this.#ended?.resolve();
   }
 
   sendEvents(watcher: Watcher, revision: number, changes: readonly Change[]): void {
@@ -379,35 +406,28 @@ export class WatchStream implements WatcherStream, Throttled {
     checkCounter("WatchStream.watcherBytes", this.watcherBytes, sumOf(all, estimateBytes));
     const isServed = unsynced.every(({ isQueued, readers }) => isQueued || readers !== undefined);
     assert(isServed, "WatchStream: nothing will continue an unsynced watcher");
-    const isFull = this.#isPaused || this.#isThrottled || this.#isRevoked;
+    const isFull = this.#isPaused || this.#isThrottled || this.#ended !== undefined;
     assert(
       blocked === 0 || isFull,
       "WatchStream: a watcher is blocked although the stream has room",
     );
   }
 
-  /** A revoked stream counts as paused, so each watcher stops at the first change that it has not been sent. */
-  #hasAccess(): boolean {
-    if (this.#isRevoked) return false;
+  /** A stream that is ending counts as paused, so each watcher stops at the first change that it has not been sent. */
+  #maySendEvents(): boolean {
+    if (this.#ended !== undefined) return false;
     if (this.#access?.isRevoked(this) !== true) return true;
-    this.#isRevoked = true;
-    // The store may be in the middle of delivering a revision.
-    this.#store.defer(() => {
-      this.#visitWatchers(
-        (watcher) => this.#sendPosition(watcher),
-        () => {
-          this.close();
-          this.#sink.onRevoked?.();
-        },
-      );
-    });
+    void this.end().then(() => this.#sink.onRevoked?.());
     return false;
   }
 
-  /** A client resumes after the last revision that it was told of. For a quiet key, its last event may be compacted. */
+  /** A position never moves a client back, as one below its start revision would, or the revision of a restored store. */
   #sendPosition(watcher: Watcher): void {
     const { id, state, startRevision, nextRevision, isSuspended } = watcher;
-    const revision = state === "synced" ? this.#store.currentRevision : nextRevision - 1;
+    const revision = Math.max(
+      state === "synced" ? this.#store.currentRevision : 0,
+      nextRevision - 1,
+    );
     const canResume = revision >= startRevision && revision + 1 >= watcher.compactRevision;
     if (canResume && !isSuspended) this.#sendControl(id, revision);
   }

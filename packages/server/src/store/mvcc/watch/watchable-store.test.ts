@@ -254,6 +254,58 @@ test("a revoked stream gets no further event, and each watcher is told where to 
   }
 });
 
+test("a stream that ends tells each watcher its position, even if its client does not read", async () => {
+  const w = await TestWatch.open();
+  const client = w.client(1);
+  const lagging = client.watch("a");
+  const quiet = Array.from({ length: 1200 }, () => client.watch("b"));
+  client.watch("c", "", { startRevision: 5 });
+  for (const value of ["sent", "unsent"]) w.t.put("a", value);
+  const ended = client.stream.end();
+  w.t.put("other", "");
+  await ended;
+  assert.deepEqual(client.formatEvents(), ["PUT a=sent@2"]);
+  assert.deepEqual(
+    client.responses.slice(1).map(({ watchId, header }) => [watchId, header?.revision]),
+    [[lagging, 2], ...quiet.map((id) => [id, 4])],
+  );
+  assert.ok(client.stream.isClosed);
+});
+
+test("a store whose history may be wrong reports no position", async () => {
+  const w = await TestWatch.open({ isSuspect: true });
+  const client = w.client();
+  client.watch("a");
+  w.t.put("other", "");
+  await client.stream.end();
+  assert.deepEqual(client.responses, []);
+});
+
+test("a watcher that was sent away can return after a compaction, for a short time", async () => {
+  const clock = new ManualClock();
+  const w = await TestWatch.open({ clock });
+  const away = w.client();
+  away.watch("a");
+  w.t.put("other", "");
+  w.watchable.awaitReturn();
+  away.stream.close();
+  for (const value of ["1", "2", "3"]) w.t.put("a", value);
+  void w.t.store.compact(5);
+  const resumeAt = async (startRevision: number) => {
+    const client = w.client();
+    client.watch("a", "", { startRevision });
+    for (let turn = 0; turn < 20; turn++) {
+      clock.advance(10);
+      await w.settle();
+    }
+    return client.responses[0]?.canceled === true ? "compacted" : client.formatEvents();
+  };
+  assert.deepEqual(await resumeAt(3), ["PUT a=1@3", "PUT a=2@4", "PUT a=3@5"]);
+  assert.equal(await resumeAt(2), "compacted");
+  clock.advance(10_000);
+  assert.equal(await resumeAt(3), "compacted");
+});
+
 test("a watcher below the compact revision is canceled as soon as its stream has capacity", async () => {
   // etcd #17529: events were lost when a compaction overtook a slow watcher.
   const clock = new ManualClock();

@@ -38,6 +38,8 @@ const PROGRESS_INTERVAL_MS = 10 * 60 * 1000;
 const LIVE_WATCHERS_MAX = 2000;
 /** So is a revision with more events for all watchers together. */
 const LIVE_EVENTS_MAX = 16_384;
+/** A client that has no other endpoint is back within this time once the member serves again. */
+const RETURN_MS = 10_000;
 
 export interface WatchableOptions {
   readonly store: Store;
@@ -50,6 +52,8 @@ export interface WatchableOptions {
   readonly fragmentBytes: number;
   /** Called when background work fails. The process must exit. */
   readonly onFatal: (error: Error) => void;
+  /** Reports whether the store's history may differ from the cluster's. */
+  readonly isSuspect?: () => boolean;
   readonly log?: Log;
   /** The memory for events that are read from the store. */
   readonly budgetBytes?: number | undefined;
@@ -111,6 +115,8 @@ export class WatchableStore implements StreamOwner, LaggingReader, SelfChecking 
   #prevKvWatchers = 0;
   /** Synced watchers have been sent all events up to this revision. */
   #notifiedRevision: number;
+  /** The revision at which the member began to send its watchers away, and the time until which they may return. */
+  #sentAway = { revision: 0, untilMs: -Infinity };
 
   constructor(options: WatchableOptions) {
     this.#options = options;
@@ -158,6 +164,10 @@ export class WatchableStore implements StreamOwner, LaggingReader, SelfChecking 
     return this.#store.currentRevision;
   }
 
+  get isSuspect(): boolean {
+    return this.#options.isSuspect?.() === true;
+  }
+
   /** The memory of the cached events of large revisions. */
   get cachedBytes(): number {
     return this.#sync.cache.bytes;
@@ -183,7 +193,26 @@ export class WatchableStore implements StreamOwner, LaggingReader, SelfChecking 
     return bytes;
   }
 
+  /**
+   * Call this repeatedly while the member sends its watchers away. It will apply the compactions that it has missed before they
+   * can return, so they count as lagging readers.
+   */
+  awaitReturn(): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    if (nowMs >= this.#sentAway.untilMs) {
+      if (this.#watcherCount === 0) return;
+      this.#sentAway.revision = this.currentRevision;
+    }
+    this.#sentAway.untilMs = nowMs + RETURN_MS;
+  }
+
+  expectsWatcher(startRevision: number): boolean {
+    const { revision, untilMs } = this.#sentAway;
+    return startRevision > revision && this.#options.clock.monotonicMs() < untilMs;
+  }
+
   needsHistoryBelow(revision: number): boolean {
+    if (this.expectsWatcher(revision)) return true;
     for (const stream of this.#streams) if (stream.needsHistoryBelow(revision)) return true;
     return false;
   }

@@ -37,7 +37,7 @@ export interface WatcherStream {
   unsyncedCount: number;
   /** The client that catching up is charged to. Known once the stream has had a watcher. */
   readonly requester: Requester;
-  /** True if the sink is full, or the client has lost its access. */
+  /** True if the sink is full, or the stream is ending. */
   readonly isPaused: boolean;
   readonly isClosed: boolean;
   /** The store's compact revision, or an earlier one whose history is still kept. */
