@@ -155,7 +155,8 @@ export class WatchStream {
 
   #onInterval(): void {
     const intervals = this.#idleIntervals++;
-    if (!this.isOpen || !this.#invoker.mayMove || intervals === 0) return;
+    // A watch with one member needs its progress only if that member ends the stream without reporting it, as in a crash.
+    if (!this.isOpen || intervals < (this.#invoker.mayMove ? 1 : SILENT_INTERVALS_MAX)) return;
     // Behind a proxy that balances requests, only the stream itself can show that its member is alive.
     const silentMax = this.#stream!.path.balancesRequests ? 1 : SILENT_INTERVALS_MAX;
     if (this.#isReading) return intervals > silentMax ? this.#probe() : this.#sendProgressRequest();

@@ -34,7 +34,7 @@ function setUp(t: TestContext, isProxy = false) {
     assert.ok((await next(watcher)).created);
     return watcher;
   };
-  return { server, step, until, settle, watch, next, open };
+  return { server, invoker, step, until, settle, watch, next, open };
 }
 
 const revisionsOf = ({ events }: WatchResponse): number[] =>
@@ -144,6 +144,22 @@ test("an idle watch resumes after a compaction of the revisions that it did not 
   server.write(["b"]);
   await step();
   t.mock.timers.tick(5000);
+  await step();
+  server.compactRevision = 3;
+  server.breakStreams();
+  server.write(["a"]);
+  assert.deepEqual(revisionsOf(await next(watcher)), [4]);
+});
+
+test("an idle watch with one endpoint resumes after a crash and a compaction", async (t) => {
+  t.mock.timers.enable({ apis: ["setInterval"] });
+  const { server, invoker, step, next, open } = setUp(t);
+  Object.assign(invoker, { mayMove: false });
+  const watcher = await open({ key: "a" });
+  server.write(["b"]);
+  server.write(["b"]);
+  await step();
+  t.mock.timers.tick(40_000);
   await step();
   server.compactRevision = 3;
   server.breakStreams();
