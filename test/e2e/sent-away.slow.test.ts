@@ -87,6 +87,13 @@ test("clients of one member outlast its stall and its restart", { skip }, async 
     await expectEvent("value-after-restart");
   });
 
+  await t.test("a kill of their connections", async () => {
+    await compact();
+    await local.kv.range({ key: "key" });
+    await kvorumctl(member.endpoint).out("client", "kill", "address", "127.0.0.1", "--yes");
+    await expectEvent("value-after-kill");
+  });
+
   await t.test("the standbys are elected in turn", async () => {
     await active.interrupt();
     while (standbys.length > 0) {

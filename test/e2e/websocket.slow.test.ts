@@ -56,6 +56,7 @@ test("WebSockets are authenticated, limited, audited, killed and stopped like ot
   assert.equal(await killed.closed, 1006);
   const stopped = await watch();
   assert.equal((await member.stop()).signal, "SIGTERM");
+  assert.match(JSON.stringify(await stopped.next()), /^\{"result":\{"header":\{[^}]*\}\}\}$/);
   assert.equal((await stopped.next()).error?.code, 14);
   assert.equal(await stopped.closed, 1000);
 

@@ -23,6 +23,8 @@ export class Client {
   readonly account: ClientAccount | undefined;
   /** See `CallClient`. */
   streamsAtLimit: number | undefined = undefined;
+  /** Writes the last responses of the connection's calls. Only HTTP/2 can do so. */
+  beforeClose: (() => Promise<void>) | undefined = undefined;
   /** Cached, because parsing a certificate costs more than a small call. */
   #certificate: { readonly name: string | undefined } | undefined = undefined;
 
@@ -63,7 +65,8 @@ export class Client {
   }
 
   close(): void {
-    this.#socket.destroy();
+    if (this.beforeClose === undefined) this.#socket.destroy();
+    else void this.beforeClose().then(() => this.#socket.destroy());
   }
 
   onClose(listener: () => void): void {

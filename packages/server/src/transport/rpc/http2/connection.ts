@@ -106,6 +106,10 @@ export class Http2Connection implements StreamHost, FrameEvents {
   constructor(socket: Socket, server: ConnectionServer) {
     this.#socket = socket;
     this.client = new Client(socket);
+    this.client.beforeClose = async () => {
+      await Promise.all(this.owners().flatMap((owner) => owner.beforeAbort?.() ?? []));
+      if (!socket.destroyed) this.flush();
+    };
     this.#usage = getConnectionUsage(socket);
     this.#usage.retire = () => this.#retire();
     this.#server = server;

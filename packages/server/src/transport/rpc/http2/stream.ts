@@ -7,6 +7,8 @@ import type { OutgoingField } from "./hpack/encoder.ts";
 export interface StreamOwner {
   /** The connection is being evicted. An owner that would never end its stream must do so now. */
   onRetire?(): void;
+  /** See `Call`. */
+  readonly beforeAbort?: (() => Promise<void>) | undefined;
   /**
    * Receives body data in `bytes[start, end)`, which must be copied to be retained. `isLast` marks the end of
    * the request.
