@@ -180,5 +180,6 @@ function createCall(path: string, isStream: boolean, caller: Caller, headers: Me
     deadlineMs: Infinity,
     meter: undefined,
     onRequest: undefined,
+    beforeAbort: undefined,
   };
 }
