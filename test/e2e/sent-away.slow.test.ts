@@ -70,9 +70,13 @@ test("clients of one member outlast its stall and its restart", { skip }, async 
     await kv.put({ key: "other" });
     await member.waitForLog("sending clients to other members");
     await compact();
-    for (let round = 0; round < 12; round++) {
+    for (let listed = 0; listed < 12;) {
       const list = ["get", "key", "--stream", "--print-value-only"];
-      assert.equal(await etcdctl(cluster.endpoints).out(...list), "value-first\n");
+      const { stdout, stderr } = await etcdctl(cluster.endpoints).run(list);
+      // A new process is refused twice if it has not connected to another member yet.
+      if (stderr.includes("the connection is draining")) continue;
+      assert.equal(stdout, "value-first\n", stderr);
+      listed++;
     }
     rmSync(stallFile);
     await member.waitForLog("serving all clients again");
