@@ -58,7 +58,7 @@ const KINDS: Record<string, (name: string) => Promise<unknown>> = {
   },
   async "a watch"(name) {
     const { header } = await client.kv.put({ key: name, value: name });
-    const events = client.watch({ ...prefixRange(name), startRevision: header?.revision }).events();
+    const events = client.watch({ ...prefixRange(name), startRevision: header!.revision }).events();
     return [events, await events.next()];
   },
   "a cache in a namespace": (name) => client.namespace(name).cache("prefix/"),
