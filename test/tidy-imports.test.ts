@@ -234,10 +234,10 @@ test("files outside raft/ form no import cycle", () => {
 test("packages import only the public entry points of lower layers", () => {
   const allowed: Record<(typeof PACKAGES)[number], RegExp> = {
     proto: /^$/,
-    client: /^@kvorum\/(proto|proto\/net)$/,
+    client: /^@kvorum\/(proto|proto\/net|proto\/tls)$/,
     server:
-      /^@kvorum\/(proto|proto\/disk|proto\/go|proto\/net|proto\/realm|proto\/text|proto\/time|proto\/unix|proto\/version|client)$/,
-    ctl: /^@kvorum\/(proto|proto\/disk|proto\/go|proto\/net|proto\/text|proto\/time|proto\/unix|proto\/version|client|server\/offline)$/,
+      /^@kvorum\/(proto|proto\/disk|proto\/go|proto\/net|proto\/realm|proto\/text|proto\/time|proto\/tls|proto\/unix|proto\/version|client)$/,
+    ctl: /^@kvorum\/(proto|proto\/disk|proto\/go|proto\/net|proto\/text|proto\/time|proto\/tls|proto\/unix|proto\/version|client|server\/offline)$/,
   };
   const violations: string[] = [];
   for (const name of PACKAGES) {

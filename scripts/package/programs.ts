@@ -24,7 +24,6 @@ const LAZY_LIBRARIES: Readonly<Record<string, readonly string[]>> = {
   "rare-libraries.cjs": [
     "@grpc/grpc-js/build/src/metadata.js",
     "@grpc/grpc-js/build/src/resolver-uds.js",
-    "@grpc/grpc-js/build/src/tls-helpers.js",
     "@grpc/grpc-js/build/src/transport.js",
     "@opentelemetry/api",
     "@opentelemetry/core",

@@ -16,6 +16,7 @@ const INTERNAL = new Set([
   "@kvorum/proto/net",
   "@kvorum/proto/text",
   "@kvorum/proto/time",
+  "@kvorum/proto/tls",
   "@kvorum/proto/unix",
   "@kvorum/proto/version",
 ]);

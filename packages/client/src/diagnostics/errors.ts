@@ -11,6 +11,7 @@ export type UnreachableReason =
   | "certificateExpired"
   | "certificateNotYetValid"
   | "certificateForOthers"
+  | "certificateInvalid"
   | "authorityUnknown"
   | "clientCertificateRequired"
   | "clientCertificateRefused"

@@ -4,13 +4,8 @@
  */
 import { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
-import {
-  connect,
-  type DetailedPeerCertificate,
-  type PeerCertificate,
-  type TLSSocket,
-} from "node:tls";
-import { tlsOptionsFor } from "@kvorum/proto/net";
+import type { PeerCertificate, TLSSocket } from "node:tls";
+import { connectTls, IS_NODE } from "@kvorum/proto/tls";
 import { parseAddress, type Endpoint } from "../net/endpoint.ts";
 import type { TlsOptions } from "../net/verify-host.ts";
 import { dial, PROBE_TIMEOUT_MS } from "./dial.ts";
@@ -72,21 +67,17 @@ interface Handshake {
   readonly error: NodeJS.ErrnoException | undefined;
 }
 
-/**
- * Completes the TLS handshake even if the certificate is untrusted. `socket.authorizationError` has the
- * verification result.
- */
 function handshake(raw: Socket, host: string, tls: TlsOptions): Promise<Handshake> {
   return new Promise((resolve) => {
-    const socket = connect({
+    const { ca, cert, key } = tls;
+    const socket = connectTls({
       socket: raw,
       host,
-      ...tlsOptionsFor(host),
+      ca,
+      cert,
+      key,
       ALPNProtocols: ["h2"],
-      rejectUnauthorized: false,
-      ...(tls.ca !== undefined && { ca: tls.ca }),
-      ...(tls.cert !== undefined && { cert: tls.cert }),
-      ...(tls.key !== undefined && { key: tls.key }),
+      rejectUnauthorized: tls.insecureSkipVerify !== true,
     });
     const finish = (error?: Error): void => resolve({ socket, error });
     socket.once("secureConnect", () => finish());
@@ -120,7 +111,7 @@ class Probe {
   async #speaksTls(): Promise<boolean> {
     const raw = await dial(this.#endpoint, this.#signal);
     if ("reason" in raw) return false;
-    const { socket, error } = await handshake(raw, "", {});
+    const { socket, error } = await handshake(raw, "", { insecureSkipVerify: true });
     socket.destroy();
     return error === undefined || isAlert(error.code);
   }
@@ -148,14 +139,17 @@ class Probe {
     const raw = await dial(this.#endpoint, this.#signal);
     if ("reason" in raw) return raw;
     const host = this.#tls.serverName ?? this.#endpoint.serverName ?? this.#host();
-    const { socket, error } = await handshake(raw, host, this.#tls);
+    const { socket, error } = await handshake(raw, host, this.#tls).catch((cause: unknown) => {
+      raw.destroy();
+      throw cause;
+    });
     try {
-      if (error !== undefined) return await this.#explainHandshakeError(error);
-      const verifyError = socket.authorizationError as Error | string | null;
-      if (verifyError !== null && this.#tls.insecureSkipVerify !== true) {
-        return explainCertificateError(String(verifyError), socket.getPeerCertificate(true), host);
+      if (error === undefined) return this.#explainReply(await sendPreface(socket));
+      // Deno sets only the code.
+      if (socket.authorizationError || /^(?:CERT|UNABLE_TO)_|SELF_SIGNED/.test(error.code ?? "")) {
+        return explainCertificateError(error, host, this.#tls);
       }
-      return this.#explainReply(await sendPreface(socket));
+      return await this.#explainHandshakeError(error);
     } finally {
       socket.destroy();
     }
@@ -230,12 +224,19 @@ export async function probeEndpoint(
 ): Promise<EndpointFailure | undefined> {
   const probe = new Probe(endpoint, tls, signal);
   const probing = endpoint.isSecure ? probe.probeTls() : probe.probePlaintext();
-  const cause = await probing.catch(
-    (error: unknown): FailureCause => ({ reason: "other", text: String(error), isTransient: true }),
-  );
+  const cause = await probing.catch(explainException);
   return cause && toFailure(endpoint, cause);
 }
 
+function explainException(error: unknown): FailureCause {
+  if (!String(error).includes("key too small")) {
+    return { reason: "other", text: String(error), isTransient: true };
+  }
+  const text = "the client certificate or its CA has a short RSA key; reissue it with 2048 bits";
+  return { reason: "clientCertificateRefused", text };
+}
+
+/** Bun and Deno report their own codes. */
 const UNKNOWN_CA_CODES: ReadonlySet<string> = new Set([
   "CERT_SIGNATURE_FAILURE",
   "DEPTH_ZERO_SELF_SIGNED_CERT",
@@ -251,57 +252,28 @@ function formatDate(time: number): string {
   return new Date(time).toISOString().slice(0, DATE_LENGTH);
 }
 
-/** Returns the certificate chain, leaf first. */
-function getChain(first: DetailedPeerCertificate): readonly DetailedPeerCertificate[] {
-  const chain = new Set<DetailedPeerCertificate>();
-  for (let next = first; next !== undefined && !chain.has(next); next = next.issuerCertificate) {
-    chain.add(next);
-  }
-  return [...chain];
-}
-
-function getCommonName({ CN }: PeerCertificate["subject"]): string {
-  return String(CN ?? "unnamed");
-}
-
-function explainExpired(chain: readonly DetailedPeerCertificate[]): FailureCause {
-  const index = chain.findIndex(({ valid_to: end }) => Date.parse(end) < Date.now());
-  const { valid_to: end, subject } = chain[Math.max(0, index)] as DetailedPeerCertificate;
-  const subjectLabel = index > 0 ? `CA certificate "${getCommonName(subject)}"` : "certificate";
-  return {
-    reason: "certificateExpired",
-    text: `${subjectLabel} expired on ${formatDate(Date.parse(end))}`,
-  };
-}
-
-function explainNotYetValid(chain: readonly DetailedPeerCertificate[]): FailureCause {
-  const start = Math.max(...chain.map(({ valid_from: from }) => Date.parse(from)));
-  const text = `certificate is not valid before ${formatDate(start)}; the local date is ${formatDate(Date.now())}`;
-  return { reason: "certificateNotYetValid", text };
-}
-
 function explainHostMismatch({ subjectaltname = "" }: PeerCertificate, host: string): FailureCause {
   const names = subjectaltname.replaceAll(/(?:DNS|IP Address):/g, "");
-  const detail = names === "" ? "it has no subject alternative names" : `it is valid for ${names}`;
+  const detail =
+    names === ""
+      ? "it has no subject alternative names; reissue it with them"
+      : `it is valid for ${names}`;
   return {
     reason: "certificateForOthers",
     text: `certificate is not valid for ${host}: ${detail}`,
   };
 }
 
-/** Explains the OpenSSL or Node error `code` from verifying `certificate` for `host`. */
 function explainCertificateError(
-  code: string,
-  certificate: DetailedPeerCertificate,
+  { code = "", message: text, cert }: NodeJS.ErrnoException & { cert?: PeerCertificate },
   host: string,
+  { ca }: TlsOptions,
 ): FailureCause {
-  if (code === "ERR_TLS_CERT_ALTNAME_INVALID") return explainHostMismatch(certificate, host);
-  if (code === "CERT_HAS_EXPIRED") return explainExpired(getChain(certificate));
-  if (code === "CERT_NOT_YET_VALID") return explainNotYetValid(getChain(certificate));
-  if (UNKNOWN_CA_CODES.has(code)) {
-    const issuer = getCommonName(certificate.issuer);
-    const text = `certificate is signed by untrusted CA "${issuer}"`;
-    return { reason: "authorityUnknown", text };
-  }
-  return { reason: "other", text: `certificate verification failed: ${code}` };
+  if (code === "ERR_TLS_CERT_ALTNAME_INVALID" && cert) return explainHostMismatch(cert, host);
+  if (code === "CERT_HAS_EXPIRED") return { reason: "certificateExpired", text };
+  if (code === "CERT_NOT_YET_VALID") return { reason: "certificateNotYetValid", text };
+  if (!UNKNOWN_CA_CODES.has(code)) return { reason: "certificateInvalid", text };
+  const remedy = "; add that CA to the given ones, or have the server send its intermediate CAs";
+  const limit = IS_NODE ? "" : "; if etcdctl accepts the certificate, use Node.js";
+  return { reason: "authorityUnknown", text: text + (ca === undefined ? "" : remedy) + limit };
 }

@@ -7,7 +7,7 @@ import { verifyHost as verify } from "@kvorum/proto/net";
 
 /** Certificates and keys are PEM-encoded. */
 export interface TlsCertificates {
-  /** The CA bundle. Default: the CAs that Node trusts. */
+  /** The CA bundle. Default: the CAs that the host trusts. */
   readonly ca?: string | Buffer | undefined;
   readonly cert?: string | Buffer | undefined;
   readonly key?: string | Buffer | undefined;
@@ -33,8 +33,5 @@ export interface TlsOptions extends TlsCertificates {
   readonly serverName?: string | undefined;
 }
 
-/**
- * Like `checkServerIdentity`, but works around a bug in some releases of Node.js, such as 22.23, that rejects every
- * IPv6 address.
- */
+/** Like `checkServerIdentity`, but by the rules of Go: the common name and partial wildcards do not count. */
 export const verifyHost: (host: string, certificate: PeerCertificate) => Error | undefined = verify;

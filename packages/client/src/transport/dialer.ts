@@ -1,13 +1,13 @@
 /** One attempt to connect to an endpoint: DNS, TCP, a proxy's tunnel, TLS and the HTTP/2 preface. */
 import { once } from "node:events";
 import { connect, isIP, type NetConnectOpts, type Socket } from "node:net";
-import tls from "node:tls";
-import { lookUp, tlsOptionsFor } from "@kvorum/proto/net";
+import { lookUp } from "@kvorum/proto/net";
+import { connectTls } from "@kvorum/proto/tls";
 import { type Endpoint, parseAddress } from "../net/endpoint.ts";
 import { proxyFor } from "../net/proxy.ts";
 import { requestTunnel } from "../net/request-tunnel.ts";
 import { type EarlyResponse, queryEarly } from "./early-query.ts";
-import { getTlsDefaults, GrpcSession } from "./grpc-js-adapter.ts";
+import { GrpcSession } from "./grpc-js-adapter.ts";
 import type { DialOptions, Rotation } from "./options.ts";
 
 export { Metadata } from "./grpc-js-adapter.ts";
@@ -118,15 +118,13 @@ export class Dialer {
 
   async #startTls(socket: Socket, host: string): Promise<Socket> {
     const { ca, cert, key } = this.#options.certificates?.use(this.#owner) ?? {};
-    // Go trusts an intermediate CA without its root, and an invitation pins one. Node.js needs an option for that.
-    const trust = ca === undefined ? getTlsDefaults() : { ca, allowPartialTrustChain: true };
-    const secured = tls.connect({
+    const secured = connectTls({
       socket,
       host,
-      ...tlsOptionsFor(host),
+      ca,
+      cert,
+      key,
       ALPNProtocols: ["h2"],
-      secureContext: tls.createSecureContext({ ...trust, cert, key }),
-      // Without this option, NODE_TLS_REJECT_UNAUTHORIZED=0 would turn the verification off.
       rejectUnauthorized: this.#options.tls?.insecureSkipVerify !== true,
     });
     secured.on("error", () => undefined);

@@ -5,10 +5,8 @@
  */
 import { type ClientHttp2Session, type OutgoingHttpHeaders, sensitiveHeaders } from "node:http2";
 import type { Socket } from "node:net";
-import type { SecureContextOptions } from "node:tls";
 import type { ChannelOptions, Metadata, StatusObject } from "@grpc/grpc-js";
 import { setup as registerUnixScheme } from "@grpc/grpc-js/build/src/resolver-uds.js";
-import { CIPHER_SUITES, getDefaultRootsData } from "@grpc/grpc-js/build/src/tls-helpers.js";
 import { Http2SubchannelConnector, type Transport } from "@grpc/grpc-js/build/src/transport.js";
 import { WRITE_ID_METADATA } from "@kvorum/proto";
 import type { TransportOptions } from "./options.ts";
@@ -46,11 +44,6 @@ export interface RawListener {
   onReceiveMetadata(headers: Metadata): void;
   onReceiveMessage(message: Buffer): void;
   onReceiveStatus(status: StatusObject & { rstCode?: number }): void;
-}
-
-/** Returns the defaults that grpc-js takes from GRPC_DEFAULT_SSL_ROOTS_FILE_PATH and GRPC_SSL_CIPHER_SUITES. */
-export function getTlsDefaults(): SecureContextOptions {
-  return { ca: getDefaultRootsData() ?? undefined, ciphers: CIPHER_SUITES };
 }
 
 export class GrpcSession {

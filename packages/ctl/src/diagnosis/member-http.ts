@@ -1,12 +1,12 @@
 /** Fetches an HTTP page, such as /metrics, that members serve alongside gRPC. */
 import { X509Certificate } from "node:crypto";
-import { type IncomingMessage, type RequestOptions, request as requestPlain } from "node:http";
-import { request as requestSecure } from "node:https";
+import { type IncomingMessage, request, type RequestOptions } from "node:http";
 import { text as readText } from "node:stream/consumers";
-import type { ConnectionOptions, DetailedPeerCertificate, TLSSocket } from "node:tls";
+import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
 import { parseEndpoint, type TlsOptions } from "@kvorum/client";
 import { canonicalHost } from "@kvorum/proto";
-import { TCP_OPTIONS, tlsOptionsFor } from "@kvorum/proto/net";
+import { TCP_OPTIONS } from "@kvorum/proto/net";
+import { connectTls } from "@kvorum/proto/tls";
 import type { Missing, Observation } from "./observations.ts";
 import { Metrics } from "./metrics.ts";
 
@@ -24,27 +24,18 @@ export interface Page {
   readonly chain: readonly X509Certificate[];
 }
 
-function buildRequestOptions(
-  endpoint: string,
-  tls: TlsOptions | undefined,
-): RequestOptions & ConnectionOptions & { isSecure: boolean } {
+function buildRequestOptions(endpoint: string, tls: TlsOptions | undefined): RequestOptions {
   const { target, isSecure, serverName } = parseEndpoint(endpoint, tls !== undefined);
   const { cert, key, ca, insecureSkipVerify = false, serverName: name = serverName } = tls ?? {};
   const socketPath = /^unix:(?:\/\/)?(.*)$/.exec(target)?.[1];
   const [, written = "", port = 443] = /^dns:(.*?)(?::(\d+))?$/.exec(target) ?? [];
-  const host = canonicalHost(written);
-  return {
-    ...(socketPath === undefined ? { host, port: Number(port), ...TCP_OPTIONS } : { socketPath }),
-    isSecure,
-    cert,
-    key,
-    ca,
-    allowPartialTrustChain: true,
-    // A port that serves only gRPC rejects a client that offers HTTP/1.1, but accepts one that offers nothing.
-    ALPNProtocols: [],
-    rejectUnauthorized: !insecureSkipVerify,
-    ...tlsOptionsFor(name ?? host),
-  };
+  const tcp = { host: canonicalHost(written), port: Number(port), ...TCP_OPTIONS };
+  const address = socketPath === undefined ? tcp : { socketPath };
+  if (!isSecure) return { ...address, agent: false };
+  // A port that serves only gRPC rejects a client that offers HTTP/1.1, so no protocol is offered.
+  const options = { cert, key, ca, expectedHost: name, rejectUnauthorized: !insecureSkipVerify };
+  const peer = socketPath === undefined ? tcp : { path: socketPath };
+  return { ...address, createConnection: () => connectTls({ ...peer, ...options }) };
 }
 
 function readChain({ socket }: IncomingMessage): X509Certificate[] {
@@ -91,10 +82,9 @@ export async function requestPage(
   const headers = authorization === undefined ? {} : { authorization };
   let isConnected = false;
   try {
-    const { isSecure, ...options } = buildRequestOptions(endpoint, tls);
-    const request = isSecure ? requestSecure : requestPlain;
+    const options = buildRequestOptions(endpoint, tls);
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      request({ ...options, path, headers, signal, agent: false }, resolve)
+      request({ ...options, path, headers, signal }, resolve)
         .once("socket", (socket) => socket.once("connect", () => (isConnected = true)))
         .on("error", reject)
         .end();

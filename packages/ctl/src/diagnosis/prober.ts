@@ -90,7 +90,7 @@ function toMissing(error: unknown, endpoint: string | undefined): Missing {
   if (failure !== undefined) {
     return {
       missing: failure.text,
-      advice: connectionAdvice(failure.reason),
+      advice: connectionAdvice(failure.reason, failure.text),
       ...(failure.reason === "connectionRefused" && { isRefused: true }),
     };
   }

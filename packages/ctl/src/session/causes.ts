@@ -36,13 +36,20 @@ const TLS_ADVICE: Partial<Record<UnreachableReason, Step>> = {
   certificateExpired: step`if the cluster issued the certificate, start a signer and let it reach the member's peer port (${RESTORE_CA}); otherwise ${RENEW}`,
   certificateNotYetValid: RENEW,
   certificateForOthers: "use an address that its certificate lists, or reissue the certificate",
+  certificateInvalid: "correct the certificate; do not replace the member",
   clientCertificateRefused: "pass a valid certificate from the cluster's CA with --cert and --key",
   serverSpeaksTls: CORRECT_SCHEME,
   serverSpeaksPlainText: CORRECT_SCHEME,
 };
 
+/** If a CA was given, the text of the failure names the remedy after a semicolon. */
+function hasWrongCa(reason: UnreachableReason, text: string): boolean {
+  return reason === "authorityUnknown" && text.includes('"; ');
+}
+
 /** Returns advice for a TLS failure, or undefined for a failure that may mean that the member is down. */
-export function connectionAdvice(reason: UnreachableReason): string | undefined {
+export function connectionAdvice(reason: UnreachableReason, text = ""): string | undefined {
+  if (hasWrongCa(reason, text)) return "check the CA file of --cacert or the context";
   return reason === "connectionRefused"
     ? undefined
     : (ADVICE[reason] ?? TLS_ADVICE[reason]?.toString());
@@ -60,6 +67,7 @@ function faultLines(faults: readonly EndpointFault[]): string[] {
 function unreachableLines({ failures }: UnreachableError): string[] {
   return faultLines(
     failures.map((failure) => {
+      if (hasWrongCa(failure.reason, failure.text)) return failure;
       const isExpired = failure.reason === "certificateExpired";
       const advice = isExpired
         ? `for the remedy, run ${kvorumctl("doctor")}`

@@ -2,12 +2,7 @@
  * Reads a certificate's common name as Go's crypto/x509 does, because it names etcd's user. Node's `subject` is escaped
  * text, and its legacy object hides the type of each string.
  */
-
-/** A value in DER. */
-interface Element {
-  readonly tag: number;
-  readonly content: Buffer;
-}
+import { type Element, split } from "./der.ts";
 
 const Tag = { utf8: 0x0c, numeric: 0x12, printable: 0x13, t61: 0x14, ia5: 0x16, bmp: 0x1e };
 const VERSION_TAG = 0xa0;
@@ -15,20 +10,6 @@ const VERSION_TAG = 0xa0;
 const SUBJECT_INDEX = 4;
 /** The object identifier 2.5.4.3. */
 const COMMON_NAME = Buffer.from([0x55, 4, 3]);
-
-/** Throws if a length is indefinite or exceeds the bytes. */
-function split(bytes: Buffer): Element[] {
-  const elements: Element[] = [];
-  for (let offset = 0; offset < bytes.length;) {
-    const first = bytes.readUInt8(offset + 1);
-    const start = offset + 2 + (first < 0x80 ? 0 : first - 0x80);
-    const end = start + (first < 0x80 ? first : bytes.readUIntBE(offset + 2, first - 0x80));
-    if (end > bytes.length) throw new RangeError("truncated DER");
-    elements.push({ tag: bytes[offset]!, content: bytes.subarray(start, end) });
-    offset = end;
-  }
-  return elements;
-}
 
 /** Throws instead of replacing a character, which would give two names the same text. */
 function decodeString({ tag, content }: Element): string {

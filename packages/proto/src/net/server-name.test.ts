@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { PeerCertificate } from "node:tls";
-import { tlsOptionsFor, toServerName } from "./server-name.ts";
+import { toServerName, verifyHost } from "./server-name.ts";
 
 test("a server name has no final dot, and is never an IP address", () => {
   const hosts = ["m1.test", "m1.test.", "127.0.0.1", "127.0.0.1.", "::1", "fe80::1%eth0"];
@@ -10,8 +10,7 @@ test("a server name has no final dot, and is never an IP address", () => {
 
 test("a certificate is verified for the intended host, with or without its final dot", () => {
   const certificate = { subjectaltname: "DNS:m1.test", subject: {} } as PeerCertificate;
-  const isAccepted = (host: string): boolean =>
-    tlsOptionsFor(host).checkServerIdentity?.("m1.test", certificate) === undefined;
+  const isAccepted = (host: string): boolean => verifyHost(host, certificate) === undefined;
   const hosts = ["m1.test", "m1.test.", "m2.test.", "127.0.0.1"];
   assert.deepEqual(hosts.filter(isAccepted), ["m1.test", "m1.test."]);
 });

@@ -15,7 +15,6 @@ const PEER = "--listen-peer-urls https://a:2380 --peer-cert-file c";
 for (const [line, expected] of [
   [`${CLIENT} --client-cert-auth`, /not start .*: add --trusted-ca-file$/],
   [`${PEER} --peer-client-cert-auth=true`, /not start .*: add --peer-trusted-ca-file$/],
-  [PEER, /system's CAs: add --peer-trusted-ca-file$/],
   ["--peer-auto-tls --peer-client-cert-auth", /remove --peer-client-cert-auth$/],
   ["--auto-tls --client-crl-file f", /remove --client-crl-file$/],
   ["--peer-cert-allowed-cn a,", /empty name in --peer-cert-allowed-cn/],
@@ -33,6 +32,7 @@ for (const [line, expected] of [
 test("settings that mean the same to both products get no warning", () => {
   for (const line of [
     CLIENT,
+    PEER,
     `${CLIENT} --auto-tls --client-cert-auth --trusted-ca-file ca`,
     `${PEER} --peer-trusted-ca-file ca --peer-cert-allowed-cn=`,
     "--peer-auto-tls --peer-client-cert-auth=false",

@@ -19,11 +19,8 @@ function checkSide(flags: Flags, side: "peer" | "client"): (string | false)[] {
     );
   }
   const lacksCa = hasCertificate && get(ca) === "" && get(`listen-${side}-urls`).includes("https:");
-  const lacksCaWarning = isOn(certAuth)
-    ? `${REFUSED} --${certAuth} and no --${ca}: add --${ca}`
-    : side === "peer" && `Kvorum does not verify peers with the system's CAs: add --${ca}`;
   return [
-    lacksCa && lacksCaWarning,
+    lacksCa && isOn(certAuth) && `${REFUSED} --${certAuth} and no --${ca}: add --${ca}`,
     ...allowed.map(
       (name) =>
         get(name) !== "" &&

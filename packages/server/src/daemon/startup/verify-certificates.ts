@@ -1,13 +1,12 @@
 /** Tests a member's certificates in real handshakes: with itself, and with the peers that dial it. */
 import { createServer } from "node:http";
-import { connect, type ConnectionOptions } from "node:tls";
+import { connectTls, type ConnectTlsOptions } from "@kvorum/proto/tls";
 import { listenAddresses } from "../listen-addresses.ts";
 import { findLoopbackAddress } from "../../base/env/free-ports.ts";
 import { isSecureUrl, isSocketUrl, type MemberUrl } from "../../base/lib/member-url.ts";
 import { parseHex } from "../../member/peer/identity.ts";
 import { HEADERS } from "../../member/peer/protocol.ts";
 import { listen, type Listener } from "../../transport/rpc/listener.ts";
-import { applyChainFallback, type ChainFallback } from "../../transport/rpc/chain-fallback.ts";
 import type { TlsListenerConfig } from "../../transport/rpc/tls.ts";
 import { describeTlsError, failureReason } from "../../transport/tls/rejection-log.ts";
 import type { TlsConfig } from "../../transport/tls/tls-config.ts";
@@ -20,7 +19,7 @@ const REDIAL_MS = 5_000;
 /** Resolves to the reason why the handshake failed, if it did. */
 async function testHandshake(
   server: TlsListenerConfig,
-  client: ConnectionOptions & ChainFallback,
+  client: ConnectTlsOptions,
 ): Promise<string | undefined> {
   const host = await findLoopbackAddress();
   let serverReason: string | undefined;
@@ -30,8 +29,7 @@ async function testHandshake(
   };
   const address = { url: "", hostname: host, port: 0, socketPath: "", secure };
   const listener = await listen(address, (socket) => socket.end("\n"));
-  const socket = connect({ ...client, host, port: listener.port });
-  applyChainFallback(socket, client);
+  const socket = connectTls({ ...client, host, port: listener.port });
   const failure = await new Promise<Error | undefined>((resolve) => {
     socket.once("data", () => resolve(undefined));
     socket.on("error", resolve);

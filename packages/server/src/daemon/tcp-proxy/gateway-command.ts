@@ -2,11 +2,11 @@
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
-import { connect } from "node:tls";
 import { pemToUtf8 } from "@kvorum/proto/text";
 import type { ServiceAddress } from "@kvorum/client";
 import { quote } from "@kvorum/proto/go";
-import { TCP_OPTIONS, tlsOptionsFor } from "@kvorum/proto/net";
+import { TCP_OPTIONS } from "@kvorum/proto/net";
+import { connectTls } from "@kvorum/proto/tls";
 import { supported } from "../../config/flags/definition.ts";
 import type { FlagSet } from "../../config/flags/flag-set.ts";
 import { parseSubcommand, type Subcommand } from "../../config/flags/subcommand.ts";
@@ -92,7 +92,7 @@ async function verifyEndpoint(
   ca: Buffer | undefined,
   log: Log,
 ): Promise<boolean> {
-  const socket = connect({ ...endpoint, ...TCP_OPTIONS, ...tlsOptionsFor(endpoint.host), ca });
+  const socket = connectTls({ ...endpoint, ...TCP_OPTIONS, ca });
   socket.setTimeout(HANDSHAKE_TIMEOUT_MS, () =>
     socket.destroy(new Error("TLS handshake timed out")),
   );

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
-import { Agent, createServer } from "node:https";
+import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
+import { createSecureContext } from "node:tls";
 import { replaceFile } from "../../base/env/file-io.ts";
 import { nodeClock } from "../../base/env/node-env.ts";
 import { MemoryFileSystem } from "../../base/env/testing/memory-file-system.ts";
@@ -13,10 +14,29 @@ import { FLAGS, readFlagValues } from "../../config/flags/flags.ts";
 import { peerTlsSettings } from "../../config/tls-settings.ts";
 import { TestCa } from "../../transport/tls/testing/test-ca.ts";
 import { TlsConfig } from "../../transport/tls/tls-config.ts";
-import { Dialer } from "./dialer.ts";
+import { Dialer, SecureAgent } from "./dialer.ts";
+import { PeerConnections } from "./peer-connections.ts";
 
 const ca = new TestCa();
 const peer = ca.issue();
+
+test("pooled requests share a connection until the TLS options change", async (t) => {
+  const server = createServer(peer, (_, response) => response.end());
+  let connections = 0;
+  server.on("connection", () => connections++);
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const pool = new PeerConnections(nodeClock);
+  t.after(() => [pool.close(), server.close()]);
+  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const checkServerIdentity = t.mock.fn(() => undefined);
+  for (const expected of [1, 2]) {
+    const options = { ca: ca.cert, secureContext: createSecureContext(), checkServerIdentity };
+    const dialer = new Dialer(() => options);
+    const call = { dialer, method: "GET", path: "/", timeoutMs: 30_000 } as const;
+    for (let i = 0; i < 5; i++) await pool.call(url, call);
+    assert.deepEqual([connections, checkServerIdentity.mock.callCount()], [expected, expected]);
+  }
+});
 
 for (const [file, rejecting] of [
   ["crl", ca.revoke([peer.serial])],
@@ -32,7 +52,7 @@ for (const [file, rejecting] of [
     const defaults = peerTlsSettings(readFlagValues(new FlagSet(FLAGS)));
     const settings = { ...defaults, trustedCaFile: "/ca", crlFile: "/crl" };
     const tls = await TlsConfig.open(settings, { clock: nodeClock, fs, log: silentLog });
-    const agent = new Agent();
+    const agent = new SecureAgent();
     t.after(() => {
       tls.close();
       agent.destroy();
@@ -45,6 +65,6 @@ for (const [file, rejecting] of [
     const aborted = once(response.resume(), "error");
     await tls.replaceFiles(() => write(file, rejecting));
     await aborted;
-    await assert.rejects(dial(), /revoked|unable to get local issuer/);
+    await assert.rejects(dial(), /revoked|untrusted CA/);
   });
 }

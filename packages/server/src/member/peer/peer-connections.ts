@@ -3,10 +3,10 @@
  * request would cost more than the request itself and exhaust the ports on both hosts.
  */
 import { Agent, type AgentOptions } from "node:http";
-import { Agent as SecureAgent } from "node:https";
 import type { Clock } from "../../base/env/env.ts";
 import { type QueueItem, FifoQueue } from "../../base/lib/fifo-queue.ts";
 import { isSecureUrl, parseUrl } from "../../base/lib/member-url.ts";
+import { SecureAgent } from "./dialer.ts";
 import { callPeer, type PeerCall, type PeerReply, StaleConnectionError } from "./peer-client.ts";
 import { IDLE_CONNECTION_MS, PATHS, POOLED_CONNECTIONS_MAX } from "./protocol.ts";
 
@@ -31,8 +31,7 @@ interface Waiter extends QueueItem {
 
 export class PeerConnections {
   readonly #plain = new Agent(AGENT_OPTIONS);
-  /** TLS sessions are not cached, because a resumed session would keep its old certificate. */
-  readonly #secure = new SecureAgent({ ...AGENT_OPTIONS, maxCachedSessions: 0 });
+  readonly #secure = new SecureAgent(AGENT_OPTIONS);
   readonly #slots: Slots;
   /** TimeToLive requests may wait for a long apply, and must not keep renewals from starting. */
   readonly #querySlots: Slots;

@@ -181,10 +181,11 @@ function checkUsable(
     createSecureContext({ ...pair, ca });
   } catch (cause) {
     const names = paths.filter((path) => path !== "").join(" and ");
-    throw new CertificateError(
-      `tls: certificates cannot be used (${toError(cause).message}): check ${names}`,
-      { cause },
-    );
+    const { message } = toError(cause);
+    const text = message.includes("key too small")
+      ? `(key too small): reissue what has an RSA key of less than 2048 bits in ${names}`
+      : `(${message}): check ${names}`;
+    throw new CertificateError(`tls: certificates cannot be used ${text}`, { cause });
   }
 }
 

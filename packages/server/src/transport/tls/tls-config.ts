@@ -8,6 +8,7 @@ import {
   type TLSSocket,
 } from "node:tls";
 import { verifyHost } from "@kvorum/proto/net";
+import { verifyChain } from "@kvorum/proto/tls";
 import type { TlsSettings } from "../../config/tls-settings.ts";
 import type { Clock, Env } from "../../base/env/env.ts";
 import { parseOpensslTime } from "../../base/env/timestamp.ts";
@@ -30,7 +31,6 @@ import {
 import { CertificateReloader } from "./certificate-reloader.ts";
 import { type ChainLink, checkRevocation, isIssuedBy, leadsToCa } from "./revocation.ts";
 import type { ChainFallback } from "../rpc/chain-fallback.ts";
-import { allowsServerAuth, type ChainRequirements, isGoChain } from "./go-chain.ts";
 import { checkAgain, type Trust, VerifiedConnections } from "./verified-connections.ts";
 
 /** A well-behaved peer closes its side at once, and no proposal that it has already forwarded is lost. */
@@ -46,6 +46,14 @@ const SAFE_CIPHERS = `${DEFAULT_CIPHERS}:!kRSA`;
 
 /** Without this option, a client could renegotiate and present a different certificate that is never checked. */
 const NO_RENEGOTIATION = constants.SSL_OP_NO_RENEGOTIATION;
+
+/** The extended key usages serverAuth and anyExtendedKeyUsage. */
+const SERVER_USAGES = ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"];
+
+/** A certificate without extended key usages is valid for all of them. */
+function allowsServerAuth({ keyUsage }: X509Certificate): boolean {
+  return (keyUsage as string[] | undefined)?.some((one) => SERVER_USAGES.includes(one)) ?? true;
+}
 
 export interface CertificateExpiry {
   readonly side: TlsSettings["side"];
@@ -237,17 +245,18 @@ export class TlsConfig implements TlsListenerConfig {
     return { ...pair, ...trust, minVersion, maxVersion, ciphers: ciphers || SAFE_CIPHERS };
   }
 
-  #chainFallback(latest: Certificates, usage: ChainRequirements["usage"]): ChainFallback {
-    const trusted = latest.caCertificates;
+  #chainFallback(latest: Certificates): ChainFallback {
+    const trusted = latest.caCertificates.map(({ raw }) => raw);
     return {
-      acceptsChain: (leaf) => isGoChain(leaf, { trusted, usage, nowMs: this.clock.wallMs() }),
+      acceptsChain: (chain) =>
+        verifyChain(chain, { trusted, usage: "client", nowMs: this.clock.wallMs() }) === undefined,
     };
   }
 
   #buildServerOptions(latest: Certificates): TlsOptions {
     return {
       ...this.#buildContextOptions(latest.serverPair, latest),
-      ...this.#chainFallback(latest, "client"),
+      ...this.#chainFallback(latest),
       requestCert: this.#requiresClientCertificate,
       rejectUnauthorized: true,
       // A resumed session would skip the checks on the certificate's validity period and its intermediates.
@@ -260,14 +269,13 @@ export class TlsConfig implements TlsListenerConfig {
   #buildDialOptions(latest: Certificates): DialOptions {
     const trust = this.trust();
     return {
-      // This overrides the session that an HTTPS agent has cached. Node verifies nothing when it resumes one.
-      session: undefined,
       onHandshake: (socket) => {
         const certificate = socket.getPeerCertificate(true) as Partial<ChainLink> | null;
         if (certificate?.raw) this.#connections.add(socket, certificate as ChainLink, trust);
       },
       secureContext: createSecureContext(this.#buildContextOptions(latest.dialPair, latest)),
-      ...this.#chainFallback(latest, "server"),
+      ca: latest.ca,
+      now: () => this.clock.wallMs(),
       // A member's self-signed certificate has no CA to verify it against.
       rejectUnauthorized: !this.#settings.isSelfSigned,
       checkServerIdentity: (host, certificate) => {

@@ -4,13 +4,16 @@ import dns from "node:dns";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
+import { get } from "node:https";
 import { syncBuiltinESMExports } from "node:module";
 import { connect } from "node:net";
 import { type Duplex, pipeline } from "node:stream";
 import { test, type TestContext } from "node:test";
 import tls from "node:tls";
 import { TestCa } from "../../../transport/tls/testing/test-ca.ts";
+import { nodeClock } from "../../env/node-env.ts";
 import { readObject } from "../object-store.ts";
+import { Connections } from "./connections.ts";
 import { loadProxySettings } from "./proxy-settings.ts";
 import { redirectTarget } from "./redirect.ts";
 import { accept, fail, type Handler, KEYS, mock, page } from "./testing/mock-s3.ts";
@@ -53,6 +56,20 @@ test("connections are reused, and the CA bundle is parsed once, even after failu
   assert.ok(connections > 3);
   assert.equal(parse.mock.callCount(), 1);
   await assert.rejects(s3.store.list(""), /is not trusted/);
+});
+
+test("no connection or session outlives the CA bundle that verified it", async (t) => {
+  const s3 = await mockWithTls(t, accept);
+  const connections = new Connections(nodeClock);
+  t.after(() => connections.close());
+  const send = async (pem: string): Promise<void> => {
+    connections.configure(Buffer.from(pem), () => undefined);
+    const [response] = await once(get(s3.endpoint, { agent: connections.https }), "response");
+    await once((response as IncomingMessage).resume(), "close");
+  };
+  await send(ca.cert);
+  await assert.rejects(send(new TestCa("other").cert), /untrusted CA/);
+  assert.equal(s3.requests.length, 1);
 });
 
 test("a final dot is left out of the server name", async (t) => {

@@ -2,9 +2,10 @@
 import { Agent as HttpAgent, type ClientRequest, request } from "node:http";
 import { Agent as HttpsAgent, type RequestOptions } from "node:https";
 import type { Duplex } from "node:stream";
-import { createSecureContext, type SecureContext } from "node:tls";
+import { type ConnectionOptions, createSecureContext, type SecureContext } from "node:tls";
 import { callbackify } from "node:util";
-import { TCP_OPTIONS, tlsOptionsFor } from "@kvorum/proto/net";
+import { TCP_OPTIONS } from "@kvorum/proto/net";
+import { connectTls } from "@kvorum/proto/tls";
 import type { Clock } from "../../env/env.ts";
 import { joinHostPort } from "../../lib/member-url.ts";
 import { type ChooseProxy, type HttpProxy, proxyFailure } from "./proxy-settings.ts";
@@ -33,10 +34,8 @@ class TlsAgent extends HttpsAgent {
   }
 
   override createConnection(options: RequestOptions, done: OnConnection): undefined {
-    // Node would use the Host header, which does not name a proxy.
-    const names = tlsOptionsFor(options.host ?? "");
     const connect = async (): Promise<Duplex> =>
-      super.createConnection({ ...options, ...names, ...(await this.#prepare(options)) })!;
+      connectTls({ ...(options as ConnectionOptions), ...(await this.#prepare(options)) });
     callbackify(connect)(done);
   }
 }
@@ -50,17 +49,17 @@ export class Connections {
   readonly #clock: Clock;
   #chooseProxy: ChooseProxy = () => undefined;
   #ca: Buffer | undefined;
-  /** Parsing a CA bundle blocks the event loop, so all connections share the result. */
+  /** It has no CAs, because OpenSSL would block the event loop to parse a bundle that `connectTls` does not need. */
   #secureContext: SecureContext | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** Applies to later connections. Without `ca`, Node's own CAs are trusted. */
+  /** Without `ca`, the host's CAs are trusted. A change of `ca` closes the connections that were verified before. */
   configure(ca: Buffer | undefined, chooseProxy: ChooseProxy): void {
     const isSame = ca === undefined ? this.#ca === undefined : this.#ca?.equals(ca) === true;
-    if (!isSame) this.#secureContext = undefined;
+    if (!isSame) for (const agent of [this.https, this.#toTlsProxy]) agent.destroy();
     this.#ca = ca;
     this.#chooseProxy = chooseProxy;
   }
@@ -81,9 +80,9 @@ export class Connections {
     for (const agent of [this.https, this.#http, this.#toTlsProxy]) agent.destroy();
   }
 
-  #tlsOptions(): { secureContext: SecureContext } {
-    this.#secureContext ??= createSecureContext(this.#ca === undefined ? {} : { ca: this.#ca });
-    return { secureContext: this.#secureContext };
+  #tlsOptions(): ConnectionOptions {
+    this.#secureContext ??= createSecureContext({ ca: [] });
+    return { secureContext: this.#secureContext, ca: this.#ca };
   }
 
   async #prepare(options: RequestOptions): Promise<object> {
@@ -91,7 +90,7 @@ export class Connections {
     const proxy = this.#chooseProxy("https", host, port);
     if (proxy === undefined) return this.#tlsOptions();
     const authority = joinHostPort(host, port);
-    return { ...this.#tlsOptions(), socket: await this.#openTunnel(proxy, authority) };
+    return { socket: await this.#openTunnel(proxy, authority), ...this.#tlsOptions() };
   }
 
   #viaProxy(proxy: HttpProxy, path: string, headers: Record<string, string>): RequestOptions {

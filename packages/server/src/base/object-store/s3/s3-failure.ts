@@ -197,10 +197,14 @@ export function networkFailure(error: unknown, origin: string): S3Failure {
   if (error instanceof S3Failure) return error;
   if (error instanceof ValueError) return new S3Failure("misconfigured", error.message);
   const code = errorCode(error) ?? "connection error";
+  if (code === "CERT_REJECTED") {
+    const cause = safeDetail((error as Error).message, []);
+    return new S3Failure("misconfigured", `${origin} is not trusted: its ${cause}`);
+  }
   if (/CERT|SELF_SIGNED|UNABLE_TO_/.test(code)) {
     const remedy = /ALTNAME|EXPIRED|NOT_YET/.test(code)
       ? "check the endpoint's host name and its certificate"
-      : "set AWS_CA_BUNDLE to the file of its CA";
+      : "set AWS_CA_BUNDLE to a file that includes its CA";
     return new S3Failure(
       "misconfigured",
       `the certificate of ${origin} is not trusted (${code}); ${remedy}`,
