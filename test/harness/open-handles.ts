@@ -55,7 +55,7 @@ function captureStack(): { readonly stack?: string } {
   return site;
 }
 
-createHook({
+const hook = createHook({
   init(id, kind, _trigger, resource) {
     if (SHORT_LIVED.has(kind)) return;
     if (kind === "Test") tests.push(resource);
@@ -66,6 +66,12 @@ createHook({
     tracked.delete(id);
   },
 }).enable();
+
+/** For a suite with so many promises and timers that tracking them would take most of its time. */
+export function stopTrackingHandles(): void {
+  hook.disable();
+  tracked.clear();
+}
 
 /**
  * Returns the stack frames in our own code as `path:line`, innermost first. Empty if the event loop created

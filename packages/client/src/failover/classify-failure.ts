@@ -11,6 +11,7 @@ import {
   WRITE_ID_EXPIRED,
 } from "@kvorum/proto";
 import { NO_RESPONSE } from "../diagnostics/errors.ts";
+import { isWithdrawn } from "../transport/to-etcd-error.ts";
 
 export type FailureKind =
   /** The request has not reached a server. */
@@ -50,7 +51,7 @@ export function classifyFailure(
   elapsedMs: number,
   isDirect: boolean,
 ): FailureKind {
-  if (isNotSent(error)) return "unsent";
+  if (isNotSent(error) || isWithdrawn(error)) return "unsent";
   if (isUnreadable(error)) return "unreadable";
   if (isRefusal(error, elapsedMs) || isStaleToken(error) || isProxyRefusal(error)) return "refused";
   if (mayBeApplied(error, elapsedMs) || (isProxyFailure(error) && !isDirect)) return "lost";

@@ -34,6 +34,8 @@ export interface EndpointView {
   /** False if the only endpoint is a member's own URL. */
   readonly mayReachAnother: boolean;
   readonly balancesRequests: boolean;
+  /** True while the client works off a burst of calls, so that an attempt may not have left yet. */
+  readonly hasBacklog: boolean;
   /** The last time that a large response was seen arriving, behind which others may be queued. */
   readonly transferAt: number;
   readonly handshakeMs: number;
@@ -95,7 +97,7 @@ function getStalledMs({ since, isWrite }: Wait, { now, transferAt }: EndpointVie
 function isHedgeDue(wait: Wait, view: EndpointView): boolean {
   const { since, hedges, isWrite } = wait;
   const { now } = view;
-  if (wait.isLong || !view.mayReachAnother) return false;
+  if (wait.isLong || !view.mayReachAnother || view.hasBacklog) return false;
   const slowMs = Math.max(SLOW_RESPONSE_MS, 4 * view.handshakeMs);
   const patienceMs = isWrite && wait.halfTimeoutMs === Infinity ? ABANDON_MS : wait.halfTimeoutMs;
   const delayMs = Math.min(

@@ -161,7 +161,11 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
     const { endpoints, monitor } = this.#router;
     const { onOpen, onClose, errorOf } = this.#handler;
     this.#connection = connection;
-    const stream = connection.bidiStream(this.#method, metadata, scope);
+    const stream = connection.bidiStream(
+      this.#method,
+      { ...metadata, isResumed: this.#wasOpen },
+      scope,
+    );
     const responses = readStream(stream, scope);
     let reason: EtcdError | undefined;
     const abandon = (): void => {

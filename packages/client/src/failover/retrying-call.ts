@@ -14,7 +14,7 @@ import { type CallScope, Canceler } from "../transport/call-scope.ts";
 import type { CallTrace } from "../transport/call-trace.ts";
 import type { Connection, RequestMetadata } from "../transport/connection.ts";
 import type { EndpointCheck, WriteOptions } from "../transport/options.ts";
-import { isRecorded, toEtcdError } from "../transport/to-etcd-error.ts";
+import { isRecorded, isWithdrawn, toEtcdError } from "../transport/to-etcd-error.ts";
 import { type Action, type Attempt, CallPolicy, type CallTraits } from "./call-policy.ts";
 import {
   describeFailure,
@@ -316,7 +316,8 @@ export class RetryingCall<Result> {
     });
     const isIdFailure = this.#writeRouter?.onFailure(connection, attempt, error) === true;
     const isSuspect = isEndpointFailure(error) || (isProxyFailure(error) && !route.path.isDirect);
-    if (isSuspect && !isIdFailure && !isRecorded(error)) this.#avoid(route, error);
+    if (isSuspect && !isIdFailure && !isRecorded(error) && !isWithdrawn(error))
+      this.#avoid(route, error);
     else if (error.message !== WRITE_ID_EXPIRED.message && !isStaleToken(error))
       this.#tried.add(connection);
     router.options.log?.("warn", "retrying of unary invoker failed", {

@@ -50,6 +50,7 @@ function describe(endpoints: EndpointSet, health: EndpointHealth, now: number): 
     isReplaced: hasBetter && connection.isClosed,
     mayReachAnother: !endpoints.isDirect,
     balancesRequests: health.backends.balancesRequests,
+    hasBacklog: connection.hasBacklog,
     transferAt: health.transferAt,
     handshakeMs: connection.handshakeMs,
     calls,

@@ -18,7 +18,7 @@ import {
   type LeaseKeepAliveResponse,
 } from "@kvorum/proto";
 import { ACTIVE_TICK_MS, activeNow } from "../transport/active-time.ts";
-import type { CallScope } from "../transport/call-scope.ts";
+import { CallScope } from "../transport/call-scope.ts";
 import { runInPollPhase } from "../transport/poll-phase.ts";
 import type { Invoker } from "../failover/invoker.ts";
 import type { OpenStream, ResumingStream } from "../failover/resuming-stream.ts";
@@ -100,11 +100,12 @@ export class KeepAliveLoop {
     } = options;
     const queue = new ResponseQueue<LeaseKeepAliveResponse>(RESPONSE_BUFFER_SIZE);
     const end = (): void => {
-      signal?.removeEventListener("abort", end);
+      unsubscribe();
       queue.end();
       this.#removeConsumer(ID, queue);
     };
-    signal?.addEventListener("abort", end, { once: true });
+    // Many leases may share a signal, and a scope adds only one listener to it.
+    const unsubscribe = new CallScope(undefined, signal).onAbort(end);
     if (signal?.aborted === true) {
       queue.end();
     } else {

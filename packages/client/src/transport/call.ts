@@ -1,6 +1,7 @@
 /** One gRPC call on one HTTP/2 stream, which is never retried. It ends when its scope does. */
 import type { Metadata, ServiceError } from "@grpc/grpc-js";
 import { GrpcCode, grpcCodeName, isError, type MethodDefinition, unpooled } from "@kvorum/proto";
+import type { CallKind } from "./call-queue.ts";
 import type { CallScope } from "./call-scope.ts";
 import type { GrpcSession, RawCall } from "./grpc-js-adapter.ts";
 
@@ -16,11 +17,16 @@ const REFUSED_STREAM = 7;
 interface Status {
   readonly code: number;
   readonly details: string;
+  /** True if the call was canceled while it waited for a stream. */
+  readonly isWithdrawn?: boolean;
 }
+
+type Session = Pick<GrpcSession, "startCall" | "cancelCall">;
 
 export interface CallSettings {
   readonly metadata: Metadata;
   readonly scope: CallScope;
+  readonly kind: CallKind;
   readonly maxSendBytes: number | undefined;
 }
 
@@ -41,12 +47,14 @@ export function toFrame(message: Uint8Array): Buffer {
 
 export class Call<Request = never, Response = unknown> {
   readonly scope: CallScope;
+  readonly kind: CallKind;
   /** Tells the channel that the call has ended. */
   onRelease: (() => void) | undefined;
   readonly #method: MethodDefinition<Request, Response>;
   readonly #settings: CallSettings;
   readonly #listener: CallListener<Response>;
   readonly #unsubscribe: () => void;
+  #session: Session | undefined;
   #raw: RawCall | undefined;
   /** The operations that precede `start`. */
   readonly #backlog: ((raw: RawCall) => void)[] = [];
@@ -59,6 +67,7 @@ export class Call<Request = never, Response = unknown> {
     listener: CallListener<Response>,
   ) {
     this.scope = settings.scope;
+    this.kind = settings.kind;
     this.#method = method;
     this.#settings = settings;
     this.#listener = listener;
@@ -66,8 +75,11 @@ export class Call<Request = never, Response = unknown> {
     if (this.scope.isExpired) this.cancel();
   }
 
-  start(session: Pick<GrpcSession, "startCall">): void {
+  start(session: Session): void {
     if (this.#status !== undefined) return;
+    // The timer of a call that has waited may be overdue.
+    if (this.scope.isExpired) return this.cancel();
+    this.#session = session;
     const { metadata } = this.#settings;
     const { remainingMs, isBackground } = this.scope;
     if (!isBackground && remainingMs <= TIMEOUT_MS_MAX) {
@@ -149,9 +161,12 @@ export class Call<Request = never, Response = unknown> {
 
   #fail(code: number, details: string): void {
     if (this.#status !== undefined) return;
-    this.#status = { code, details };
-    if (this.#raw !== undefined) this.#raw.cancelWithStatus(code, details);
-    else queueMicrotask(() => this.#finish({ code, details }));
+    const isWithdrawn = this.#raw === undefined && code === GrpcCode.Canceled;
+    const status = (this.#status = isWithdrawn
+      ? { code, details, isWithdrawn }
+      : { code, details });
+    if (this.#raw !== undefined) this.#session!.cancelCall(this.#raw, code, details);
+    else queueMicrotask(() => this.#finish(status));
   }
 
   #finish(received: Status): void {

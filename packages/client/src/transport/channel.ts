@@ -5,6 +5,7 @@
 import { CLUSTER_ID_METADATA, GrpcCode, LOG_POSITION_METADATA } from "@kvorum/proto";
 import { ACTIVE_TICK_MS, activeNow } from "./active-time.ts";
 import type { Call } from "./call.ts";
+import { CallQueue } from "./call-queue.ts";
 import type { Dialed, Dialer } from "./dialer.ts";
 import type { EarlyResponse } from "./early-query.ts";
 import { startKeepalive } from "./keepalive.ts";
@@ -13,11 +14,17 @@ import type { TransportOptions } from "./options.ts";
 
 /** If the server's stream limit lets no waiting call start for this long, long-lived calls hold all the streams. */
 const BLOCKED_MS = 500;
+/** At most this many calls start in one iteration of the event loop, so that responses and timers get their turn. */
+const STARTS_MAX = 500;
+/** nghttp2 ends a connection that receives data while more than 5000 frames other than DATA wait to be sent. */
+const QUEUED_FRAMES_MAX = 2000;
+/** Node.js has no event for a session whose socket accepts data again. */
+const CONGESTED_POLL_MS = 5;
 
 /** The last three states are final. "failed" follows "connecting", and "lost" follows "connected". */
 export type ChannelState = "idle" | "connecting" | "connected" | "failed" | "lost" | "closed";
 
-export type AnyCall = Pick<Call, "scope" | "start" | "refuse" | "onRelease">;
+export type AnyCall = Pick<Call, "scope" | "kind" | "start" | "refuse" | "onRelease">;
 
 export class Channel {
   readonly position: LogPosition = new LogPosition();
@@ -33,7 +40,10 @@ export class Channel {
   readonly #onChange: (channel: Channel) => void;
   readonly #running = new Set<AnyCall>();
   /** Node.js would queue these calls too, but could not tell that one was never sent. */
-  readonly #waiting = new Set<AnyCall>();
+  readonly #waiting = new CallQueue<AnyCall>();
+  #startsLeft = STARTS_MAX;
+  #isRefillDue = false;
+  #isCongested = false;
   #foregroundCalls = 0;
   #dialer: Dialer | undefined;
   #isDraining = false;
@@ -50,6 +60,11 @@ export class Channel {
   /** The calls that are running or waiting. */
   get calls(): number {
     return this.#running.size + this.#waiting.size;
+  }
+
+  /** True while calls wait for this process alone, and neither for the socket nor for the server's stream limit. */
+  get hasBacklog(): boolean {
+    return this.#waiting.size > 0 && !this.#isCongested && this.#blockedTimer === undefined;
   }
 
   /** True while it accepts calls, if only through `enqueue`. */
@@ -115,18 +130,38 @@ export class Channel {
     this.position.update(headers[LOG_POSITION_METADATA], headers[CLUSTER_ID_METADATA]);
   }
 
-  /** Starts calls in their order, as far as the server's stream limit allows. */
+  /** Starts calls in their order, as far as the server's stream limit and `#startsLeft` allow. */
   #startWaiting(): void {
     const { session } = this.dialed!;
-    for (const call of this.#waiting) {
+    while (this.#waiting.size > 0) {
       if (this.#running.size >= session.streamsMax) return this.#watchWaiting();
-      this.#waiting.delete(call);
+      if (session.isDestroyed) this.#startsLeft = 0;
+      // The refill comes early, so that a small group of calls never waits for it.
+      if (this.#startsLeft <= STARTS_MAX / 2 && !this.#isRefillDue) {
+        this.#isRefillDue = true;
+        setImmediate(() => this.#refill());
+      }
+      if (this.#startsLeft === 0) break;
+      this.#startsLeft--;
+      const call = this.#waiting.shift();
       this.#running.add(call);
       if (this.#blockedTimer !== undefined) this.#advancedAt = activeNow();
       call.start(session);
     }
     clearInterval(this.#blockedTimer);
     this.#blockedTimer = undefined;
+  }
+
+  #refill(): void {
+    if (this.state !== "connected") return;
+    const { session } = this.dialed!;
+    // Node.js reports the end of a session only after its socket has closed.
+    if (session.isDestroyed) return this.#end("lost");
+    this.#isCongested = session.queuedFrames > QUEUED_FRAMES_MAX;
+    if (this.#isCongested) return void setTimeout(() => this.#refill(), CONGESTED_POLL_MS).unref();
+    this.#isRefillDue = false;
+    this.#startsLeft = STARTS_MAX;
+    this.#startWaiting();
   }
 
   /** Closing a blocked channel sends the waiting calls and all later ones to a new connection. */
@@ -158,8 +193,7 @@ export class Channel {
   #end(state: "failed" | "lost" | "closed"): void {
     this.state = state;
     clearInterval(this.#blockedTimer);
-    for (const call of this.#waiting) call.refuse();
-    this.#waiting.clear();
+    while (this.#waiting.size > 0) this.#waiting.shift().refuse();
     this.#closeSessionIfIdle();
     this.#onChange(this);
   }

@@ -2,13 +2,18 @@
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { type EndpointFailure, UnreachableError } from "../diagnostics/errors.ts";
 import { type Endpoint, parseEndpoint } from "../net/endpoint.ts";
-import type { CallScope } from "./call-scope.ts";
+import { type CallScope, Canceler } from "./call-scope.ts";
 import { Connection } from "./connection.ts";
 import { type DialerModule, loadDialer } from "./load-dialer.ts";
 import type { Rotation, TransportOptions } from "./options.ts";
+import { OrderedQueue } from "./ordered-queue.ts";
 
 /** A choice also depends on the time, so it is repeated at this interval. */
 const POLL_MS = 50;
+/** Further calls wait in line, because repeating their choices would leave the event loop no time to connect. */
+const POLLERS_MAX = 500;
+/** A call in line may need less than those ahead of it, so the line as a whole repeats this many choices. */
+const LINE_PICKS_PER_MS = 10;
 /** Extra time after a call's timeout for diagnosing why there is no connection. */
 const DIAGNOSIS_TIMEOUT_MS = 200;
 /** The diagnosis timeout with `failFast`, where a user is waiting for the reason. */
@@ -28,6 +33,8 @@ export class ConnectionPool {
   readonly #connections = new Map<string, Connection>();
   /** Includes the further connections from `open`. */
   readonly #unclosed = new Set<Connection>();
+  readonly #line = new OrderedQueue<() => void>();
+  #pollers = 0;
   #isClosed = false;
   #module: DialerModule | undefined;
   #loading: Promise<DialerModule> | undefined;
@@ -92,7 +99,7 @@ export class ConnectionPool {
 
   /** Waits for a choice. The scope limits the wait, and so does the dial timeout while no connection is ready. */
   async waitFor<T>(scope: CallScope, choice: Choice<T>): Promise<T> {
-    const result = await waitForChoice(scope, choice, this.#options);
+    const result = await this.#choose(scope, choice);
     if (result !== undefined) return result;
     if (scope.isAborted) throw EtcdError.from(EtcdErrors.contextCanceled);
     const connections = choice.connections();
@@ -121,6 +128,43 @@ export class ConnectionPool {
   close(): void {
     this.#isClosed = true;
     for (const connection of this.#unclosed) connection.close();
+  }
+
+  async #choose<T>(scope: CallScope, choice: Choice<T>): Promise<T | undefined> {
+    const dialDeadline = performance.now() + (this.#options.dialTimeoutMs ?? Infinity);
+    if (this.#pollers >= POLLERS_MAX) {
+      const result = await this.#waitInLine(scope, choice, dialDeadline);
+      if (result !== undefined) return result;
+    }
+    this.#pollers++;
+    try {
+      return await waitForChoice(scope, choice, dialDeadline, this.#options);
+    } finally {
+      if (--this.#pollers < POLLERS_MAX) this.#line.shift()?.();
+    }
+  }
+
+  /** Resolves to undefined when it is the call's turn, or its time is up. */
+  async #waitInLine<T>(
+    scope: CallScope,
+    { pick }: Choice<T>,
+    dialDeadline: number,
+  ): Promise<T | undefined> {
+    const turn = new Canceler();
+    const wait = scope.fork(turn);
+    const admit = (): void => turn.abort();
+    this.#line.add(admit);
+    try {
+      for (;;) {
+        const intervalMs = Math.max(POLL_MS, this.#line.size / LINE_PICKS_PER_MS);
+        await wait.sleep(Math.max(0, Math.min(intervalMs, dialDeadline - performance.now())));
+        if (wait.isDone || performance.now() >= dialDeadline) return undefined;
+        const result = pick();
+        if (result !== undefined) return result;
+      }
+    } finally {
+      this.#line.delete(admit);
+    }
   }
 
   #resolve(text: string): Endpoint {
@@ -153,9 +197,9 @@ async function diagnoseAllFailed(
 async function waitForChoice<T>(
   scope: CallScope,
   { pick, connections, subscribe }: Choice<T>,
-  { dialTimeoutMs = Infinity, failFast = false, onWait }: TransportOptions,
+  dialDeadline: number,
+  { failFast = false, onWait }: TransportOptions,
 ): Promise<T | undefined> {
-  const dialDeadline = performance.now() + dialTimeoutMs;
   const state = { isOver: false, wake: (): void => undefined };
   const wake = (): void => state.wake();
   const diagnose = async (): Promise<void> => {

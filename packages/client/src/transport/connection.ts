@@ -1,6 +1,7 @@
 /** The connection to one endpoint, with its connectivity state and the reason for its last failure. */
 import type { Metadata } from "@grpc/grpc-js";
 import {
+  Auth,
   Backoff,
   Cluster,
   CLUSTER_ID_METADATA,
@@ -10,6 +11,7 @@ import {
   FIRST_ATTEMPT_CLUSTER_ID,
   GrpcCode,
   Health,
+  Lease,
   LOG_POSITION_METADATA,
   type MethodDefinition,
   POSITION_QUERY,
@@ -23,6 +25,7 @@ import { channels, type ConnectionMessage } from "../diagnostics/channels.ts";
 import { type EndpointFailure, NO_RESPONSE, toFailure } from "../diagnostics/errors.ts";
 import type { Endpoint } from "../net/endpoint.ts";
 import { API_VERSION, Call, type CallSettings } from "./call.ts";
+import type { CallKind } from "./call-queue.ts";
 import { type CallScope, TIMER_MS_MAX } from "./call-scope.ts";
 import { CallStream } from "./call-stream.ts";
 import { Channel } from "./channel.ts";
@@ -31,7 +34,7 @@ import type { DialerModule } from "./load-dialer.ts";
 import { hasReachedHandler, type LogPosition } from "./log-position.ts";
 import type { DialOptions } from "./options.ts";
 import { readStream } from "./read-stream.ts";
-import { toEtcdError } from "./to-etcd-error.ts";
+import { toCallFailure } from "./to-etcd-error.ts";
 import { WatchChannels } from "./watch-channels.ts";
 
 const HEDGE_MS_MIN = 1000;
@@ -57,6 +60,8 @@ export interface RequestMetadata {
   readonly canFailOver?: boolean | undefined;
   readonly clusterId?: bigint | undefined;
   readonly write?: { readonly id: string | undefined; readonly isResend: boolean } | undefined;
+  /** True for a stream that has been open before. It is not sent. */
+  readonly isResumed?: boolean | undefined;
   readonly extra?: Readonly<Record<string, string>> | undefined;
 }
 
@@ -126,6 +131,10 @@ export class Connection {
     return this.#watchChannels.areInUse;
   }
 
+  get hasBacklog(): boolean {
+    return this.#channel.hasBacklog;
+  }
+
   get handshakeMs(): number {
     return this.#channel.dialed?.handshakeMs ?? 0;
   }
@@ -171,7 +180,11 @@ export class Connection {
     const { id, isResend } = metadata.write ?? {};
     const isProbe = method.path === Health.check.path || method.path === Cluster.memberList.path;
     const isQuery = id === undefined && (isProbe || position.value === undefined);
-    const settings = this.#settings(metadata, isRenewable ? scope.child(undefined) : scope);
+    const settings = this.#settings(
+      method.path,
+      metadata,
+      isRenewable ? scope.child(undefined) : scope,
+    );
     const encoded = settings.metadata;
     if (isQuery || id !== undefined) encoded.set(WRITE_ID_METADATA, id ?? POSITION_QUERY);
     if (id !== undefined) {
@@ -191,7 +204,7 @@ export class Connection {
         },
         onEnd: (error) => {
           clearTimeout(timer);
-          const failure = error && settings.scope.explain(toEtcdError(error));
+          const failure = error && toCallFailure(error, settings.scope);
           channel.lacksHealthService ||=
             failure?.code === GrpcCode.Unimplemented && method.path === Health.check.path;
           headers ??= error?.metadata;
@@ -241,7 +254,10 @@ export class Connection {
   ): CallStream<Request, Response> {
     const isWatch = method.path === Watch.watch.path;
     const extra = { ...metadata.extra, ...(isWatch && { [WATCHER_REFUSAL_METADATA]: "true" }) };
-    const stream = new CallStream(method, this.#settings({ ...metadata, extra }, scope));
+    const stream = new CallStream(
+      method,
+      this.#settings(method.path, { ...metadata, extra }, scope),
+    );
     if (isWatch && !this.#isClosed) this.#watchChannels.start(stream.call, this.#channel);
     else this.#channel.start(stream.call);
     return stream;
@@ -303,7 +319,7 @@ export class Connection {
     this.#notify();
   }
 
-  #settings(request: RequestMetadata, scope: CallScope): CallSettings {
+  #settings(path: string, request: RequestMetadata, scope: CallScope): CallSettings {
     const { token, hasLeader, canFailOver, clusterId, extra } = request;
     const metadata = new this.#module.Metadata();
     metadata.set("client-api-version", API_VERSION);
@@ -312,7 +328,8 @@ export class Connection {
     if (clusterId !== undefined) metadata.set(CLUSTER_ID_METADATA, clusterId.toString(16));
     if (token !== undefined && token !== "") metadata.set("token", token);
     for (const [name, value] of Object.entries(extra ?? {})) metadata.set(name, value);
-    return { metadata, scope, maxSendBytes: this.#options.maxSendBytes };
+    const kind = classifyCall(path, request, scope);
+    return { metadata, scope, kind, maxSendBytes: this.#options.maxSendBytes };
   }
 
   async #probe(): Promise<EndpointFailure | undefined> {
@@ -417,6 +434,13 @@ export class Connection {
   #notify(): void {
     for (const listener of this.#listeners) listener();
   }
+}
+
+/** A renewal may need a new token first. */
+function classifyCall(path: string, { isResumed }: RequestMetadata, scope: CallScope): CallKind {
+  if (scope.isBackground) return "probe";
+  if (path === Lease.leaseKeepAlive.path || path === Auth.authenticate.path) return "renewal";
+  return isResumed === true ? "resumed" : "other";
 }
 
 /** A health check has the cluster ID in its metadata, and other responses in their message. */

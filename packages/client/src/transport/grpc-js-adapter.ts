@@ -3,18 +3,26 @@
  * internals. A public channel of grpc-js would resolve, reconnect and retry by itself, so a call could reach another
  * server than the one that the caller has checked, and closing it would not stop an attempt to connect.
  */
-import { type ClientHttp2Session, type OutgoingHttpHeaders, sensitiveHeaders } from "node:http2";
+import {
+  type ClientHttp2Session,
+  type ClientHttp2Stream,
+  type OutgoingHttpHeaders,
+  sensitiveHeaders,
+} from "node:http2";
 import type { Socket } from "node:net";
 import type { ChannelOptions, Metadata, StatusObject } from "@grpc/grpc-js";
 import { setup as registerUnixScheme } from "@grpc/grpc-js/build/src/resolver-uds.js";
 import { Http2SubchannelConnector, type Transport } from "@grpc/grpc-js/build/src/transport.js";
 import { WRITE_ID_METADATA } from "@kvorum/proto";
 import type { TransportOptions } from "./options.ts";
+import { OrderedQueue } from "./ordered-queue.ts";
 
 export { Metadata } from "@grpc/grpc-js/build/src/metadata.js";
 
 /** The default of 64 KiB per round trip would limit snapshots and large ranges on a busy member or a distant one. */
 const RECEIVE_WINDOW_BYTES = 4 * 1024 * 1024;
+/** RST_STREAM frames count toward the limit at which nghttp2 takes its own outbound queue for a flood. */
+const UNSENT_RESETS_MAX = 500;
 const NEVER_INDEXED = [WRITE_ID_METADATA];
 
 /** The transport needs a target of a registered scheme, but only for a default authority, which every call overrides. */
@@ -37,7 +45,13 @@ export interface RawCall {
   halfClose(): void;
   /** Asks for one message. */
   startRead(): void;
+}
+
+/** Adds the members of `Http2SubchannelCall` that end a call. */
+interface CancelableCall extends RawCall {
+  readonly http2Stream: ClientHttp2Stream;
   cancelWithStatus(code: number, details: string): void;
+  destroyHttp2Stream?: () => void;
 }
 
 export interface RawListener {
@@ -54,6 +68,8 @@ export class GrpcSession {
   streamsMax: number = Infinity;
   readonly #socket: Socket;
   readonly #authority: string;
+  readonly #canceled = new OrderedQueue<CancelableCall>();
+  #unsentResets = 0;
   #transport!: Transport;
 
   constructor(socket: Socket, authority: string, options: TransportOptions) {
@@ -71,9 +87,27 @@ export class GrpcSession {
     this.ready = created.then((transport) => this.#adopt(transport));
   }
 
+  get isDestroyed(): boolean {
+    return this.http2.destroyed || this.#socket.destroyed;
+  }
+
+  /** The frames other than DATA that wait for the socket. */
+  get queuedFrames(): number {
+    return this.http2.state.outboundQueueSize ?? 0;
+  }
+
   /** Throws if the session has ended. */
   startCall(path: string, metadata: Metadata, listener: RawListener): RawCall {
     return this.#transport.createCall(metadata, this.#authority, path, listener, {});
+  }
+
+  /** Ends the call at once. In a burst of cancellations, its stream is reset later. */
+  cancelCall(raw: RawCall, code: number, details: string): void {
+    const call = raw as CancelableCall;
+    call.destroyHttp2Stream = () => this.#canceled.add(call);
+    call.cancelWithStatus(code, details);
+    delete call.destroyHttp2Stream;
+    this.#resetCanceled();
   }
 
   /** Calls `listener` once, when the connection is lost or the server sends GOAWAY. */
@@ -105,6 +139,20 @@ export class GrpcSession {
       this.http2.destroy();
       setImmediate(() => this.drop());
     });
+  }
+
+  /** A stream closes when its RST_STREAM has left the queue. `queuedFrames` omits those that Node.js holds back during a write. */
+  #resetCanceled(): void {
+    while (this.#canceled.size > 0 && this.#unsentResets < UNSENT_RESETS_MAX) {
+      const call = this.#canceled.shift()!;
+      if (call.http2Stream.destroyed) continue;
+      this.#unsentResets++;
+      call.http2Stream.once("close", () => {
+        this.#unsentResets--;
+        this.#resetCanceled();
+      });
+      call.destroyHttp2Stream!();
+    }
   }
 
   #adopt(transport: Transport): void {

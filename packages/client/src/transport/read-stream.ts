@@ -1,6 +1,6 @@
 import type { CallScope } from "./call-scope.ts";
 import type { CallStream } from "./call-stream.ts";
-import { toEtcdError } from "./to-etcd-error.ts";
+import { toCallFailure } from "./to-etcd-error.ts";
 
 /**
  * Yields the responses of a stream that was opened with `scope`. Throws EtcdError if the stream fails or the scope
@@ -14,7 +14,7 @@ export async function* readStream<Request, Response>(
     for await (const response of stream) yield response as Response;
     if (stream.failure !== undefined) throw stream.failure;
   } catch (error) {
-    throw scope.explain(toEtcdError(error));
+    throw toCallFailure(error, scope);
   } finally {
     stream.cancel();
   }

@@ -1,5 +1,6 @@
 import type { ServiceError } from "@grpc/grpc-js";
 import { EtcdError, EtcdErrors, GrpcCode, WRITE_RECORDED_METADATA } from "@kvorum/proto";
+import type { CallScope } from "./call-scope.ts";
 
 /**
  * Converts a grpc-js error. Errors that originate in grpc-js get the messages of grpc-go, which scripts match.
@@ -25,6 +26,20 @@ export function toEtcdError(error: unknown): EtcdError {
     return new EtcdError(code, message, { cause: error });
   }
   return new EtcdError(code, text, { cause: error });
+}
+
+const withdrawn = new WeakSet<EtcdError>();
+
+/** Converts the error of a call that was made with `scope`. */
+export function toCallFailure(error: unknown, scope: CallScope): EtcdError {
+  const failure = scope.explain(toEtcdError(error));
+  if ((error as { isWithdrawn?: boolean }).isWithdrawn === true) withdrawn.add(failure);
+  return failure;
+}
+
+/** Reports whether a timeout or an abort has ended a call in the client's own queue, so that no server has seen it. */
+export function isWithdrawn(error: EtcdError): boolean {
+  return withdrawn.has(error);
 }
 
 /** Reports whether the error is the result of all attempts that have the same write ID. */

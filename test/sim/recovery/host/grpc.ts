@@ -28,6 +28,8 @@ interface CallListener {
 
 class Session {
   readonly streamsMax = Infinity;
+  readonly isDestroyed = false;
+  readonly queuedFrames = 0;
   readonly #clock = getHost().clock;
   readonly #port: ClientPort;
   #isClosed = false;
@@ -67,7 +69,15 @@ class Session {
         onMessage: (bytes) => deliver(() => listener.onReceiveMessage(toFrame(bytes))),
         onEnd: end,
       });
-    return { sendMessageWithContext: send, cancelWithStatus: end, startRead() {}, halfClose() {} };
+    return { sendMessageWithContext: send, end, startRead() {}, halfClose() {} };
+  }
+
+  cancelCall(
+    call: { end(code: number, details: string): void },
+    code: number,
+    details: string,
+  ): void {
+    call.end(code, details);
   }
 
   ping(onResponse: () => void): void {
