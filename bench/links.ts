@@ -20,7 +20,7 @@ export class Links {
   /** Starts a relay for each of these local ports. */
   static async start(ports: readonly number[], shape: LinkShape): Promise<Links> {
     const script = join(import.meta.dirname, "links-main.ts");
-    const args = ["--import", import.meta.resolve("tsx"), script, JSON.stringify({ ports, shape })];
+    const args = [script, JSON.stringify({ ports, shape })];
     const links = new Links(startCommand(process.execPath, args));
     for await (const line of createInterface({ input: links.#child.stdout! })) {
       for (const [i, port] of (JSON.parse(line) as number[]).entries()) {

@@ -31,8 +31,8 @@ COPY . /src
 
 RUN if [ -z "$FROM_RELEASE" ]; then \
       rm -rf release \
-      && npx -y pnpm@10 install --frozen-lockfile \
-      && SOURCE_DATE_EPOCH=$(date +%s) npx -y pnpm@10 build archive /usr/local release; \
+      && npx -y pnpm@12 install --frozen-lockfile \
+      && SOURCE_DATE_EPOCH=$(date +%s) npx -y pnpm@12 build archive /usr/local release; \
     fi
 
 RUN arch=$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/') \

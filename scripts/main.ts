@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { SCRIPTS, type Task } from "./tasks.ts";
 
 const root = join(import.meta.dirname, "..");
-const TSX = ["--conditions=source", "--import", "tsx"];
+const FROM_SOURCE = "--conditions=source";
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /** Runs Node.js, and exits with its status if it fails. Signals are forwarded so that a test can stop its members. */
@@ -41,5 +41,5 @@ if (args[0] !== undefined && (!task.usage || (!takesOperands && !args[0].startsW
 }
 
 if (task.needs !== undefined) await node(["node_modules/typescript/bin/tsc", "-b"]);
-if (task.needs === "bundle") await node([...TSX, "scripts/package/main.ts"]);
-for (const program of task.programs) await node([...TSX, ...program, ...args]);
+if (task.needs === "bundle") await node([FROM_SOURCE, "scripts/package/main.ts"]);
+for (const program of task.programs) await node([FROM_SOURCE, ...program, ...args]);

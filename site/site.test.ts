@@ -82,8 +82,7 @@ function node(args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<Run
   });
 }
 
-const build = (env: NodeJS.ProcessEnv): Promise<RunResult> =>
-  node(["--import", "tsx", "build.ts"], env);
+const build = (env: NodeJS.ProcessEnv): Promise<RunResult> => node(["build.ts"], env);
 
 function listPages(): string[] {
   return readdirSync(join(output, "pages"), { recursive: true, encoding: "utf8" }).filter((name) =>

@@ -136,9 +136,7 @@ const excluded = matchingSuites(options.except, [
 const [onArchive, programs, loaderFlags] = await Promise.all([
   suitesForArchive(options.archive ? selection : added),
   options.archive ? undefined : bundlePrograms(),
-  selection.length + added.length < TRANSPILED_SUITES_MIN
-    ? ["--import", "tsx"]
-    : transpileSources(),
+  selection.length + added.length < TRANSPILED_SUITES_MIN ? [] : transpileSources(),
   prebuildTools([...selection, ...added], tiers.includes("extended")),
 ]);
 if (programs !== undefined) process.env["KVORUM_TEST_PROGRAMS"] = programs;

@@ -89,7 +89,7 @@ function forbiddenImports(sourceDir: string, table: ImportTable, file: string): 
 }
 
 const productFiles = (name: string): string[] =>
-  listFiles(srcDirOf(name), /\.tsx?$/).filter((file) => !isTesting(file));
+  listFiles(srcDirOf(name), /\.ts$/).filter((file) => !isTesting(file));
 
 const isWithin = (path: string, parents: readonly string[]): boolean =>
   withParents(path).some((parent) => parents.includes(parent));
@@ -241,7 +241,7 @@ test("packages import only the public entry points of lower layers", () => {
   };
   const violations: string[] = [];
   for (const name of PACKAGES) {
-    for (const file of listFiles(srcDirOf(name), /\.tsx?$/)) {
+    for (const file of listFiles(srcDirOf(name), /\.ts$/)) {
       for (const specifier of importsOf(file)) {
         const escapesPackage =
           specifier.startsWith(".") &&

@@ -118,7 +118,7 @@ const BANS: readonly Ban[] = [
 test("no file uses a banned API or pattern", () => {
   const violations: string[] = [];
   const files = ["packages", "test", "scripts"].flatMap((item) =>
-    listFiles(join(root, item), /\.tsx?$/),
+    listFiles(join(root, item), /\.ts$/),
   );
   for (const file of files.filter((file) => basename(file) !== "tidy.test.ts")) {
     const code = readCode(file).split("\n");
@@ -141,10 +141,10 @@ test("no file uses a banned API or pattern", () => {
 
 /** Entry points, which no other file imports. */
 const ENTRY =
-  /\.d\.ts$|(^|\/)(main|index)\.tsx?$|-thread\.ts$|^packages\/server\/src\/base\/env\/(code-cache|tune-gc)\.ts$|^test\/(unit|suite|run)\.ts$|^scripts\/|^test\/(harness\/transpiled-loader|etcd\/print-log|deploy\/helm\/scenario|soak\/small-member|growth\/(sizes|version-size))\.ts$|^test\/(bench|e2e|sim|fuzz|platform)\/[^/]+$/;
+  /\.d\.ts$|(^|\/)(main|index)\.ts$|-thread\.ts$|^packages\/server\/src\/base\/env\/(code-cache|tune-gc)\.ts$|^test\/(unit|suite|run)\.ts$|^scripts\/|^test\/(harness\/transpiled-loader|etcd\/print-log|deploy\/helm\/scenario|soak\/small-member|growth\/(sizes|version-size))\.ts$|^test\/(bench|e2e|sim|fuzz|platform)\/[^/]+$/;
 
 test("unit test hooks are inside a `describe`, because top-level hooks run for every test of all files", () => {
-  const violations = listFiles(join(root, "packages"), /\.test\.tsx?$/).filter((file) =>
+  const violations = listFiles(join(root, "packages"), /\.test\.ts$/).filter((file) =>
     /^(before|after)Each\(/m.test(readFileSync(file, "utf8")),
   );
   assert.deepEqual(violations.map(relativePath), []);
@@ -186,7 +186,7 @@ test("runtime code is TypeScript, except for short launchers", () => {
 
 test("every file is imported or is an entry point", () => {
   const files = ["packages", "test", "scripts"].flatMap((item) =>
-    listFiles(join(root, item), /\.tsx?$/),
+    listFiles(join(root, item), /\.ts$/),
   );
   // Code that only its own test imports is dead. Files in testing/ are exempt, because they exist for tests.
   const imported = new Set<string>();

@@ -31,7 +31,7 @@ jobs:
         if: github.ref == 'refs/heads/main'
         uses: actions/configure-pages@v6
       - run: |
-          npm install --global pnpm@10
+          npm install --global pnpm@12
           pnpm install --frozen-lockfile
           pnpm site
         env:

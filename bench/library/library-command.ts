@@ -18,5 +18,5 @@ export function libraryCommand(kind: ServerKind, load: "puts" | "writers"): stri
   const baseline = kind === "etcd" ? baselineCheckout : undefined;
   const checkout = baseline ?? join(import.meta.dirname, "../..");
   const script = join(import.meta.dirname, `${load}.ts`);
-  return [process.execPath, "--import", import.meta.resolve("tsx"), script, checkout];
+  return [process.execPath, script, checkout];
 }

@@ -79,7 +79,7 @@ export async function buildModules(root: string, target: string): Promise<string
       "sha256-thread": "packages/server/src/base/env/sha256-thread.ts",
       embed: "packages/server/src/daemon/embed/index.ts",
       offline: "packages/server/src/daemon/offline/index.ts",
-      "ink-renderer": "packages/ctl/src/ui/terminal/ink-renderer.tsx",
+      "ink-renderer": "packages/ctl/src/ui/terminal/ink-renderer.ts",
       "grammar-completions": "packages/ctl/src/completion/grammar-completions.ts",
       "schema-table": "packages/ctl/src/kubernetes/schema-table.ts",
     },

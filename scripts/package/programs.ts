@@ -210,7 +210,7 @@ const externalModules: Plugin = {
   setup(build) {
     const filters = [
       /^@kvorum\/server\/offline$/,
-      /\/ink-renderer\.tsx$/,
+      /\/ink-renderer\.ts$/,
       /\/grammar-completions\.ts$/,
       /\/schema-table\.ts$/,
     ];

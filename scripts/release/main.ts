@@ -31,7 +31,7 @@ const root = join(import.meta.dirname, "../..");
 const target = join(root, "release");
 
 function interfaces(...args: string[]): void {
-  const program = ["--conditions=source", "--import", "tsx", "test/interfaces/main.ts"];
+  const program = ["--conditions=source", "test/interfaces/main.ts"];
   execFileSync(process.execPath, [...program, ...args], { cwd: root, stdio: "inherit" });
 }
 

@@ -18,7 +18,7 @@ client.close();
 `;
 
 test("a client loads grpc-js on its first request, and does not keep the process alive after it is closed", async () => {
-  const flags = ["--conditions=source", "--import", "tsx", "--input-type=module"];
+  const flags = ["--conditions=source", "--input-type=module"];
   const cwd = join(import.meta.dirname, "../..");
   const result = await runCommand(process.execPath, flags, { cwd, input: PROGRAM });
   assert.deepEqual([result.stdout, result.code], ["false\ntrue\n", 0], result.stderr);

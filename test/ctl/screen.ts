@@ -126,12 +126,7 @@ export class Screen {
     const { active, normal } = this.#terminal.buffer;
     assert.equal(active, normal, "the alternate screen is still active");
     assert.match(this.text, new RegExp(`${START_MARKER}\n${output}${MODES_RESTORED_MARKER}`));
-    const modes = this.rawOutput.match(/\[\?(25|7)[hl]/g)?.slice(-2);
-    assert.deepEqual(
-      modes?.toSorted(),
-      ["[?25h", "[?7h"],
-      "the cursor or line wrapping was not restored",
-    );
+    assert.equal(this.rawOutput.match(/\[\?25[hl]/g)?.at(-1), "[?25h", "the cursor is hidden");
   }
 }
 

@@ -66,26 +66,20 @@ test("a stopped member is shown with a suggested next step", async (t) => {
   assert.equal(members.find(({ name }) => name === "m2")?.health, "down");
 });
 
-for (const [TERM, displayMode] of [
-  ["xterm", "on the whole screen"],
-  ["dumb", "line by line"],
-] as const) {
-  test(`--watch shows a change ${displayMode} and exits on q`, async (t) => {
-    const [node = "", ...program] = ctl.command;
-    const args = [...program, `--endpoints=${ctl.endpoints}`, "status", "--watch"];
-    const child = startCommand(node, args, { pty: true, env: minimalEnv({ TERM }) });
-    let screen = "";
-    child.stdout?.on("data", (chunk: Buffer) => (screen += chunk.toString()));
-    await waitFor(() => screen.includes(VERDICT[0]!), "the healthy cluster");
-    await cluster.member(1).stop();
-    t.after(() => cluster.member(1).start());
-    await waitFor(() => /m1: down: [^]*\(since/.test(screen), "the stopped member");
-    const closed = new Promise((resolve) => child.once("close", resolve));
-    child.stdin?.write("q");
-    assert.equal(await closed, 0);
-    assert.equal(screen.includes("\u001b"), TERM === "xterm");
-  });
-}
+test("--watch shows a change and exits on q", async (t) => {
+  const [node = "", ...program] = ctl.command;
+  const args = [...program, `--endpoints=${ctl.endpoints}`, "status", "--watch"];
+  const child = startCommand(node, args, { pty: true, env: minimalEnv({ TERM: "xterm" }) });
+  let screen = "";
+  child.stdout?.on("data", (chunk: Buffer) => (screen += chunk.toString()));
+  await waitFor(() => screen.includes(VERDICT[0]!), "the healthy cluster");
+  await cluster.member(1).stop();
+  t.after(() => cluster.member(1).start());
+  await waitFor(() => /m1: down: [^]*\(since/.test(screen), "the stopped member");
+  const closed = new Promise((resolve) => child.once("close", resolve));
+  child.stdin?.write("q");
+  assert.equal(await closed, 0);
+});
 
 test("--watch without a terminal prints a hint", async () => {
   const result = await ctl.run(["status", "--watch"]);

@@ -76,15 +76,10 @@ test("NO_COLOR disables all styling", async (t) => {
   assert.doesNotMatch(screen.rawOutput, /\p{Cc}\[[\d;]*m/u);
 });
 
-test("a dumb terminal gets each frame below the previous one", async (t) => {
-  await ui.ctl("put", "/dumb/key", "v");
-  const screen = ui.open(t, ["/dumb/"], { env: { TERM: "dumb" } });
-  await screen.waitForText(/^\[1 keys\]/, /> +key +│ \/dumb\/key/, /help .*$/);
-  screen.press("?");
-  await screen.waitForText(/^\[1 keys\].*\nOn all pages/);
-  screen.press("q", "q");
-  assert.equal(await screen.exited, 0);
-  assert.ok(!screen.rawOutput.includes("\u001b"), "the output contains an escape sequence");
+test("on a dumb terminal, ui fails with a one-line error", async (t) => {
+  const screen = ui.open(t, [], { env: { TERM: "dumb" } });
+  assert.equal(await screen.exited, 4);
+  assert.match(screen.rawOutput, /^Error: ui requires cursor control, but TERM is dumb; /m);
 });
 
 test("after a crash, the terminal is restored and shows the error", async (t) => {

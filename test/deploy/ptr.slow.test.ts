@@ -14,7 +14,7 @@ test("a peer certificate is checked against every PTR name of the address", {
     set -f
     echo "nameserver 127.0.0.1" >"${resolvConf}"
     mount --bind "${resolvConf}" /etc/resolv.conf
-    "${process.execPath}" --conditions=source --import tsx ptr-probe/main.ts ${[...accepted, ...rejected].join(" ")}
+    "${process.execPath}" --conditions=source ptr-probe/main.ts ${[...accepted, ...rejected].join(" ")}
   `;
   const { code, stdout, stderr } = await runInNetns(script, { cwd: import.meta.dirname });
   assert.equal(code, 0, stderr);

@@ -41,7 +41,7 @@ const RELEASED = [
 ];
 
 test("every page and section that a message or a deployment file names exists", () => {
-  const texts = sources.filter((path) => /\.(tsx?|ya?ml|json|service)$/.test(path)).map(read);
+  const texts = sources.filter((path) => /\.(ts|ya?ml|json|service)$/.test(path)).map(read);
   const references = [...RELEASED, ...texts].flatMap((text) => [
     ...text.matchAll(/(?:"([\w ]+)" in )?(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g),
   ]);
@@ -73,7 +73,7 @@ test("every path in the architecture page and the READMEs of the source exists",
   const missing = ["ARCHITECTURE.md", ...readmes].flatMap((page) => {
     // A match by suffix would accept a path whose directory has moved into another layer.
     const bases = [dirname(page), /^packages\/\w+\/src/.exec(page)?.[0] ?? SERVER, "."];
-    return [...read(page).matchAll(/`([\w.][\w./-]*(?:\.tsx?|\/))`/g)]
+    return [...read(page).matchAll(/`([\w.][\w./-]*(?:\.ts|\/))`/g)]
       .filter(([, path = ""]) => !bases.some((base) => existsSync(join(root, base, path))))
       .map(([, path]) => `${page}: ${path}`);
   });

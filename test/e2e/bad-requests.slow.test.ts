@@ -2,7 +2,7 @@
  * A Go program sends invalid requests over plain gRPC. Every response must match etcd's, as recorded in
  * `testdata/bad-requests.jsonl`. To record them again, run:
  *
- *     KVORUM_TEST_SERVER=etcd REWRITE=1 node --conditions=source --import tsx test/e2e/bad-requests.slow.test.ts
+ *     KVORUM_TEST_SERVER=etcd REWRITE=1 node --conditions=source test/e2e/bad-requests.slow.test.ts
  */
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";

@@ -2,7 +2,7 @@
  * Runs a long CLI session against three members, with etcdctl or kvorumctl, and compares the transcript with
  * a recording of etcdctl against etcd (`testdata/ctl-session.txt`). To update the recording, run:
  *
- *     KVORUM_TEST_SERVER=etcd REWRITE=1 node --conditions=source --import tsx test/e2e/etcdctl.slow.test.ts
+ *     KVORUM_TEST_SERVER=etcd REWRITE=1 node --conditions=source test/e2e/etcdctl.slow.test.ts
  */
 import assert from "node:assert/strict";
 import { readFileSync, statSync, writeFileSync } from "node:fs";

@@ -38,7 +38,7 @@ function assertCallers(log: readonly string[], messages: readonly string[]): voi
 }
 
 const COMMANDS = {
-  tsx: [process.execPath, "--conditions=source", "--import", "tsx", join(server, "src/main.ts")],
+  source: [process.execPath, "--conditions=source", join(server, "src/main.ts")],
   "the compiler's output": [process.execPath, join(server, "dist/main.js")],
   "the bundle": launcher("kvorum", launchers),
   "the bundle with its code cache": launcher("kvorum", launchers),

@@ -5,7 +5,7 @@
  * The commands come from the fenced blocks under the heading "Quick start". The first starts the server, which must
  * become ready. The others run in order, tests last, and must succeed.
  *
- * Usage: `node --conditions=source --import tsx test/e2e/quick-start.ts [--without-tests]`
+ * Usage: `node --conditions=source test/e2e/quick-start.ts [--without-tests]`
  */
 import { execFileSync, spawn } from "node:child_process";
 import { mkdirSync, readFileSync, symlinkSync } from "node:fs";

@@ -100,13 +100,12 @@ async function run(suite: Suite, built: BuiltSuite, deferred?: readonly string[]
   const { program, cwd } = built;
   const skipped = unsupportedTests[suite];
   const binDir = await createBinDir();
-  const tsx = import.meta.resolve("tsx");
   const printLog = join(import.meta.dirname, "print-log.ts");
   const env = {
     ...process.env,
     TMPDIR: makeTempDir("etcd-suite-data"),
     RESULTS_DIR: join(program, "../results"),
-    PRINT_LOG: `${process.execPath} --conditions=source --import ${tsx} ${printLog}`,
+    PRINT_LOG: `${process.execPath} --conditions=source ${printLog}`,
   };
   const flags = ["-test.v", "-test.timeout=3h", `-test.count=${options.count}`];
   const selection = [

@@ -2,7 +2,7 @@
  * Sends sessions of malformed HTTP/2 frames to the server's transport, for the given time. Fails if a session
  * fails, or if the heap has grown by the end.
  *
- * Usage: `node --conditions=source --import tsx test/fuzz/http2.ts [--minutes=10] [--seed=N]`. With a seed,
+ * Usage: `node --conditions=source test/fuzz/http2.ts [--minutes=10] [--seed=N]`. With a seed,
  * only that session runs.
  */
 import { parseArgs } from "node:util";

@@ -34,6 +34,6 @@ export function readExamples(page: string): Example[] {
 /** Runs an example on the sources. */
 export async function runExample(code: string): Promise<RunResult> {
   const { code: input } = await transform(code, { loader: "ts" });
-  const flags = ["--conditions=source", "--import", "tsx", "--input-type=module"];
+  const flags = ["--conditions=source", "--input-type=module"];
   return runCommand(process.execPath, flags, { cwd: root, input, timeoutMs: 120_000 });
 }

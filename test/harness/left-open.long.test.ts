@@ -7,7 +7,6 @@ import { test, type TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
 import { runCommand, type RunResult } from "./run-command.ts";
 
-const TSX = import.meta.resolve("tsx");
 const RUNNER = import.meta.resolve("./run-test-files.ts");
 const SUITE = fileURLToPath(import.meta.resolve("../suite.ts"));
 /** The watchdog timers need at most six seconds. The rest is slack for a busy host. */
@@ -26,8 +25,7 @@ function runBroken(t: TestContext, body: string, runner: readonly string[]): Pro
     "});",
   ];
   writeFileSync(join(dir, "broken.test.mts"), lines.join("\n"));
-  const args = ["--import", TSX, ...runner];
-  return runCommand(process.execPath, args, { cwd: dir, timeoutMs: TIMEOUT_MS });
+  return runCommand(process.execPath, runner, { cwd: dir, timeoutMs: TIMEOUT_MS });
 }
 
 /** Returns the Node arguments that run the file as test/unit.ts does. */

@@ -26,7 +26,7 @@ export function listFiles(directory: string, suffix: RegExp): string[] {
 }
 
 export const relativePath = (file: string): string => relative(root, file);
-export const isTest = (file: string): boolean => /\.test\.tsx?$/.test(file);
+export const isTest = (file: string): boolean => /\.test\.ts$/.test(file);
 export const isTesting = (file: string): boolean => isTest(file) || /\/testing\//.test(file);
 export const srcDirOf = (name: string): string => join(root, "packages", name, "src");
 

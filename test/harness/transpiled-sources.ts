@@ -1,7 +1,4 @@
-/**
- * Transpiles the repository once for all suites. With tsx, each suite would pay for the loader's startup and slower module
- * resolution, and for restoring the name of every closure that it creates.
- */
+/** Transpiles the repository once for all suites. Each suite would otherwise strip the types of all its imports again. */
 import { readdirSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -15,7 +12,7 @@ export async function transpileSources(): Promise<string[]> {
   const packages = readdirSync(join(root, "packages")).map((name) => `packages/${name}/src`);
   const entryPoints = [...packages, "test", "scripts", "bench"].flatMap((dir) =>
     readdirSync(join(root, dir), { recursive: true, encoding: "utf8" })
-      .filter((file) => /(?<!\.d)\.tsx?$/.test(file))
+      .filter((file) => /(?<!\.d)\.ts$/.test(file))
       .map((file) => ({ in: join(root, dir, file), out: join(dir, file) })),
   );
   const outdir = realpathSync(makeTempDir("transpiled"));

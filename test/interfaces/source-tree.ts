@@ -76,7 +76,7 @@ export class SourceTree {
   sources(name: string): Map<string, string> {
     const dir = join(this.root, "packages", name, "src");
     const paths = readdirSync(dir, { recursive: true, encoding: "utf8" })
-      .filter((file) => /\.tsx?$/.test(file) && !/\.test\.|\btesting\b/.test(file))
+      .filter((file) => /\.ts$/.test(file) && !/\.test\.|\btesting\b/.test(file))
       .map((file) => join(dir, file));
     return new Map(paths.map((path) => [path, readFileSync(path, "utf8")]));
   }

@@ -87,12 +87,12 @@ export const INSTALLERS = {
     return join(dir, "bin");
   },
   pnpm: async (source, dir) => {
-    await mustRun("npx", ["-y", "pnpm@10", "add", ...allowBuild(source), source], { cwd: dir });
+    await mustRun("npx", ["-y", "pnpm@12", "add", ...allowBuild(source), source], { cwd: dir });
     return join(dir, "node_modules/.bin");
   },
   "pnpm -g": async (source, dir) => {
     const env = { PNPM_HOME: dir, PATH: `${dir}:${PATH}` };
-    const add = ["-y", "pnpm@10", "add", "-g", ...allowBuild(source), source];
+    const add = ["-y", "pnpm@12", "add", "-g", ...allowBuild(source), source];
     await mustRun("npx", add, { cwd: dir, env });
     return dir;
   },
@@ -202,7 +202,7 @@ export async function checkLibrary(binDir: string, client?: string): Promise<voi
   const source = client ?? (await packClient(makeTempDir("tarball")));
   // npm cannot add to the node_modules of pnpm.
   if (existsSync(join(dir, "pnpm-lock.yaml"))) {
-    await mustRun("npx", ["-y", "pnpm@10", "add", source], { cwd: dir });
+    await mustRun("npx", ["-y", "pnpm@12", "add", source], { cwd: dir });
   } else await mustRun("npm", ["install", source], { cwd: dir });
   await compile(dir, LIBRARY);
   const { stdout } = await mustRun("node", ["library.mjs"], { cwd: dir });

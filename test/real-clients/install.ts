@@ -58,7 +58,7 @@ export async function installGo(): Promise<Installed> {
 export function installNode(): Promise<Installed> {
   const script = join(CLIENTS_DIR, "node/main.ts");
   return Promise.resolve({
-    command: [process.execPath, `--import=${import.meta.resolve("tsx")}`, script],
+    command: [process.execPath, script],
   });
 }
 

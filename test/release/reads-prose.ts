@@ -4,7 +4,7 @@ import type { Suite } from "../harness/suite-process.ts";
 
 const root = join(import.meta.dirname, "../..");
 const COMMENT_LINE = /^\s*(?:\/\/|\/?\*).*$/gm;
-const RELATIVE_IMPORT = /(?:from |import[ (])"(\.[^"]+\.tsx?)"/g;
+const RELATIVE_IMPORT = /(?:from |import[ (])"(\.[^"]+\.ts)"/g;
 /** A string or a pattern that ends in a page's extension, or a path into docs/. */
 const PROSE_PATH = /\.md["`$]|["`/]docs["/]/;
 

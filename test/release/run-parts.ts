@@ -49,8 +49,8 @@ export async function runParts(
     const command = formatCommand(step);
     if (step.isScript) console.log(`       ${command}`);
     // Scripts, except the simulators, pass their loader flags into namespaces that may hide the transpiled files.
-    const needsTsx = step.isScript && !step.isCpuBound;
-    const outcome = await runStep(step, archive, needsTsx ? ["--import", "tsx"] : transpiled);
+    const flags = step.isScript && !step.isCpuBound ? [] : transpiled;
+    const outcome = await runStep(step, archive, flags);
     const { code, prose } = readSource(root);
     if (code !== results.source.code || (prose !== results.source.prose && readsProse(step))) {
       throw new Error(`the checkout changed during ${step.name}; see "git status"`);

@@ -3,7 +3,7 @@
  * is built only once, because commits are immutable.
  */
 import { existsSync } from "node:fs";
-import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
+import { mkdir, mkdtemp, readFile, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runCommand } from "../harness/run-command.ts";
@@ -47,7 +47,10 @@ async function fetchInto(dir: string, { commit }: Release): Promise<void> {
   await run(root, "git", "archive", `--output=${archive}`, commit);
   await run(dir, "tar", "-xf", archive);
   await rm(archive);
-  await run(dir, "npx", "-y", "pnpm@10", "install", "--frozen-lockfile", "--prefer-offline");
+  const { packageManager } = JSON.parse(await readFile(join(dir, "package.json"), "utf8")) as {
+    packageManager: string;
+  };
+  await run(dir, "npx", "-y", packageManager, "install", "--frozen-lockfile", "--prefer-offline");
 }
 
 /** Builds the release. Returns a reason if its dependencies are unavailable. */
@@ -60,7 +63,8 @@ async function build(release: Release, dir: string): Promise<string | undefined>
     // Type checking would take most of the time, and a release has passed it. The first release has no bundler.
     await run(tempDir, process.execPath, "node_modules/typescript/bin/tsc", "-b", "--noCheck");
     if (existsSync(join(tempDir, BUNDLER))) {
-      await run(tempDir, process.execPath, "--conditions=source", "--import=tsx", BUNDLER);
+      const loader = existsSync(join(tempDir, "node_modules/tsx")) ? ["--import=tsx"] : [];
+      await run(tempDir, process.execPath, "--conditions=source", ...loader, BUNDLER);
     }
     // Another process may have built the release first.
     if (!existsSync(dir)) await rename(tempDir, dir);

@@ -15,5 +15,5 @@ runs:
     - uses: mamba-org/setup-micromamba@v3
     - shell: bash
       run: |
-        npm install --global pnpm@10
+        npm install --global pnpm@12
         pnpm install --frozen-lockfile

@@ -8,7 +8,7 @@ export HOME=$TMPDIR/home PATH=$PROGRAMS:$PATH
 mkdir "$HOME" && cd "$HOME" && ln -s "$PROGRAMS" bin && ip link set lo up || return
 
 # The test runner has already built Kvorum, and no registry can be reached.
-npx() { [ "$*" = '-y pnpm@10 build' ]; }
+npx() { [ "$*" = '-y pnpm@12 build' ]; }
 
 retry() { until "$@" >/dev/null 2>&1; do sleep 0.2; done; }
 

@@ -17,7 +17,7 @@ import { KeysPage } from "./keys/keys-page.ts";
 import { LeasesPage } from "./leases-page.ts";
 import { LivePage } from "./live/live-page.ts";
 import { StatusBar } from "./status-bar.ts";
-import type { Key } from "./terminal/ink-renderer.tsx";
+import type { Key } from "./terminal/ink-renderer.ts";
 import { UsersPage } from "./users-page.ts";
 import { wrapWords } from "./wrap.ts";
 import type { FoundMember } from "../diagnosis/traffic/member-finder.ts";

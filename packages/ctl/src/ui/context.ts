@@ -2,7 +2,7 @@
 import type { Decoder } from "../kubernetes/decoder.ts";
 import type { Session } from "../session/session.ts";
 import type { Pane, Size } from "./frame.ts";
-import type { Key } from "./terminal/ink-renderer.tsx";
+import type { Key } from "./terminal/ink-renderer.ts";
 
 /** Releases the terminal to another process while `task` runs. */
 export type SuspendFor = <T>(task: () => Promise<T>) => Promise<T>;

@@ -1,4 +1,4 @@
-/** The screen contents as plain data. Pages build it, and `terminal/ink-renderer.tsx` renders it. */
+/** The screen contents as plain data. Pages build it, and `terminal/ink-renderer.ts` renders it. */
 import { escapeCell, renderMarkers } from "../io/escape.ts";
 
 export type CellStyle = "good" | "bad" | "strong" | "dim";
@@ -33,9 +33,6 @@ export interface Size {
 export interface Frame extends Size {
   readonly panes: readonly Pane[];
 }
-
-/** The vertical line between two panes. */
-export const DIVIDER = "│";
 
 export const textLine = (text: string, style?: CellStyle): Line => ({ cells: [{ text, style }] });
 export const EMPTY_LINE: Line = textLine("");

@@ -7,7 +7,7 @@ import { LatestTaskRunner } from "./latest-task-runner.ts";
 import { EMPTY_LINE, type Line, type Pane, type Size, textLine } from "./frame.ts";
 import { summarizeError } from "../session/error-summary.ts";
 import { splitView } from "./split-view.ts";
-import type { Key } from "./terminal/ink-renderer.tsx";
+import type { Key } from "./terminal/ink-renderer.ts";
 
 interface Lease {
   readonly id: bigint;

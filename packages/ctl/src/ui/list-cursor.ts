@@ -1,5 +1,5 @@
 /** The selected row and the scroll position of a list. */
-import type { Key } from "./terminal/ink-renderer.tsx";
+import type { Key } from "./terminal/ink-renderer.ts";
 
 export class ListCursor {
   index = 0;

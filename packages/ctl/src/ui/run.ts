@@ -1,6 +1,7 @@
 /** The main loop of `kvorumctl ui`: connects the app to the terminal, and polls the cluster. */
 import { App, type AppOptions } from "./app.ts";
-import { Terminal, terminalSize } from "./terminal/terminal.ts";
+import { Terminal } from "./terminal/terminal.ts";
+import { terminalSize } from "./terminal/terminal-size.ts";
 import { pause, SLOW_POLL_MS } from "../io/pause.ts";
 
 const DELAY_MAX_MS = 5000;
@@ -9,15 +10,11 @@ const PAGE_SLEEP_FACTOR = 5;
 /** Changes within this interval are drawn as one frame. */
 const FRAME_INTERVAL_MS = 20;
 
-export interface UiOptions extends Omit<AppOptions, "redraw" | "quit" | "suspendFor"> {
-  /** True if the terminal cannot move its cursor. */
-  readonly isDumb: boolean;
-}
+type UiOptions = Omit<AppOptions, "redraw" | "quit" | "suspendFor">;
 
 /** Resolves when the user quits. Restores the terminal before it resolves or rejects. */
 export async function runUi(options: UiOptions): Promise<void> {
-  let [quit, fail] = [(): void => undefined, (_error: unknown): void => undefined];
-  const finished = new Promise<void>((resolve, reject) => void ([quit, fail] = [resolve, reject]));
+  const { promise: finished, resolve: quit, reject: fail } = Promise.withResolvers<void>();
   let frameTimer: NodeJS.Timeout | undefined;
   const redraw = (): void => {
     frameTimer ??= setTimeout(() => {
@@ -30,7 +27,6 @@ export async function runUi(options: UiOptions): Promise<void> {
     }, FRAME_INTERVAL_MS);
   };
   const terminal = await Terminal.create({
-    isDumb: options.isDumb,
     onKey: (key) => app.onKey(key),
     onInvalidate: redraw,
     onError: fail,

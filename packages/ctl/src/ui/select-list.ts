@@ -1,7 +1,7 @@
 /** An in-memory list with a filter and one selected item. */
 import { ListCursor } from "./list-cursor.ts";
 import { type Cell, type Line, listLine } from "./frame.ts";
-import type { Key } from "./terminal/ink-renderer.tsx";
+import type { Key } from "./terminal/ink-renderer.ts";
 
 export interface SelectListOptions<T> {
   readonly cells: (item: T) => readonly Cell[];

@@ -1,8 +1,8 @@
 /** A layout with a list on the left and the details of its selected row on the right. */
-import { DIVIDER, EMPTY_LINE, type Line, type Pane, type Size } from "./frame.ts";
+import { EMPTY_LINE, type Line, type Pane, type Size } from "./frame.ts";
 
 const LIST_FRACTION = 0.48;
-const DIVIDER_CELL = { text: DIVIDER, width: 1, style: "dim" } as const;
+const DIVIDER_CELL = { text: "│", width: 1, style: "dim" } as const;
 
 export const listWidth = (columns: number): number => Math.floor(columns * LIST_FRACTION);
 

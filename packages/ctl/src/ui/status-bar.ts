@@ -2,7 +2,7 @@
 import { displayWidth, splitGraphemes, truncate } from "../printers/display-width.ts";
 import type { Hint } from "./context.ts";
 import { type Line, textLine } from "./frame.ts";
-import type { Key } from "./terminal/ink-renderer.tsx";
+import type { Key } from "./terminal/ink-renderer.ts";
 
 export interface Prompt {
   readonly label: string;

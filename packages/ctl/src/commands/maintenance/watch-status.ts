@@ -1,10 +1,10 @@
 /** `status --watch`: keeps the status on screen and refreshes it. */
 import type { Diagnosis } from "../../diagnosis/diagnose.ts";
 import type { Io } from "../../io/io.ts";
-import { requireTerminal } from "../../io/require-terminal.ts";
-import { displayWidth } from "../../printers/display-width.ts";
+import { requireScreen } from "../../io/require-terminal.ts";
 import { singlePaneFrame, textLine } from "../../ui/frame.ts";
-import { isDumbTerminal, QUIT_KEYS, Terminal, terminalSize } from "../../ui/terminal/terminal.ts";
+import { QUIT_KEYS, Terminal } from "../../ui/terminal/terminal.ts";
+import { terminalSize } from "../../ui/terminal/terminal-size.ts";
 import { tryPause } from "../../io/pause.ts";
 
 const REFRESH_INTERVAL_MS = 2_000;
@@ -31,28 +31,19 @@ export class FindingTracker {
   }
 }
 
-/**
- * Repeatedly displays the lines that `poll` returns until the user quits. On a dumb terminal, changed lines
- * are appended below the previous ones.
- */
+/** Repeatedly displays the lines that `poll` returns until the user quits. */
 export async function watchStatus(io: Io, poll: () => Promise<readonly string[]>): Promise<void> {
-  requireTerminal(io, "status --watch", "omit --watch to print the status once");
+  requireScreen(io, "status --watch", "omit --watch to print the status once");
   const { dim } = await io.loadStyle("stdout");
-  const isDumb = isDumbTerminal(io.env);
   let displayed: readonly string[] = [];
   const draw = (): void => {
     const { columns, rows } = terminalSize();
-    const screen = [...displayed.slice(0, rows - 1), dim("q quits")];
-    const appended = displayed.length === 0 ? screen : ["", ...displayed];
-    const lines = (isDumb ? appended : screen).map((text) => textLine(text));
-    // A dumb terminal wraps long lines, so they are not truncated.
-    const width = isDumb ? Math.max(columns, ...appended.map(displayWidth)) : columns;
-    terminal.draw(singlePaneFrame(lines, width));
+    const lines = [...displayed.slice(0, rows - 1), dim("q quits")].map((text) => textLine(text));
+    terminal.draw(singlePaneFrame(lines, columns));
   };
   const stop = new AbortController();
   let failure: Error | undefined;
   const terminal = await Terminal.create({
-    isDumb,
     onKey: (key) => QUIT_KEYS.has(key) && stop.abort(),
     onInvalidate: draw,
     onError: (error) => {

@@ -21,7 +21,6 @@ import {
 import { alignLines } from "../../printers/columns.ts";
 import type { Listing } from "../../report.ts";
 import { deriveIo } from "../../io/io.ts";
-import { isDumbTerminal } from "../../ui/terminal/terminal.ts";
 import { printAnswers, requireAnyAnswer } from "./answers.ts";
 import { parseRowLimit } from "./arguments.ts";
 
@@ -72,7 +71,7 @@ export function topReport(sample: TopSample, limit: number): Listing {
 function isLive({ flags, io }: CommandContext): boolean {
   const wantsSample =
     flags.bool("once") || ["limit", "output", "write-out"].some((name) => flags.changed(name));
-  return !wantsSample && io.stdinIsTerminal && io.stdoutIsTerminal && !isDumbTerminal(io.env);
+  return !wantsSample && io.stdinIsTerminal && io.stdoutIsTerminal && io.env["TERM"] !== "dumb";
 }
 
 async function showLive({ io, session }: CommandContext, order: Order): Promise<undefined> {

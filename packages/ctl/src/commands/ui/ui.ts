@@ -2,13 +2,12 @@
 import type { Command } from "../../command.ts";
 import { badArguments, CtlError } from "../../ctl-error.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
-import { requireTerminal } from "../../io/require-terminal.ts";
+import { requireScreen } from "../../io/require-terminal.ts";
 import { unstyled } from "../../io/style.ts";
 import { chooseDecoder } from "../../session/choose-decoder.ts";
 import type { Session } from "../../session/session.ts";
 import type { EditKey } from "../../ui/keys/key-writer.ts";
 import { runUi } from "../../ui/run.ts";
-import { isDumbTerminal } from "../../ui/terminal/terminal.ts";
 import { optionalPrefix } from "../shared/arguments.ts";
 import { deriveIo, type Io } from "../../io/io.ts";
 import { openMemberFinder } from "../../diagnosis/traffic/member-finder.ts";
@@ -21,7 +20,7 @@ function createEditor(io: Io, session: Session): EditKey {
 }
 
 export const ui: Command = async ({ args, flags, io, session: open }) => {
-  requireTerminal(io, "ui", "in scripts, use ls, get and status instead");
+  requireScreen(io, "ui", "in scripts, use ls, get and status instead");
   const prefix = optionalPrefix("ui", args);
   const separator = flags.string("separator");
   if (separator === "") throw badArguments("--separator must not be empty");
@@ -42,7 +41,6 @@ export const ui: Command = async ({ args, flags, io, session: open }) => {
       (error: unknown) => error instanceof CtlError,
     ));
   const edit = isReadOnly ? undefined : createEditor(io, session);
-  const isDumb = isDumbTerminal(io.env);
   isOnScreen = true;
-  await runUi({ session, collect, findMembers, prefix, separator, edit, decoder, isDumb });
+  await runUi({ session, collect, findMembers, prefix, separator, edit, decoder });
 };

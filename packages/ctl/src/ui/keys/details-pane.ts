@@ -10,7 +10,7 @@ import type { UiContext } from "../context.ts";
 import { LatestTaskRunner } from "../latest-task-runner.ts";
 import { ListCursor } from "../list-cursor.ts";
 import { type CellStyle, EMPTY_LINE, type Line, listLine, type Size, textLine } from "../frame.ts";
-import type { Key } from "../terminal/ink-renderer.tsx";
+import type { Key } from "../terminal/ink-renderer.ts";
 import { wrapLine } from "../wrap.ts";
 import { type HistoryEntry, KeyDetails } from "./key-details.ts";
 

@@ -1,6 +1,6 @@
 /** The interface that the key tree and the search results share. */
 import type { Line, Size } from "../frame.ts";
-import type { Key } from "../terminal/ink-renderer.tsx";
+import type { Key } from "../terminal/ink-renderer.ts";
 
 export interface SelectedKey {
   /** The full key, or the prefix of a directory. */

@@ -6,7 +6,7 @@ import { prefixRange } from "../../input/key-range.ts";
 import { summarizeError } from "../../session/error-summary.ts";
 import { type Line, listLine, type Size, textLine } from "../frame.ts";
 import { ListCursor } from "../list-cursor.ts";
-import type { Key } from "../terminal/ink-renderer.tsx";
+import type { Key } from "../terminal/ink-renderer.ts";
 import type { KeyList, SelectedKey } from "./key-list.ts";
 import { normalizeWidth } from "./value-lines.ts";
 

@@ -6,7 +6,7 @@ import type { UiContext } from "../context.ts";
 import { LatestTaskRunner } from "../latest-task-runner.ts";
 import { ListCursor } from "../list-cursor.ts";
 import { type Line, listLine, type Size } from "../frame.ts";
-import type { Key } from "../terminal/ink-renderer.tsx";
+import type { Key } from "../terminal/ink-renderer.ts";
 import { Directory, type DirectoryItem } from "./directory.ts";
 import type { KeyList, SelectedKey } from "./key-list.ts";
 import { normalizeWidth } from "./value-lines.ts";

@@ -7,7 +7,7 @@ import { type Hint, type Page, READ_ONLY_MESSAGE, type UiContext } from "../cont
 import { LatestTaskRunner } from "../latest-task-runner.ts";
 import { type Line, type Pane, type Size, textLine } from "../frame.ts";
 import { detailsWidth, listWidth, splitView } from "../split-view.ts";
-import type { Key } from "../terminal/ink-renderer.tsx";
+import type { Key } from "../terminal/ink-renderer.ts";
 import { DetailsPane } from "./details-pane.ts";
 import type { KeyList, SelectedKey } from "./key-list.ts";
 import { KeySearch } from "./key-search.ts";

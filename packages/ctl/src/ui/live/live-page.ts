@@ -11,7 +11,7 @@ import type { Hint, Page, UiContext } from "../context.ts";
 import { normalizeWidth } from "../keys/value-lines.ts";
 import { type Line, type Pane, type Size, textLine } from "../frame.ts";
 import { summarizeError } from "../../session/error-summary.ts";
-import type { Key } from "../terminal/ink-renderer.tsx";
+import type { Key } from "../terminal/ink-renderer.ts";
 
 const [AGE_WIDTH, REVISION_WIDTH, KEY_FRACTION] = [6, 14, 0.45];
 const KEYS_MAX = 500;

@@ -11,7 +11,7 @@ import {
   type Line,
   textLine,
 } from "../frame.ts";
-import { terminalSize } from "../terminal/terminal.ts";
+import { terminalSize } from "../terminal/terminal-size.ts";
 import type { LiveRow, LiveRows } from "./live-rows.ts";
 
 /** The title, the header, the count of hidden rows, and the cursor's line. */
@@ -78,16 +78,11 @@ function tableFrame({ title, rows }: LiveTableOptions, now: number): Frame {
 
 /** Displays the table until the user quits or the stream ends. Rejects if the stream fails. */
 export async function showLiveTable(options: LiveTableOptions): Promise<void> {
-  // If either variable is set when ink loads, ink draws nothing until exit.
-  delete process.env["CI"];
-  delete process.env["CONTINUOUS_INTEGRATION"];
-  const { mount } = await import("../terminal/ink-renderer.tsx");
-  // ink reads the size from stdout, where a pseudo-terminal may report 0.
-  Object.assign(process.stdout, terminalSize());
+  const { mount } = await import("../terminal/ink-renderer.ts");
   const onKey = (key: string): void => {
     if (key === "q" || key === "Q") view.unmount();
   };
-  const view = mount({ onKey: options.hasKeyboard ? onKey : undefined });
+  const view = mount(options.hasKeyboard ? onKey : undefined);
   let nextFrameAt = 0;
   const draw = (): void => {
     const now = performance.now();

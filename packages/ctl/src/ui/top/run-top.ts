@@ -2,14 +2,14 @@
 import type { Order } from "../../diagnosis/traffic/load.ts";
 import type { MemberFinder } from "../../diagnosis/traffic/member-finder.ts";
 import { textLine } from "../frame.ts";
-import { QUIT_KEYS, Terminal, terminalSize } from "../terminal/terminal.ts";
+import { QUIT_KEYS, Terminal } from "../terminal/terminal.ts";
+import { terminalSize } from "../terminal/terminal-size.ts";
 import { TopPage } from "./top-page.ts";
 import { SLOW_POLL_MS } from "../../io/pause.ts";
 
 /** Resolves when the user quits. Restores the terminal before it resolves or rejects. */
 export async function runTop(finder: MemberFinder, order: Order): Promise<void> {
-  let [quit, fail] = [(): void => undefined, (_error: unknown): void => undefined];
-  const finished = new Promise<void>((resolve, reject) => void ([quit, fail] = [resolve, reject]));
+  const { promise: finished, resolve: quit, reject: fail } = Promise.withResolvers<void>();
   const redraw = (): void => {
     try {
       const { columns, rows } = terminalSize();
@@ -23,7 +23,6 @@ export async function runTop(finder: MemberFinder, order: Order): Promise<void> 
   };
   const page = new TopPage(() => finder.find(), redraw, order);
   const terminal = await Terminal.create({
-    isDumb: false,
     onKey: (key) => {
       if (QUIT_KEYS.has(key)) quit();
       else if (page.onKey(key)) redraw();

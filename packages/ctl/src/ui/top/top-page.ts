@@ -18,7 +18,7 @@ import {
 } from "../../diagnosis/traffic/top-sample.ts";
 import type { Hint, Page } from "../context.ts";
 import { type Line, type Pane, type Size, textLine } from "../frame.ts";
-import type { Key } from "../terminal/ink-renderer.tsx";
+import type { Key } from "../terminal/ink-renderer.ts";
 import { wrapWords } from "../wrap.ts";
 import { TopPoller } from "./top-poller.ts";
 

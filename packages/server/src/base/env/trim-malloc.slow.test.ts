@@ -54,7 +54,7 @@ const GROWTH_PROGRAM = `
 `;
 
 async function run(program: string): Promise<string> {
-  const args = ["--conditions=source", "--import=tsx", "--input-type=module", "--eval", program];
+  const args = ["--conditions=source", "--input-type=module", "--eval", program];
   return (await promisify(execFile)(process.execPath, args)).stdout;
 }
 

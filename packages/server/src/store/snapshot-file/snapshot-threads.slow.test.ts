@@ -25,15 +25,8 @@ import { classicLevelOpener } from "../storage/level/classic-level.ts";
 import { openBackend } from "../storage/open-backend.ts";
 import { SnapshotThreads, type ThreadScript } from "./snapshot-threads.ts";
 
-/** Loads the sources as this process does, because a thread does not inherit its loader. */
 const SOURCE_SCRIPT: ThreadScript = {
-  url: new URL(
-    `data:text/javascript,${encodeURIComponent(`
-      import { register } from ${JSON.stringify(import.meta.resolve("tsx/esm/api"))};
-      register();
-      await import(${JSON.stringify(new URL("snapshot-thread.ts", import.meta.url).href)});
-    `)}`,
-  ),
+  url: new URL("snapshot-thread.ts", import.meta.url),
   flags: ["--conditions=source"],
 };
 const requestCounter = new Int32Array(new SharedArrayBuffer(4));
