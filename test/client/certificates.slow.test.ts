@@ -6,6 +6,8 @@ import { TestCa } from "../../packages/server/src/transport/tls/testing/test-ca.
 import { makeTempDir } from "../harness/cleanup.ts";
 import { runExample } from "../harness/code-examples.ts";
 import { waitFor } from "../harness/wait-for.ts";
+import { runCommand } from "../harness/run-command.ts";
+import { launcher } from "../harness/server-kind.ts";
 import { connect } from "./connect.ts";
 import { countClosed, startMutualTls } from "./mutual-tls.ts";
 
@@ -19,6 +21,10 @@ test("invalid options get one line that quotes no key", () => {
     [{ tls: caFile }, /^tls must be an object/],
     [{ tls: { ca: caFile } }, /^tls.ca takes PEM, not a path; use tls.caFile$/],
     [{ tls: { ca: Promise.resolve(ca.cert) } }, /^tls.ca must be PEM/],
+    [
+      { tls: { ca: ca.cert.replaceAll("CERTIFICATE", "TRUSTED CERTIFICATE") } },
+      /^tls.ca is in OpenSSL's TRUSTED format; convert it with openssl x509$/,
+    ],
     [{ tls: { keyFile: btoa(pair.key) } }, /^cannot read tls.keyFile: [A-Z]+$/],
     [{ tls: { caFile: `${caFile}.missing` } }, /^cannot read tls.caFile: ENOENT.*missing'$/],
     [{ tls: { keyFile: pair.key } }, /^tls.keyFile takes a path; pass PEM as tls.key$/],
@@ -111,4 +117,13 @@ test("a call waits for the callback, and reports its failure", async (t) => {
   );
   result = pair;
   await client.kv.put({ key: "k" });
+});
+
+test("kvorumctl says how to convert a CA in OpenSSL's TRUSTED format", async () => {
+  const path = `${makeTempDir("trusted")}/ca.pem`;
+  writeFileSync(path, ca.cert.replaceAll("CERTIFICATE", "TRUSTED CERTIFICATE"));
+  const [program, ...base] = launcher("kvorumctl");
+  const args = ["--endpoints=https://127.0.0.1:1", `--cacert=${path}`, "get", "a"];
+  const { stderr } = await runCommand(program!, [...base, ...args]);
+  assert.match(stderr, /ca.pem is in OpenSSL's TRUSTED format; convert it: openssl x509 -in /);
 });

@@ -43,6 +43,13 @@ export function checkCertificates(
     }
   };
   parse("ca", (pem) => new X509Certificate(pem));
+  const { ca } = certificates;
+  // OpenSSL parses such a block, but it is not a trust anchor, as in Go.
+  if (ca?.includes("BEGIN TRUSTED CERTIFICATE") && !ca.includes("BEGIN CERTIFICATE")) {
+    throw new TypeError(
+      `${nameOf("ca")} is in OpenSSL's TRUSTED format; convert it with openssl x509`,
+    );
+  }
   const cert = parse("cert", (pem) => new X509Certificate(pem));
   const key = parse("key", createPrivateKey);
   if ((cert === undefined) !== (key === undefined)) {

@@ -96,6 +96,10 @@ function checkPair(cert: TlsFile, key: TlsFile): void {
 }
 
 function checkCaFile(file: TlsFile): void {
+  const { path, content } = file;
+  if (content.includes("BEGIN TRUSTED CERTIFICATE") && !content.includes("BEGIN CERTIFICATE")) {
+    throw badFile(`${path} is in OpenSSL's TRUSTED format; convert it: openssl x509 -in ${path}`);
+  }
   if (containsCertificate(file) && parseCertificate(file) !== undefined) return;
   throw badFile(explainMissingCertificate(file));
 }
