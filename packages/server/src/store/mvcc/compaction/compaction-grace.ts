@@ -24,7 +24,7 @@ interface GracePeriod {
  *
  * Such a reader therefore only joins `state.laggingReaders`, and each compaction that one of them needs gets a grace period.
  * The period ends when no reader needs it, after `GRACE_MS`, or `EXPEDITED_GRACE_MS` after anything has started to wait for
- * the removal. New reads and watchers below the compaction are rejected at once in any case.
+ * the removal. New reads and watchers below the compaction are rejected at once, except a watcher that may be resuming.
  *
  * Invariants:
  *
