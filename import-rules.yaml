@@ -62,13 +62,14 @@ server:
 
   # Imports from outside the package. Every directory may also import `proto`.
   modules:
-    base/env: [node:*, koffi, "@node-rs/crc32"]
+    base/env: [node:*, koffi]
+    base/lib: [node:zlib]
     base/age: [node:*, age-encryption, "@noble/curves", sshpk]
     base/object-store: [node:*, client, aws4fetch, "@aws-sdk/credential-provider-node"]
     store/storage: [node:module, node:os, classic-level]
     store/auth, store/membership: [node:crypto]
     store/history: [node:zlib]
-    store/state: [node:crypto, bcrypt]
+    store/state: [node:crypto, node:zlib, bcrypt]
     store/snapshot-file, store/archive: [node:*]
     config: [yaml, fastest-levenshtein]
     transport/rpc, member/peer, api: [node:*]

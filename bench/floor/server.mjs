@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { constants, fsyncSync, openSync, readSync, writeSync, writev } from "node:fs";
 import { createServer as createPlainServer } from "node:net";
 import { connect, createServer } from "node:tls";
-import { crc32c } from "@node-rs/crc32";
+import { crc32c } from "node:zlib";
 
 const LOG_BYTES = 64 * 1024 * 1024;
 const SEND_BYTES = 256 * 1024;

@@ -36,19 +36,6 @@ const LIBRARIES: Readonly<Record<string, readonly Row[]>> = {
     ["node-addon-api", undefined, "MIT", "node_modules/koffi/vendor/node-addon-api/LICENSE.md"],
   ],
   "@msgpackr-extract/msgpackr-extract@3.0.7": [],
-  "@node-rs/crc32@1.10.8": [
-    ["crc32c", "0.6.8", "Apache-2.0"],
-    ["crc32fast", undefined, "Apache-2.0"],
-    ["mimalloc", undefined, "MIT", kept("mimalloc")],
-    ["napi-rs", "3.12.1", "MIT", kept("napi-rs")],
-    // The rest is Rust's standard library and its dependencies.
-    ["rust-std", "1.98.1", "Apache-2.0"],
-    ["addr2line", "0.25.1", "Apache-2.0"],
-    ["gimli", "0.32.3", "Apache-2.0"],
-    ["hashbrown", "0.17.1", "Apache-2.0"],
-    ["miniz_oxide", "0.8.9", "Apache-2.0"],
-    ["rustc-demangle", "0.1.27", "Apache-2.0"],
-  ],
   "bcrypt@6.0.0": [
     ["openbsd-bcrypt", undefined, "ISC", `${BCRYPT}/bcrypt.cc`],
     ["openbsd-blowfish", undefined, "BSD-4-Clause", `${BCRYPT}/blowfish.cc`],

@@ -9,7 +9,6 @@ import { requireMatches } from "./require-matches.ts";
 /** Native libraries are installed rather than bundled. ink imports its devtools only in development mode. */
 const EXTERNAL = [
   "@harperfast/rocksdb-js",
-  "@node-rs/crc32",
   "classic-level",
   "bcrypt",
   "koffi",

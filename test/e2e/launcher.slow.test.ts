@@ -54,7 +54,7 @@ for (const name of ["kvorum", "kvorumctl"] as const) {
     assert.match(stderr, /^.* --ignore-scripts=false\n$/);
   });
 
-  for (const version of ["12.22.12", "24.24.0", "25.9.0"]) {
+  for (const version of ["12.22.12", "24.24.0", "26.13.1"]) {
     test(`on Node.js ${version}, ${name} names the version that it needs and exits with 1`, async () => {
       const preload = join(makeTempDir("old-node"), "version.cjs");
       const versions = `{ value: { ...process.versions, node: "${version}" } }`;
@@ -62,7 +62,7 @@ for (const name of ["kvorum", "kvorumctl"] as const) {
       const argument = name === "kvorum" ? "--version" : "version";
       const { code, stderr } = await runCommand(process.execPath, ["-r", preload, file, argument]);
       assert.equal(code, 1);
-      assert.match(stderr, new RegExp(`^${name} needs Node.js 26 or newer; this is .*\n$`));
+      assert.match(stderr, new RegExp(`^${name} needs Node.js 26.14 or newer; this is .*\n$`));
     });
   }
 }

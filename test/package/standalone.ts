@@ -75,8 +75,7 @@ export async function checkArchive(archive: string, { arch }: Tree): Promise<boo
 
   // Some modules are optional, so a member would start without them.
   const load = `for (const name of process.argv.slice(1)) module.constructor.createRequire(process.execPath)(name)`;
-  const optional = ["koffi", "@node-rs/crc32"];
-  await runTool(join(directory, "lib/bin/node"), ["-e", load, ...optional]);
+  await runTool(join(directory, "lib/bin/node"), ["-e", load, "koffi"]);
   const links = makeTempDir("links");
   for (const name of ["kvorum", "kvorumctl"]) {
     symlinkSync(join(directory, "bin", name), join(links, name));

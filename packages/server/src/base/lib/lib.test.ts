@@ -15,7 +15,7 @@ import {
   putUint64,
   tryGetUint64,
 } from "./bytes.ts";
-import { crc32c, setNativeCrc32c } from "./crc32c.ts";
+import { crc32c } from "./crc32c.ts";
 import { DueQueue } from "./due-queue.ts";
 import { errorCode, toError } from "./error-code.ts";
 import { Heap } from "./heap.ts";
@@ -245,22 +245,10 @@ test("errorCode extracts system error codes, and toError converts any thrown val
   assert.equal(toError("x").message, "x");
 });
 
-test("a native crc32c is used for long inputs, unless its results are wrong", () => {
+test("the crc32c of a long input equals that of its short parts", () => {
   const long = Uint8Array.from({ length: 5000 }, (_none, offset) => offset);
-  const expected = crc32c(long, 5, 100, 4900);
-  const slow = (bytes: Uint8Array, seed: number): number => {
-    calls++;
-    let crc = seed;
-    for (let offset = 0; offset < bytes.length; offset += 100) {
-      crc = crc32c(bytes.subarray(offset, offset + 100), crc);
-    }
-    return crc;
-  };
-  let calls = 0;
-  setNativeCrc32c(slow);
-  calls = 0;
-  assert.equal(crc32c(long, 5, 100, 4900), expected);
-  assert.equal(calls, 1);
-  setNativeCrc32c(() => 1);
-  assert.equal(crc32c(long, 5, 100, 4900), expected);
+  let crc = 0xffff_fff5;
+  for (let offset = 100; offset < 4900; offset += 100)
+    crc = crc32c(long, crc, offset, offset + 100);
+  assert.equal(crc32c(long, 0xffff_fff5, 100, 4900), crc);
 });

@@ -5,7 +5,6 @@
  * accepts it. A crash at any point leaves either the old state or the new one intact.
  */
 import type { Clock, Log } from "../../base/env/env.ts";
-import { useNativeChecksums } from "../../base/env/native-checksums.ts";
 import { assert } from "../../base/lib/assert.ts";
 import { formatVersions, type VersionId } from "../../store/mvcc/records/corrupt-records.ts";
 import type { Message, SnapshotMetadata } from "../../consensus/raft/messages.ts";
@@ -74,7 +73,6 @@ export class SnapshotTransfer {
    */
   async send(message: Message, onSent: (bytes: number) => void = () => {}): Promise<void> {
     const { state } = this.#options;
-    useNativeChecksums();
     await state.store.repairPages();
     const view = await state.freeze();
     const snapshot = { metadata: decodeApplied(view.applied), data: new Uint8Array(0) };
@@ -215,7 +213,6 @@ async function readStream(
     if (bucket === buckets.keyValue) backend.append(key, value);
     else backend.put(bucket, Buffer.from(key), Buffer.from(value));
   });
-  useNativeChecksums();
   let flushed = Promise.resolve();
   for await (const chunk of chunks) {
     reader.push(chunk);

@@ -3,7 +3,6 @@
  * that also validates its structure. The caller verifies the digest.
  */
 import { DecodeError, KeyValue } from "@kvorum/proto";
-import { useNativeChecksums } from "../../base/env/native-checksums.ts";
 import { CorruptionError } from "../../base/lib/corruption-error.ts";
 import { crc32c } from "../../base/lib/crc32c.ts";
 import { type EntrySlice, forEachRun } from "../../base/lib/entry-slice.ts";
@@ -37,7 +36,6 @@ export async function readSnapshotStatus(
   validate?: (bucket: string, entries: readonly EntrySlice[]) => Promise<void>,
 ): Promise<SnapshotStatus> {
   const image = await ImageReader.open(source);
-  useNativeChecksums();
   const usage = new PageUsage(image.meta.highWater);
   const accumulator = new StatusAccumulator(source.name);
   for await (const bucket of image.buckets(usage)) {

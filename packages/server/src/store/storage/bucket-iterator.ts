@@ -1,4 +1,3 @@
-import { useNativeChecksums } from "../../base/env/native-checksums.ts";
 import { assert, fail } from "../../base/lib/assert.ts";
 import type { EntrySlice } from "../../base/lib/entry-slice.ts";
 import type { BucketIterator, BucketRange, BucketSpan, RecordScanner } from "./backend.ts";
@@ -154,7 +153,6 @@ class EngineRecordScanner implements RecordScanner {
 
   async read(): Promise<boolean> {
     // A store that fits into one read is not worth loading the library.
-    if (this.#blocks.length > 0) useNativeChecksums();
     this.#blocks = await (this.#prefetch ?? this.#inner.next(BLOCKS_PER_READ));
     this.#nextBlockIndex = 0;
     this.#prefetch = undefined;

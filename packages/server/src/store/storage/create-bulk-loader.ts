@@ -1,4 +1,3 @@
-import { useNativeChecksums } from "../../base/env/native-checksums.ts";
 import { assert } from "../../base/lib/assert.ts";
 import { copyBytes } from "../../base/lib/bytes.ts";
 import {
@@ -31,7 +30,6 @@ class WriteThroughLoader implements EngineBulkLoader {
   constructor(engines: Engines, directory: string) {
     this.#engines = engines;
     this.#directory = directory;
-    useNativeChecksums();
   }
 
   async write(batch: EngineBatch): Promise<void> {

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { AuthUserChangePasswordRequest, toPutRequest } from "@kvorum/proto";
 import { ANONYMOUS } from "../../auth/caller.ts";
-import { useNativeChecksums } from "../../../base/env/native-checksums.ts";
 import { parseWriteId } from "../../../base/lib/write-id.ts";
 import type { RaftRequest } from "../raft-request.ts";
 import { encodeMarkedRequest } from "./marked-request.ts";
@@ -31,9 +30,7 @@ test("the key is that of 0.7.0, or a resend through another release would be app
   );
 });
 
-test("the fingerprint is that of 0.8.0, with and without the native library", () => {
+test("the fingerprint is that of 0.8.0", () => {
   const expected = [1950727375, -888308267, 1491966825, 1562164600];
-  assert.deepEqual(encodeAll().map(readFingerprint), expected);
-  useNativeChecksums();
   assert.deepEqual(encodeAll().map(readFingerprint), expected);
 });

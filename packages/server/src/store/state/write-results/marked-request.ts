@@ -1,7 +1,7 @@
 /** Encodes the entries that have a write mark. */
 import { BinaryReader } from "@kvorum/proto";
+import { crc32 } from "node:zlib";
 import { ANONYMOUS } from "../../auth/caller.ts";
-import { crc32 } from "../../../base/env/native-checksums.ts";
 import { crc32c } from "../../../base/lib/crc32c.ts";
 import { mix32, type WriteId } from "../../../base/lib/write-id.ts";
 import { decodeRaftRequest, encodeRaftRequest, type RaftRequest } from "../raft-request.ts";

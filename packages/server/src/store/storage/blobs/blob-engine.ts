@@ -9,7 +9,6 @@
 import type { Clock } from "../../../base/env/env.ts";
 import type { FileDamage } from "../../../base/env/file-damage.ts";
 import type { FileSystem } from "../../../base/env/file-system.ts";
-import { useNativeChecksums } from "../../../base/env/native-checksums.ts";
 import { isOutOfSpace } from "../../../base/env/out-of-space.ts";
 import { assert } from "../../../base/lib/assert.ts";
 import { toError } from "../../../base/lib/error-code.ts";
@@ -342,7 +341,6 @@ class BlobEngine implements Engine {
     const puts = changes.filter(({ value }) => value !== undefined);
     if (puts.length > 0) {
       // A load that fills blob files needs many long checksums, both here and in the write-ahead log.
-      useNativeChecksums();
       const handles = await this.#appender.append(
         puts.map(({ key }) => key),
         puts.map(({ value }) => value!),

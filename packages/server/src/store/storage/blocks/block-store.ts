@@ -3,7 +3,6 @@
  * locates a record's block and computes the writes needed to delete records.
  */
 import type { Clock } from "../../../base/env/env.ts";
-import { useNativeChecksums } from "../../../base/env/native-checksums.ts";
 import { yieldToEventLoop } from "../../../base/env/sleep.ts";
 import { bytesToKey, copyBytes, keyToBytes } from "../../../base/lib/bytes.ts";
 import { SlabArena } from "../../../base/lib/slab-arena.ts";
@@ -188,7 +187,6 @@ export class BlockStore {
 
   /** Records are immutable, so a stale version of their block is sufficient. */
   #getWarm(keys: readonly Uint8Array[], memory: SlabArena): Values {
-    useNativeChecksums();
     const values: Values = [];
     let lastKey: string | undefined;
     let cursor: BlockCursor | undefined;

@@ -4,7 +4,6 @@
  */
 import { CREATE_NEW, replaceFile, withFile, writeChunks } from "../../../base/env/file-io.ts";
 import type { FileSystem } from "../../../base/env/file-system.ts";
-import { useNativeChecksums } from "../../../base/env/native-checksums.ts";
 import { assert } from "../../../base/lib/assert.ts";
 import { SlabPool } from "../../../base/lib/slab-pool.ts";
 import type { EngineBatch, EngineBulkLoader } from "../engine.ts";
@@ -38,7 +37,6 @@ export class LevelBulkLoader implements EngineBulkLoader {
   constructor(fs: FileSystem, directory: string) {
     this.#fs = fs;
     this.#directory = directory;
-    useNativeChecksums();
   }
 
   async write(batch: EngineBatch): Promise<void> {

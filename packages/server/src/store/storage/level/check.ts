@@ -4,7 +4,6 @@
  * and rewrites its files before the result can be checked.
  */
 import type { FileSystem } from "../../../base/env/file-system.ts";
-import { useNativeChecksums } from "../../../base/env/native-checksums.ts";
 import { CorruptionError } from "../../../base/lib/corruption-error.ts";
 import { buckets } from "../buckets.ts";
 import { checkLogs } from "../lsm/check-logs.ts";
@@ -85,7 +84,6 @@ async function checkTables(
   const present = filesByNumber(database.names, TABLE);
   const pending = [...tables.values()];
   if (pending.reduce((sum, { bytes }) => sum + bytes, 0) > NATIVE_CHECKSUM_BYTES) {
-    useNativeChecksums();
   }
   const files: LiveFile[] = [];
   const check = async (): Promise<void> => {

@@ -12,7 +12,6 @@ import type { FileDamage } from "../../../base/env/file-damage.ts";
 import { tryStat } from "../../../base/env/file-io.ts";
 import type { FileSystem } from "../../../base/env/file-system.ts";
 import { isOutOfSpace } from "../../../base/env/out-of-space.ts";
-import { useNativeChecksums } from "../../../base/env/native-checksums.ts";
 import { openFilesMax } from "../../../base/env/process-usage.ts";
 import { yieldToEventLoop } from "../../../base/env/sleep.ts";
 import { EMPTY } from "../../../base/lib/bytes.ts";
@@ -429,7 +428,6 @@ class ClassicLevelEngine implements Engine {
       const chained = this.#db.batch();
       for (let index = this.#addSlice(chained, batch, 0); index < batch.size;) {
         // Large batches need many long checksums, both here and in the write-ahead log.
-        useNativeChecksums();
         await yieldToEventLoop(this.#clock);
         index = this.#addSlice(chained, batch, index);
       }
