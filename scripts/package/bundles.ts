@@ -2,7 +2,6 @@
 import { writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { build as bundle, type BuildOptions, type Metafile, type Plugin } from "esbuild";
-import { writeLineTable } from "./line-tables.ts";
 import * as realTimers from "./real-timers.ts";
 import { requireMatches } from "./require-matches.ts";
 
@@ -34,13 +33,6 @@ export function commonOptions(root: string): BuildOptions & { metafile: true } {
   };
 }
 
-/** Source maps are only used to build line tables, and are not written to disk. */
-export const WITH_SOURCE_MAP = {
-  sourcemap: "external",
-  sourcesContent: false,
-  write: false,
-} as const;
-
 /** CommonJS libraries call `require` for Node's built-in modules. */
 const REQUIRE =
   'import{createRequire as __createRequire}from"node:module";const require=__createRequire(import.meta.url);';
@@ -65,7 +57,7 @@ const sharedTimers: Plugin = {
 export async function buildModules(root: string, target: string): Promise<string[]> {
   const { metafile, outputFiles } = await bundle({
     ...commonOptions(root),
-    ...WITH_SOURCE_MAP,
+    write: false,
     format: "esm",
     splitting: true,
     banner: { js: REQUIRE },
@@ -85,11 +77,8 @@ export async function buildModules(root: string, target: string): Promise<string
     // The hash in a chunk's name covers the paths from here to its sources, which must be the same in every checkout.
     outdir: join(root, "dist"),
   });
-  for (const output of outputFiles.filter(({ path }) => path.endsWith(".js"))) {
-    const file = join(target, basename(output.path));
-    writeFileSync(file, output.contents);
-    writeLineTable(file, output, outputFiles);
-  }
+  for (const { path, contents } of outputFiles)
+    writeFileSync(join(target, basename(path)), contents);
   return listInputs(metafile);
 }
 

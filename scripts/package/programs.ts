@@ -6,12 +6,11 @@ import { createHash } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { basename, extname, join } from "node:path";
 import { build as bundle, type BuildOptions, type Plugin } from "esbuild";
-import { buildModules, commonOptions, listInputs, WITH_SOURCE_MAP } from "./bundles.ts";
+import { buildModules, commonOptions, listInputs } from "./bundles.ts";
 import { deferLibraryWork } from "./defer-library-work.ts";
 import { lazyCodecs } from "./lazy-codecs.ts";
 import { lazyImports } from "./lazy-imports.ts";
 import { buildClient, buildEmbedding } from "./libraries.ts";
-import { writeLineTable } from "./line-tables.ts";
 import { linkChunks } from "./link-chunks.ts";
 import { narrowIndexes } from "./narrow-indexes.ts";
 import { requireMatches } from "./require-matches.ts";
@@ -106,15 +105,12 @@ async function buildDaemon(root: string, target: string): Promise<string[]> {
   const daemon = await bundle({
     ...options,
     ...AS_FUNCTION,
-    ...WITH_SOURCE_MAP,
+    write: false,
     entryPoints: { kvorum: "packages/server/src/main.ts" },
     outdir: target,
     plugins: [requireMatches(lazyLibraries)],
   });
-  const file = join(target, "kvorum.cjs");
-  const code = daemon.outputFiles.find(({ path }) => path.endsWith(".js"))!;
-  writeProgram(file, code.text);
-  writeLineTable(file, code, daemon.outputFiles);
+  writeProgram(join(target, "kvorum.cjs"), daemon.outputFiles[0]!.text);
   const inputs = listInputs(daemon.metafile);
   for (const [fileName, names] of Object.entries(LAZY_LIBRARIES)) {
     const libraries = await bundle({

@@ -31,7 +31,7 @@ import { ListenError } from "./transport/rpc/listener.ts";
 import { CertificateError } from "./transport/tls/certificate-error.ts";
 
 function logNotices(env: Env, notices: readonly ConfigNotice[]): void {
-  for (const { level, msg, fields, site } of notices) env.log[level](msg, fields, site);
+  for (const { level, msg, fields } of notices) env.log[level](msg, fields);
 }
 
 /** Returns the log message for a failed start. The texts are etcd's, because scripts search for them. */

@@ -4,7 +4,6 @@
  * nanoseconds, and `null` keeps the default.
  */
 import { ValueError } from "../base/lib/value-error.ts";
-import { captureCallSite } from "../base/lib/call-site.ts";
 import { readFileValue } from "./file-values.ts";
 import type { FlagDefinition } from "./flags/definition.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
@@ -213,7 +212,7 @@ class FileLoader {
   }
 
   #warn(msg: string, fields: ConfigNotice["fields"]): void {
-    this.notices.push({ level: "warn", msg, fields, site: captureCallSite(1) });
+    this.notices.push({ level: "warn", msg, fields });
   }
 
   #invalidValueError(key: string, line: number, reason: string): ValueError {

@@ -1,7 +1,6 @@
 /** Settings from `ETCD_…` variables. */
 import { quote } from "@kvorum/proto/go";
 import { isSecretValue } from "@kvorum/proto/text";
-import { captureCallSite } from "../base/lib/call-site.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
 import { ValueError } from "../base/lib/value-error.ts";
 import { FLAGS } from "./flags/flags.ts";
@@ -84,7 +83,6 @@ export function applyEnvironment(
     setFromVariable(flags, name, variable, value);
     notices.push({
       level: "info",
-      site: captureCallSite(),
       msg: "recognized and used environment variable",
       fields: { "variable-name": variable, "variable-value": displayValue(variable, value) },
     });
@@ -116,7 +114,6 @@ function unrecognizedVariableNotices(environment: Environment): ConfigNotice[] {
     };
     return {
       level: "warn",
-      site: captureCallSite(),
       msg: "unrecognized environment variable",
       fields,
     };

@@ -4,7 +4,6 @@
  */
 import { formatDurationMs, quote } from "@kvorum/proto/go";
 import { redact, redactArguments } from "@kvorum/proto/text";
-import { captureCallSite } from "../base/lib/call-site.ts";
 import { applyAutoJoinName, applyAutoJoinUrls } from "./auto-join-settings.ts";
 import { applyConfigFile, FileUrlError } from "./config-file.ts";
 import { buildConfig, type Config } from "./config.ts";
@@ -105,7 +104,6 @@ function parseCommandLine(flags: FlagSet, input: ConfigInput): Exit | readonly s
 function runningNotice(input: ConfigInput): ConfigNotice {
   return {
     level: "info",
-    site: captureCallSite(),
     msg: "Running: ",
     fields: { args: ["kvorum", ...input.argv] },
   };
@@ -118,7 +116,6 @@ function verifyFailure(
 ): Exit {
   const notice: ConfigNotice = {
     level: "warn",
-    site: captureCallSite(),
     msg: "failed to verify flags",
     fields: { error: reason },
   };
@@ -221,7 +218,6 @@ function loadFile(
   const file = { path, text: readTextFile(path, input.readFile) };
   const loaded: ConfigNotice = {
     level: "info",
-    site: captureCallSite(),
     msg:
       "loaded server configuration, other configuration command line flags and " +
       "environment variables will be ignored if provided",
@@ -280,14 +276,14 @@ function exitForError(
   if (error instanceof ShadowedVariableError) {
     const fields = { "environment-variable": error.variable };
     return exit(ExitCode.failure, {
-      notices: [{ level: "fatal", site: captureCallSite(), msg: error.message, fields }],
+      notices: [{ level: "fatal", msg: error.message, fields }],
     });
   }
   throw error;
 }
 
 function warn(msg: string, fields: ConfigNotice["fields"] = {}): ConfigNotice {
-  return { level: "warn", msg, fields, site: captureCallSite(1) };
+  return { level: "warn", msg, fields };
 }
 
 function flagWarnings(flags: FlagSet): ConfigNotice[] {
@@ -310,7 +306,6 @@ function raisedTimeoutNotices(config: Config, flags: FlagSet): ConfigNotice[] {
     .filter((name) => flags.get(name, "duration") !== config.flags[name])
     .map((name) => ({
       level: "info",
-      site: captureCallSite(),
       msg: `${name} increased to minimum value: ${formatDurationMs(config.flags[name])}`,
       fields: {},
     }));

@@ -2,7 +2,6 @@
 import { quote } from "@kvorum/proto/go";
 import { isSecureUrl, type MemberUrl } from "../base/lib/member-url.ts";
 import { ValueError } from "../base/lib/value-error.ts";
-import { captureCallSite } from "../base/lib/call-site.ts";
 import { clientListenUrls, type Config } from "./config.ts";
 import type { ConfigNotice } from "./notice.ts";
 import type { TlsSettings } from "./tls-settings.ts";
@@ -111,7 +110,7 @@ export function checkTls(config: Config): void {
 }
 
 function warn(msg: string, fields: ConfigNotice["fields"] = {}): ConfigNotice {
-  return { level: "warn", msg, fields, site: captureCallSite(1) };
+  return { level: "warn", msg, fields };
 }
 
 function sideWarnings(tls: TlsSettings, urls: readonly MemberUrl[]): ConfigNotice[] {

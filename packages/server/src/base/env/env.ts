@@ -5,7 +5,6 @@
  * standard streams directly. The simulator replaces every member of `Env` with a deterministic fake and
  * controls time, so a whole cluster can run from one seed.
  */
-import type { CallSite } from "../lib/call-site.ts";
 import type { FileSystem } from "./file-system.ts";
 
 /** A pending timer created by `Clock.setTimer`. */
@@ -47,13 +46,11 @@ export type LogFields = Readonly<Record<string, unknown>>;
  * passed to the operating system before the call returns. `fatal` only logs; the caller is responsible for exiting.
  */
 export interface Log {
-  // The `caller` field is the line of the log call. A wrapper passes `captureCallSite(1)` as `site` to report its own
-  // caller.
-  debug(msg: string, fields?: LogFields, site?: CallSite): void;
-  info(msg: string, fields?: LogFields, site?: CallSite): void;
-  warn(msg: string, fields?: LogFields, site?: CallSite): void;
-  error(msg: string, fields?: LogFields, site?: CallSite): void;
-  fatal(msg: string, fields?: LogFields, site?: CallSite): void;
+  debug(msg: string, fields?: LogFields): void;
+  info(msg: string, fields?: LogFields): void;
+  warn(msg: string, fields?: LogFields): void;
+  error(msg: string, fields?: LogFields): void;
+  fatal(msg: string, fields?: LogFields): void;
   /** Reports whether this level is enabled. Use it to guard fields that are expensive to build. */
   enabled(level: LogLevel): boolean;
 }

@@ -1,5 +1,5 @@
 /** Sends log lines to the systemd journal in its native protocol, with the fields that etcd sends. */
-import { basename, posix } from "node:path";
+import { basename } from "node:path";
 import type { LogLevel } from "./env.ts";
 import type { WriteLog } from "./json-log.ts";
 import { connectUnixDatagram, type SendDatagram } from "./unix-datagram.ts";
@@ -41,10 +41,9 @@ function connect(): SendDatagram {
 export function openJournal(fallback: (line: string) => void): WriteLog {
   const send = connect();
   const identifier = encodeField("SYSLOG_IDENTIFIER", basename(process.argv[1] ?? "kvorum"));
-  return (line, level, caller) => {
+  return (line, level) => {
     const entry = Buffer.concat([
       encodeField("PRIORITY", String(PRIORITIES[level])),
-      encodeField("PACKAGE", posix.dirname(caller)),
       identifier,
       encodeField("MESSAGE", line.trimEnd()),
     ]);

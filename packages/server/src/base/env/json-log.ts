@@ -4,8 +4,7 @@
  */
 import { isBytes, isError } from "@kvorum/proto";
 import { redact, redactArguments } from "@kvorum/proto/text";
-import { type CallSite, captureCallSite } from "../lib/call-site.ts";
-import { formatCaller } from "./caller.ts";
+import { getCallSites } from "node:util";
 import type { Clock, Log, LogFields, LogFormat, LogLevel } from "./env.ts";
 import { formatTimestamp } from "./timestamp.ts";
 
@@ -20,7 +19,7 @@ const SEVERITY: Readonly<Record<LogLevel, number>> = {
 };
 
 /** Must have written the whole line, newline included, when it returns. */
-export type WriteLog = (line: string, level: LogLevel, caller: string) => void;
+export type WriteLog = (line: string, level: LogLevel) => void;
 
 export interface JsonLogOptions {
   readonly clock: Pick<Clock, "wallMs">;
@@ -38,40 +37,40 @@ export class JsonLog implements Log {
     this.#options = options;
   }
 
-  debug(msg: string, fields?: LogFields, site?: CallSite): void {
-    this.#writeLine("debug", msg, fields, site);
+  debug(msg: string, fields?: LogFields): void {
+    this.#writeLine("debug", msg, fields);
   }
 
-  info(msg: string, fields?: LogFields, site?: CallSite): void {
-    this.#writeLine("info", msg, fields, site);
+  info(msg: string, fields?: LogFields): void {
+    this.#writeLine("info", msg, fields);
   }
 
-  warn(msg: string, fields?: LogFields, site?: CallSite): void {
-    this.#writeLine("warn", msg, fields, site);
+  warn(msg: string, fields?: LogFields): void {
+    this.#writeLine("warn", msg, fields);
   }
 
-  error(msg: string, fields?: LogFields, site?: CallSite): void {
-    this.#writeLine("error", msg, fields, site);
+  error(msg: string, fields?: LogFields): void {
+    this.#writeLine("error", msg, fields);
   }
 
-  fatal(msg: string, fields?: LogFields, site?: CallSite): void {
-    this.#writeLine("fatal", msg, fields, site);
+  fatal(msg: string, fields?: LogFields): void {
+    this.#writeLine("fatal", msg, fields);
   }
 
   enabled(level: LogLevel): boolean {
     return SEVERITY[level] >= SEVERITY[this.#options.level];
   }
 
-  #writeLine(level: LogLevel, msg: string, fields?: LogFields, site?: CallSite): void {
+  #writeLine(level: LogLevel, msg: string, fields?: LogFields): void {
     if (!this.enabled(level)) return;
     const ts = formatTimestamp(this.#options.clock.wallMs());
     // Skip two stack frames: this method and the public one.
-    const caller = formatCaller(site ?? captureCallSite(2));
+    const caller = getCallSites(3, { sourceMap: false })[2]?.functionName || "anonymous";
     const line =
       this.#options.format === "console"
         ? [ts, level, caller, redact(msg)].join("\t") + formatConsoleFields(fields)
         : JSON.stringify({ level, ts, caller, msg, ...fields }, jsonReplacer);
-    this.#options.write(`${line}\n`, level, caller);
+    this.#options.write(`${line}\n`, level);
   }
 }
 

@@ -133,7 +133,7 @@ test("the real environment writes its log to the configured sink", () => {
     lines.push(line);
   };
   createNodeEnv({ logLevel: "debug", writeLog }).log.debug("up");
-  assert.match(lines[0]!, /^\{"level":"debug","ts":"[^"]+","caller":"[^"]+:\d+","msg":"up"\}\n$/);
+  assert.match(lines[0]!, /^\{"level":"debug","ts":"[^"]+","caller":"[^"]+","msg":"up"\}\n$/);
 });
 
 test("random words do not repeat, and use all their bits", () => {

@@ -4,7 +4,6 @@ import { createOwnedFile } from "../../base/env/owned-directory.ts";
 import type { LogRotation } from "../../config/log-rotation.ts";
 import type { Log } from "../../base/env/env.ts";
 import { writeLine, writeAll } from "../../base/env/node-env.ts";
-import { captureCallSite } from "../../base/lib/call-site.ts";
 import { LogBackups, type LogFileEnv } from "./log-backups.ts";
 
 const STDERR = 2;
@@ -80,6 +79,6 @@ export class LogFile {
   }
 
   #warn(msg: string, error: unknown): void {
-    this.#errorLog.warn(msg, { path: this.#path, error }, captureCallSite(1));
+    this.#errorLog.warn(msg, { path: this.#path, error });
   }
 }

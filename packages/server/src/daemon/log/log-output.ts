@@ -33,7 +33,7 @@ export function openLogOutput({ format, outputs, rotation }: LogOutputOptions): 
   const names = new Set(outputs.map((name) => (name === "default" ? "stderr" : name)));
   // As in etcd, /dev/null disables all outputs, including any listed with it.
   const writers = names.has(DISCARD) ? [] : [...names].map(open);
-  return (line, level, caller) => {
-    for (const write of writers) write(line, level, caller);
+  return (line, level) => {
+    for (const write of writers) write(line, level);
   };
 }

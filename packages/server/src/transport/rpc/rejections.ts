@@ -1,6 +1,5 @@
 /** Counts and logs the connections and calls that an overloaded server rejects. */
 import type { Clock, Log } from "../../base/env/env.ts";
-import { type CallSite, captureCallSite } from "../../base/lib/call-site.ts";
 
 /** Log message and remedy, keyed by metric label. */
 const REASONS = {
@@ -87,26 +86,24 @@ export class Rejections {
     const previous = this.#unlogged.get(reason);
     const count = (previous?.count ?? 0) + 1;
     // Captured once per log line, not per rejection.
-    const site = previous?.site ?? captureCallSite(1);
-    this.#unlogged.set(reason, { site, count, "remote-addr": address, ...(cause && { cause }) });
+    this.#unlogged.set(reason, { count, "remote-addr": address, ...(cause && { cause }) });
     if (previous === undefined) this.#flush(reason);
   };
 
   #flush(reason: RejectionReason): void {
-    const { site, ...fields } = this.#unlogged.get(reason)!;
+    const fields = this.#unlogged.get(reason)!;
     if (fields.count === 0) {
       this.#unlogged.delete(reason);
       return;
     }
     const [message, remedy] = REASONS[reason];
-    this.#log.warn(message, { reason, ...fields, remedy }, site);
+    this.#log.warn(message, { reason, ...fields, remedy });
     this.#unlogged.set(reason, { count: 0 });
     this.#clock.setTimer(LOG_INTERVAL_MS, () => this.#flush(reason));
   }
 }
 
 interface Unlogged {
-  readonly site?: CallSite | undefined;
   readonly count: number;
   readonly "remote-addr"?: string;
   readonly cause?: string;

@@ -1,7 +1,6 @@
 import type { TLSSocket } from "node:tls";
 import { getCommonName } from "@kvorum/proto/go";
 import type { Env } from "../../base/env/env.ts";
-import { captureCallSite } from "../../base/lib/call-site.ts";
 import { errorCode } from "../../base/lib/error-code.ts";
 import { TokenBucket } from "../rpc/http2/token-bucket.ts";
 import type { HandshakeRejection } from "../rpc/tls.ts";
@@ -65,7 +64,7 @@ export class RejectionLog {
       ...(this.#suppressed > 0 && { "rejected-before": this.#suppressed }),
       error,
     };
-    this.#env.log.warn(this.#message, fields, captureCallSite(1));
+    this.#env.log.warn(this.#message, fields);
     this.#suppressed = 0;
   }
 }

@@ -2,7 +2,6 @@
  * Settings for `--join`. Flags saved by an earlier join apply unless the command line, environment or
  * configuration file overrides them.
  */
-import { captureCallSite } from "../../../base/lib/call-site.ts";
 import { USED_DIRECTORY_ADVICE } from "../../../base/lib/join-refusals.ts";
 import { ValueError } from "../../../base/lib/value-error.ts";
 import { getDataDir } from "../../../config/data-dir.ts";
@@ -141,7 +140,7 @@ function checkLeftoverSource(
 function ignoredNotices(dataDir: string): ConfigNotice[] {
   const msg = "ignoring the invitation, because the data directory already has a member";
   const remedy = "to join as a new member, stop this one and move its data directory aside";
-  return [{ level: "warn", msg, fields: { "data-dir": dataDir, remedy }, site: captureCallSite() }];
+  return [{ level: "warn", msg, fields: { "data-dir": dataDir, remedy } }];
 }
 
 export function findSampleValues(flags: FlagSet): Record<string, string> {
@@ -154,7 +153,7 @@ function sampleNotices(sampleValues: Readonly<Record<string, string>>): ConfigNo
   const keys = Object.keys(sampleValues);
   if (keys.length === 0) return [];
   const msg = "using the cluster's settings in place of the configuration file's sample values";
-  return [{ level: "info", msg, fields: { keys }, site: captureCallSite() }];
+  return [{ level: "info", msg, fields: { keys } }];
 }
 
 function unsetValues(flags: FlagSet, values: Readonly<Record<string, string>>): void {

@@ -1,6 +1,5 @@
 /** The history's contiguous list of segments, oldest first. The caller must exclude readers while it changes. */
 import type { Clock, Log } from "../../../base/env/env.ts";
-import { captureCallSite } from "../../../base/lib/call-site.ts";
 import { errorCode } from "../../../base/lib/error-code.ts";
 import type { CompactionJob } from "../../mvcc/compaction/compaction.ts";
 import { TimeSlicer } from "../../../base/scheduler/time-slicer.ts";
@@ -273,7 +272,7 @@ export class Segments {
   /** Logs the error and removes all segments. Never rejects. */
   async resetAfterError(reason: string, error: unknown): Promise<void> {
     const message = `${reason}; the history restarts at the next compaction`;
-    this.#options.log?.warn(message, { error }, captureCallSite(1));
+    this.#options.log?.warn(message, { error });
     await this.removeAll();
   }
 
