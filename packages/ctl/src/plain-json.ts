@@ -16,10 +16,15 @@ export type Fields = Readonly<Record<string, unknown>>;
 
 export const isJson = (text: string): boolean => parseJson(text) !== undefined;
 
-/** Returns undefined for invalid JSON. */
-export function parseJson(text: string): unknown {
+/**
+ * Returns undefined for invalid JSON, because the parser's message quotes the text, which may be a secret. `toNumber`
+ * receives the text of each number, which a double may round.
+ */
+export function parseJson(text: string, toNumber?: (text: string) => unknown): unknown {
+  const revive = (_name: string, value: unknown, context?: { source: string }): unknown =>
+    typeof value === "number" ? toNumber!(context!.source) : value;
   try {
-    return JSON.parse(text);
+    return JSON.parse(text, toNumber && revive);
   } catch {
     return undefined;
   }

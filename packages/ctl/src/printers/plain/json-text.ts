@@ -1,5 +1,5 @@
 /** JSON kept in its original text form, because parsing it would round large numbers. */
-import { CONTROL_CHARACTERS, escapeControl, isJson } from "../../plain-json.ts";
+import { CONTROL_CHARACTERS, escapeControl, isJson, parseJson } from "../../plain-json.ts";
 
 const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|[[\]{}:,]|[^\s"[\]{}:,]+/g;
 const INDENT = "  ";
@@ -25,8 +25,7 @@ export class JsonText {
 
   /** Parses the text for field access. Numbers that JavaScript would round become strings. */
   toValue(): unknown {
-    const exact = this.tokens().map((token) => (LONG_NUMBER.test(token) ? `"${token}"` : token));
-    return JSON.parse(exact.join(""));
+    return parseJson(this.text, (text) => (LONG_NUMBER.test(text) ? text : Number(text)));
   }
 }
 
