@@ -54,12 +54,8 @@ async function removeLeftovers(path: string): Promise<void> {
 }
 
 export async function syncDirectory(path: string): Promise<void> {
-  const directory = await open(path, "r");
-  try {
-    await directory.sync();
-  } finally {
-    await directory.close();
-  }
+  await using directory = await open(path, "r");
+  await directory.sync();
 }
 
 export interface SmallFile {
@@ -230,19 +226,15 @@ export class AtomicFile implements Destination {
   }
 
   async #copy(): Promise<void> {
-    const copy = await recreate(this.#uniquePath);
-    try {
-      const buffer = Buffer.allocUnsafe(COPY_BUFFER_BYTES);
-      for (let offset = 0; ;) {
-        const { bytesRead } = await this.#file.read(buffer, 0, COPY_BUFFER_BYTES, offset);
-        if (bytesRead === 0) break;
-        await this.#space.add(bytesRead);
-        await copy.writeFile(buffer.subarray(0, bytesRead));
-        offset += bytesRead;
-      }
-      await copy.sync();
-    } finally {
-      await copy.close();
+    await using copy = await recreate(this.#uniquePath);
+    const buffer = Buffer.allocUnsafe(COPY_BUFFER_BYTES);
+    for (let offset = 0; ;) {
+      const { bytesRead } = await this.#file.read(buffer, 0, COPY_BUFFER_BYTES, offset);
+      if (bytesRead === 0) break;
+      await this.#space.add(bytesRead);
+      await copy.writeFile(buffer.subarray(0, bytesRead));
+      offset += bytesRead;
     }
+    await copy.sync();
   }
 }

@@ -12,8 +12,7 @@ function createLog(lines: string[], level: LogLevel): JsonLog {
   return new JsonLog({ clock: { wallMs: () => 1_700_000_000_123.5 }, level, write });
 }
 
-const withoutCaller = (line: string): string =>
-  line.replace(/env\/node-env\.test\.ts:\d+/, "CALLER");
+const withoutCaller = (line: string): string => line.replace("anonymous", "CALLER");
 
 test("a line is one JSON object with level, ts, caller and msg first", () => {
   const lines: string[] = [];

@@ -16,11 +16,6 @@ export function formatFileStamp(wallMs: number, usesLocalTime: boolean): string 
   return new Date(wallMs - offsetMs).toISOString().slice(0, -1).replaceAll(":", "-");
 }
 
-/** Parses a time in OpenSSL's format (`Jan  2 15:04:05 2006 GMT`) into milliseconds since the Unix epoch. */
-export function parseOpensslTime(text: string): number {
-  return Date.parse(text);
-}
-
 /** Parses an HTTP date (`Mon, 02 Jan 2006 15:04:05 GMT`) into milliseconds since the Unix epoch, or NaN. */
 export function parseHttpDate(text: string): number {
   return Date.parse(text);

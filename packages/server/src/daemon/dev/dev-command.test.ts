@@ -14,13 +14,13 @@ function lines(hasColors: boolean): string[] {
   });
   log.info("became leader", { term: 2 });
   log.warn("slow disk");
-  return written.map((line) => line.replace(/\.ts:\d+/, ".ts:N"));
+  return written;
 }
 
 test("a line starts with the member and the time of day, and ends with the caller", () => {
   assert.deepEqual(lines(false), [
-    'm2 00:00:01.500 info  became leader  {"term": 2}  dev/dev-command.test.ts:N\n',
-    "m2 00:00:01.500 warn  slow disk  dev/dev-command.test.ts:N\n",
+    'm2 00:00:01.500 info  became leader  {"term": 2}  lines\n',
+    "m2 00:00:01.500 warn  slow disk  lines\n",
   ]);
 });
 

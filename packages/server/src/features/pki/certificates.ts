@@ -1,6 +1,5 @@
 /** Reads PEM files, and the properties of certificates that issuance and renewal depend on. */
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
-import { parseOpensslTime } from "../../base/env/timestamp.ts";
 import { isIssuedBy } from "../../transport/tls/revocation.ts";
 import { BACKDATE_MS } from "../../transport/tls/signing-ca.ts";
 
@@ -49,11 +48,11 @@ export function findIssuer(
 }
 
 export function notAfterMs(certificate: X509Certificate): number {
-  return parseOpensslTime(certificate.validTo);
+  return certificate.validToDate.getTime();
 }
 
 export function notBeforeMs(certificate: X509Certificate): number {
-  return parseOpensslTime(certificate.validFrom);
+  return certificate.validFromDate.getTime();
 }
 
 /** The schedule of a certificate that the cluster issued. */

@@ -1,6 +1,6 @@
 /** Computes the validity period of the certificates in a file. */
 import type { X509Certificate } from "node:crypto";
-import { formatTimestamp, parseOpensslTime } from "../../base/env/timestamp.ts";
+import { formatTimestamp } from "../../base/env/timestamp.ts";
 
 /** `server`: presented to clients. `client`: presented to other members. `authority`: a trusted CA. */
 export type CertificateUse = "server" | "client" | "authority";
@@ -23,9 +23,9 @@ export function getCertificateDates(
   file: string,
   certificates: readonly X509Certificate[],
 ): CertificateDates {
-  const periods = certificates.map(({ validFrom, validTo }) => ({
-    startMs: parseOpensslTime(validFrom),
-    endMs: parseOpensslTime(validTo),
+  const periods = certificates.map(({ validFromDate, validToDate }) => ({
+    startMs: validFromDate.getTime(),
+    endMs: validToDate.getTime(),
   }));
   return { use, file, periods };
 }

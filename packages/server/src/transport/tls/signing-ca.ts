@@ -1,7 +1,7 @@
 /** A CA whose private key this process holds. The X.509 library is loaded when the first certificate is signed. */
 import { type KeyObject, X509Certificate } from "node:crypto";
 import type { Env } from "../../base/env/env.ts";
-import { formatTimestamp, parseOpensslTime } from "../../base/env/timestamp.ts";
+import { formatTimestamp } from "../../base/env/timestamp.ts";
 import { describeCa, findAncestors, hasNameConstraints } from "./ca-chain.ts";
 import type { CertificateFields } from "./certificate.ts";
 import { CertificateError } from "./certificate-error.ts";
@@ -148,14 +148,14 @@ export class SigningCa {
     const { readIdentity, readPathLength } = await import("./certificate.ts");
     if (this.#hasExpired() || readPathLength(this.certificate) === 0) return undefined;
     const subject = readIdentity(newCa);
-    const notAfterMs = parseOpensslTime(newCa.validTo);
+    const notAfterMs = newCa.validToDate.getTime();
     return this.#issue({ subject, hosts: [], usages: [], notAfterMs, isCa: true });
   }
 
   /** Throws `CertificateError` if the CA has expired. */
   checkValidity(): void {
     if (this.#hasExpired()) {
-      const expiry = formatTimestamp(parseOpensslTime(this.certificate.validTo));
+      const expiry = formatTimestamp(this.certificate.validToDate.getTime());
       throw new CertificateError(
         `${describeCa(this.certificate)} expired at ${expiry}: renew or replace the CA`,
       );
@@ -163,7 +163,7 @@ export class SigningCa {
   }
 
   #hasExpired(): boolean {
-    return this.#env.clock.wallMs() >= parseOpensslTime(this.certificate.validTo);
+    return this.#env.clock.wallMs() >= this.certificate.validToDate.getTime();
   }
 
   async #issue(
@@ -177,7 +177,7 @@ export class SigningCa {
         serial: random.bytes(SERIAL_BYTES),
         issuer: readIdentity(this.certificate),
         notBeforeMs: clock.wallMs() - BACKDATE_MS,
-        notAfterMs: Math.min(fields.notAfterMs, parseOpensslTime(this.certificate.validTo)),
+        notAfterMs: Math.min(fields.notAfterMs, this.certificate.validToDate.getTime()),
       },
       this.key,
     );

@@ -11,7 +11,6 @@ import { verifyHost } from "@kvorum/proto/net";
 import { verifyChain } from "@kvorum/proto/tls";
 import type { TlsSettings } from "../../config/tls-settings.ts";
 import type { Clock, Env } from "../../base/env/env.ts";
-import { parseOpensslTime } from "../../base/env/timestamp.ts";
 import {
   getPurpose,
   getRestoreTime,
@@ -338,7 +337,7 @@ export class TlsConfig implements TlsListenerConfig {
     const purpose = getPurpose(certificate);
     const isOldMember =
       purpose === undefined
-        ? this.#settings.side === "peer" && parseOpensslTime(certificate.validFrom) < restoredMs
+        ? this.#settings.side === "peer" && certificate.validFromDate.getTime() < restoredMs
         : purpose.kind === "member" && getRestoreTime(certificate) !== restoredMs;
     if (!isOldMember) return undefined;
     if ((getRestoreTime(certificate) ?? 0) > restoredMs) {
