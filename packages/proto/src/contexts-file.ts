@@ -6,7 +6,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type JsonMember, type JsonNode, JsonParser } from "./text/json-parser.ts";
 import { expandHome } from "./text/expand-home.ts";
-import { InputError } from "./text/decode.ts";
+import { InputError } from "./text/input-error.ts";
 
 /** The settings of a context, named after the kvorumctl flags that they set. */
 export type ContextFields = Readonly<Record<string, unknown>>;

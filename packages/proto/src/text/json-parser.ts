@@ -2,7 +2,7 @@
  * Parses users' JSON files, whole or from a sliding window. `JSON.parse` would round numbers, hide duplicate names, and
  * quote the input in its errors.
  */
-import { InputError } from "./decode.ts";
+import { InputError } from "./input-error.ts";
 
 export type JsonNode =
   /** A "literal" is a number, a boolean or null. */

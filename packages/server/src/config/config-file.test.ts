@@ -202,6 +202,6 @@ test("configuration file: a standard tag keeps its value", () => {
 test("configuration file: an encoding error names the file and the line", () => {
   assert.equal(decodeFile("c.yml", Buffer.from("\ufeffname: ü\r\n", "utf16le")), "name: ü\n");
   assert.throws(() => decodeFile("c.yml", Buffer.from("\nname: ü", "latin1")), {
-    message: "c.yml:2: not valid UTF-8; save the file as UTF-8",
+    message: "c.yml: not valid UTF-8, or UTF-16 with a BOM; save the file as UTF-8",
   });
 });

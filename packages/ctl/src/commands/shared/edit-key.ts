@@ -2,7 +2,7 @@
 import { isUtf8 } from "node:buffer";
 import { isOutcomeUnknown, putOp } from "@kvorum/client";
 import type { KeyValue } from "@kvorum/proto";
-import { toUtf8 } from "@kvorum/proto/text";
+import { hasBom, toUtf8 } from "@kvorum/proto/text";
 import { fromBytes, toBytes } from "@kvorum/proto/go";
 import { badFeature, commandError, type CtlError } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
@@ -38,7 +38,7 @@ function rejectBinary(key: Uint8Array, value: Uint8Array): void {
 
 /** Most editors end the last line with a newline, even if the value had none. Some add a BOM, or save UTF-16. */
 function withoutEditorAdditions(saved: Uint8Array, before: Uint8Array): Uint8Array {
-  const edited = toUtf8(before).equals(before) ? toUtf8(saved) : saved;
+  const edited = hasBom(before) ? saved : toUtf8(saved);
   const wasAdded = edited.at(-1) === NEWLINE && before.at(-1) !== NEWLINE;
   return wasAdded ? edited.subarray(0, -1) : edited;
 }

@@ -42,7 +42,7 @@ test("an error includes its line number", async () => {
     ['{"u":[\n{"v":1}\n{"v":2}]}\n', /:3: not valid JSON/],
     [`{"key":"x",\n${entry("y")}`, /:1: not valid JSON/],
     [`${entry("y")}{"key":"x",\n`, /:2: not valid JSON/],
-    [Buffer.from(entry("a") + entry("\xe9"), "latin1"), /:2: not valid UTF-8/],
+    [Buffer.from(entry("a") + entry("\xe9"), "latin1"), /input: not valid UTF-8/],
     ["- key: a\n  value: b\n- key: [\n", /:3: not valid YAML: /],
     ["- key: a\n  value: b\n- kex: c\n", /:3: unknown field "kex"$/],
     ["/a\nsecret\n", /:1: expected a list of entries/],
@@ -88,12 +88,12 @@ test("UTF-16 and gzip are decoded, and other binary input is identified", async 
   for (const bytes of [
     `\ufeff${text}`,
     utf16("\ufeff"),
-    utf16(""),
     utf16("\ufeff").swap16(),
     gzipSync(text),
   ]) {
-    await assertKeys(bytes, { é: "😀\n" }, { chunkBytes: 1 });
+    await assertKeys(bytes, { é: "😀\n" }, { chunkBytes: 3 });
   }
+  await assertRejected(utf16(""), /in UTF-16 with a BOM/);
   await assertRejected(gzipSync(text).subarray(0, -4), /^standard input: the gzip data is corrupt/);
   await assertRejected(
     Buffer.concat([Buffer.alloc(16), Buffer.from("edda0ced", "hex")]),

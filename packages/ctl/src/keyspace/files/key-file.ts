@@ -1,9 +1,9 @@
 /** Reads a key file exactly once, validates all of it, and spools its records for any number of passes. */
+import { readText } from "./read-text.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Io } from "../../io/io.ts";
 import { Spool } from "../../input/spool.ts";
-import { decodeText, countLines } from "./decode.ts";
 import { parseEntries, type EntryOptions } from "./entries.ts";
 import { InputError } from "@kvorum/proto/text";
 import type { LocatedRecord, PrefixEntry } from "./record.ts";
@@ -117,7 +117,7 @@ export async function readKeyFile(
 ): Promise<KeyFile> {
   const name = inputName(path);
   const spool = new Spool();
-  const text = decodeText(readInputBytes(path, io, options.onProgress));
+  const text = readText(readInputBytes(path, io, options.onProgress));
   const warnings = new Warnings();
   try {
     const { index, prefix, isPartial, isRelative, leases } = await spoolEntries(spool, text, {
@@ -190,4 +190,12 @@ class FileSummary {
     const hasLongNames = this.index.allocatedKeyBytes > KEY_NAME_BYTES_MAX;
     return hasLongNames ? `${formatSizeLimit(KEY_NAME_BYTES_MAX)} of key names` : undefined;
   }
+}
+
+function countLines(text: string): number {
+  let count = 0;
+  for (let offset = text.indexOf("\n"); offset >= 0; offset = text.indexOf("\n", offset + 1)) {
+    count++;
+  }
+  return count;
 }

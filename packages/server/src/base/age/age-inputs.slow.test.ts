@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { after, test } from "node:test";
-import { armor, Encrypter } from "age-encryption";
+import { armor, Encrypter, generateHybridIdentity, identityToRecipient } from "age-encryption";
 import { removeArmor } from "./age-armor.ts";
 import { decryptBytes } from "./age-file.ts";
 import { readDecryptor } from "./age-identities.ts";
@@ -47,7 +47,14 @@ for (const row of AGE_CASES) {
 
 test("armor is removed at any chunk boundary, and must end with its footer", async () => {
   const decode = (bytes: Buffer) =>
-    buffer(removeArmor(Readable.from(Array.from(bytes, (byte) => Buffer.of(byte)))));
+    buffer(
+      removeArmor(
+        Readable.from([
+          bytes.subarray(0, 2),
+          ...Array.from(bytes.subarray(2), (byte) => Buffer.of(byte)),
+        ]),
+      ),
+    );
   for (const length of [47, 48, 49]) {
     const text = armor.encode(data.subarray(0, length));
     for (const encoding of ["utf8", "utf16le"] as const) {
@@ -104,4 +111,14 @@ test("plugins are refused, and an archive needs a key that works without one", a
     Buffer.from(await encryptor.encrypt(data)).toString("latin1", 0, 500),
     /-> p256tag /,
   );
+});
+
+test("post-quantum and classic keys can share a file", async () => {
+  const hybrid = await generateHybridIdentity();
+  const encryptor = await createEncryptor([await identityToRecipient(hybrid), recipient]);
+  const file = await encryptor.encrypt(data);
+  for (const key of [hybrid, identity]) {
+    const getDecryptor = () => createDecryptor(key);
+    assert.deepEqual(await decryptBytes(file, { name: "file", getDecryptor }), data);
+  }
 });

@@ -165,7 +165,7 @@ test("a profile gives the endpoint, region and keys, and is read again after a f
   const setKey = (id: string): void =>
     writeFileSync(
       files.AWS_SHARED_CREDENTIALS_FILE,
-      `[backup]\naws_access_key_id=${id}\naws_secret_access_key=s\naws_session_token=token\n`,
+      `\ufeff[backup]\naws_access_key_id=${id}\naws_secret_access_key=s\naws_session_token=token\n`,
       "utf16le",
     );
   setKey("old");
