@@ -20,7 +20,7 @@ const TIMEOUT_MS = 600_000;
 const BINARIES =
   "node npm npx sh env sed dirname basename uname cat ls cp mv rm mkdir ln chmod grep";
 /** Commands that run until interrupted, or need tools that a new user does not have. */
-const SKIPPED_COMMANDS = /^etcdctl|kvorumctl watch/;
+const SKIPPED_COMMANDS = /^git clone|^etcdctl|kvorumctl watch/;
 
 /** Creates `dir` with links to only these binaries, and returns it for use as PATH. */
 function createBinDir(dir: string, programs: readonly string[]): string {
