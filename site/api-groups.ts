@@ -42,7 +42,7 @@ export const API_GROUPS: readonly ApiGroup[] = [
   {
     title: "Take a lock or elect a leader",
     main: "Mutex RwLock Semaphore Election LeaderLatch Fence",
-    related: `LatchOptions LeadershipOptions LeaderWork LeadOptions LockOptions LockWork QueueLock WaitOptions`,
+    related: `LatchOptions LeadershipOptions LeaderWork LockOptions LockWork QueueLock WaitOptions`,
   },
   {
     title: "Coordinate workers",

@@ -161,7 +161,6 @@ const PLAIN_JAVASCRIPT = [
   "bin/kvorumctl",
   "bin/not-built.js",
   "bin/tune-gc.js",
-  "packages/proto/client.js",
   "packages/proto/version.cjs",
 ];
 const LAUNCHER_LINES_MAX = 35;

@@ -154,7 +154,6 @@ const API: readonly (readonly [object, Record<string, readonly unknown[] | null>
       withWriteLock: ["l", work],
       withSemaphore: ["l", 2, work],
       withLeadership: ["l", work],
-      withLead: ["l", work],
       stm: [work],
       namespace: null,
     },

@@ -58,7 +58,7 @@ describe("mutual exclusion with Go programs", { skip: tools.skip }, () => {
       await election.campaign("ours");
       await assertExclusive(client);
       await election.resign();
-      await client.withLead("shared", () => assertExclusive(client));
+      await client.withLeadership("shared", () => assertExclusive(client));
     }
     assert.deepEqual(await readOutput(running), `entered ${ROUNDS} times\n`);
   });

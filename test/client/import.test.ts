@@ -23,8 +23,3 @@ test("a client loads grpc-js on its first request, and does not keep the process
   const result = await runCommand(process.execPath, flags, { cwd, input: PROGRAM });
   assert.deepEqual([result.stdout, result.code], ["false\ntrue\n", 0], result.stderr);
 });
-
-test("the client can also be imported from its legacy path", async () => {
-  const legacy = await import("@kvorum/proto/client");
-  assert.equal(legacy.createClient, (await import("@kvorum/client")).createClient);
-});

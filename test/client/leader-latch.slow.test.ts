@@ -2,13 +2,7 @@ import assert from "node:assert/strict";
 import { after, describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type EtcdError, EtcdErrors, toText } from "@kvorum/proto";
-import {
-  Election,
-  LeaderLatch,
-  type LeaderWork,
-  type LeadOptions,
-  prefixRange,
-} from "@kvorum/client";
+import { Election, LeaderLatch, type LeaderWork, prefixRange } from "@kvorum/client";
 import { waitFor } from "../harness/wait-for.ts";
 import { connect, startCluster } from "./connect.ts";
 
@@ -99,17 +93,5 @@ describe("leader latches", () => {
       return runs;
     };
     assert.equal(await client.withLeadership("resigning", work, { requeue: true }), 2);
-  });
-
-  test("the deprecated withLead and its option `again` still requeue", async () => {
-    let runs = 0;
-    const work: LeaderWork<void> = async (leadership, election) => {
-      if (++runs === 2) return;
-      await client.kv.deleteRange({ key: election.key });
-      await waitFor(() => leadership.aborted, "the leadership signal to abort");
-    };
-    const options: LeadOptions = { again: true };
-    await client.withLead("deprecated", work, options);
-    assert.equal(runs, 2);
   });
 });

@@ -97,9 +97,9 @@ test("client kill ends a watch, and a block on its connection covers every membe
   assert.match(report, /^Closed \d+ connections? with 1 watcher\.$/m);
   assert.match(report, /^app at 127.0.0.1 is blocked on \S+, \S+, \S+ for /m);
   assertFails(await asApp("put", "/app/k", "v"), 1, /too many requests/);
-  assert.match(await ctl.out("client", "unblock", "user", "app"), /no longer blocked/);
+  assert.match(await ctl.out("block", "unset", "user", "app"), /no longer blocked/);
   assert.equal((await asApp("put", "/app/k", "v")).code, 0);
-  assertFails(await ctl.run(["client", "unblock", "user", "app"]), 1, /no block matches/);
+  assertFails(await ctl.run(["block", "unset", "user", "app"]), 1, /no block matches/);
   assertFails(await ctl.run(["client", "kill", "user", "nobody"]), 1, /no connection matches/);
   assertFails(await asApp("client", "kill", "user", "root"), 1, /permission denied/);
 });
@@ -126,7 +126,7 @@ test("a bulk move out of a protected prefix is refused as a whole", async () => 
   assertFails(await asApp("del", "--prefix", "/app/safe/", "--dry-run"), 1, refusal);
   assertFails(await asApp("del", "--prefix", "/app/safe/"), 1, /protect/);
   assert.equal(await ctl.out("count", "/app/safe/"), "300\n");
-  await ctl.out("protect", "remove", "/app/safe/");
+  await ctl.out("protect", "unset", "/app/safe/");
   assert.equal((await asApp(...move)).stdout, "300 keys moved\n");
 });
 

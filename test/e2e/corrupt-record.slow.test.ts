@@ -71,7 +71,6 @@ test("a single member serves and backs up everything except a corrupt record, ev
   const failed = stderrOfFailure(await ctl.run(["snapshot", "save", file]));
   assert.ok(failed.includes(CORRUPT_KEY_ERROR) && failed.includes("--skip-corrupt"), failed);
   assert.ok(!existsSync(file));
-  await ctl.out("snapshot", "save", `${file}.alias`, "--skip-damaged");
   const saved = await ctl.run(["snapshot", "save", file, "--skip-corrupt"]);
   assert.equal(saved.code, 0, saved.stderr);
   assert.match(saved.stderr, /Skipped corrupt records: key "lost" at revision 4\n/);

@@ -22,7 +22,7 @@ const REMEDIES = {
   },
   kill: {
     apply: ["client", "kill", ...TARGET, "--block=10m", "--yes"],
-    undo: ["client", "unblock", ...TARGET],
+    undo: ["block", "unset", ...TARGET],
   },
 };
 

@@ -80,7 +80,7 @@ function killClient(round: Round): Action {
       await cluster.catchUp();
       await runAudited(cluster, "client.kill", args);
       await checkRestrained(cluster, () =>
-        runAudited(cluster, "client.unblock", ["client", "unblock", ...target]),
+        runAudited(cluster, "client.unblock", ["block", "unset", ...target]),
       );
     },
   };
@@ -93,7 +93,7 @@ async function protect(round: Round): Promise<Action> {
   const keys = prefixRange(PROTECTED_PREFIX);
   return rerunnable(
     round,
-    ["protect", PROTECTED_PREFIX, `--max-deletes=${PROTECTED_KEYS - 1}`],
+    ["protect", "set", PROTECTED_PREFIX, `--max-deletes=${PROTECTED_KEYS - 1}`],
     async () => {
       await cluster.catchUp();
       for (const host of cluster.hosts) {
@@ -101,7 +101,7 @@ async function protect(round: Round): Promise<Action> {
       }
       const { count } = await cluster.retry(cluster.endpoints, ({ kv }) => kv.range(keys));
       assert.equal(count, PROTECTED_KEYS, "protected keys were deleted");
-      await runAudited(cluster, "protection.unset", ["protect", "remove", PROTECTED_PREFIX]);
+      await runAudited(cluster, "protection.unset", ["protect", "unset", PROTECTED_PREFIX]);
       await cluster.retry(cluster.endpoints, ({ kv }) => kv.deleteRange(keys));
     },
   );

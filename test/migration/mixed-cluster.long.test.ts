@@ -21,7 +21,7 @@ test(
         ["member invite", /migrate finalize/],
         ["member add replica --read-replica --peer-urls=http://127.0.0.1:1", /migrate finalize/],
         ["history purge key --exact --yes", /migrate finalize/],
-        ["protect /app/", /migrate finalize/],
+        ["protect set /app/", /migrate finalize/],
         ["migrate finalize --yes", /still runs etcd.*nothing was changed/],
       ] as const) {
         const { code, stderr } = await ctl.run(line.split(" "));

@@ -8,7 +8,7 @@ import {
   History,
   Permission_Type,
 } from "@kvorum/proto";
-import { type Client, prefixRange, toText } from "@kvorum/proto/client";
+import { type Client, prefixRange, toText } from "@kvorum/client";
 
 const KEYS = 300;
 const VALUE_BYTES = 300;

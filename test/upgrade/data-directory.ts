@@ -3,7 +3,7 @@
  * able to read it again after a rollback.
  */
 import assert from "node:assert/strict";
-import { createClient } from "@kvorum/proto/client";
+import { createClient } from "@kvorum/client";
 import { Cluster } from "../harness/cluster.ts";
 import {
   readContent,

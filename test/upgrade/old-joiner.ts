@@ -1,6 +1,6 @@
 /** Adds a member of an old release to a cluster whose log contains requests that it does not support. */
 import assert from "node:assert/strict";
-import { createClient } from "@kvorum/proto/client";
+import { createClient } from "@kvorum/client";
 import { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import { waitFor } from "../harness/wait-for.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { HashKVRequest, HashKVResponse } from "@kvorum/proto";
-import { createClient } from "@kvorum/proto/client";
+import { createClient } from "@kvorum/client";
 import { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";

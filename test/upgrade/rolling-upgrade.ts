@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { Auth } from "@kvorum/proto";
-import { type Client, createClient } from "@kvorum/proto/client";
+import { type Client, createClient } from "@kvorum/client";
 import { FIRST_VERSION, isReleaseBefore } from "../../packages/server/src/base/lib/version.ts";
 import { Cluster } from "../harness/cluster.ts";
 import type { Member } from "../harness/member.ts";

@@ -56,7 +56,6 @@ export { type LatchOptions, LeaderLatch } from "./concurrency/leader/leader-latc
 export type {
   LeadershipOptions,
   LeaderWork,
-  LeadOptions,
 } from "./concurrency/leader/with-leadership.ts";
 export { Mutex } from "./concurrency/mutex.ts";
 export type { QueueLock } from "./concurrency/queue-lock.ts";

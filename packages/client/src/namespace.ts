@@ -101,15 +101,6 @@ export class Namespace extends KeyspaceClient {
     return withLeadership(this, name, work, options);
   }
 
-  /** @deprecated Use `withLeadership`. */
-  withLead<Result>(
-    name: Bytes,
-    work: LeaderWork<Result>,
-    options?: LeadershipOptions,
-  ): Promise<Result> {
-    return this.withLeadership(name, work, options);
-  }
-
   /** Runs `apply` as an STM transaction and retries it on conflict, so it must have no other side effects. */
   stm<Value>(
     apply: (transaction: StmTransaction) => Promise<Value>,

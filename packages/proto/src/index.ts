@@ -6,7 +6,6 @@ export * from "./pipeline-window.ts";
 export * from "./pki-details.ts";
 export * from "./cluster-settings.ts";
 export * from "./contexts-file.ts";
-export * from "./deprecated.ts";
 export * from "./error-class.ts";
 export * from "./error-codes.ts";
 export * from "./etcd-error.ts";

@@ -30,8 +30,6 @@ export interface QueueEntry {
   readonly createRevision: number;
   /** The existing key, if this lease was already in the queue. */
   readonly existing: KeyValue | undefined;
-  /** @deprecated Use `existing`. */
-  readonly before: KeyValue | undefined;
   readonly isHead: boolean;
   readonly header: ResponseHeader | undefined;
 }
@@ -87,7 +85,7 @@ export function toQueueEntry({ succeeded, header, responses }: TxnResponse): Que
   // A reader of a read-write lock competes only with writers, so its own key is outside the range. The head may
   // therefore be missing or newer than the key.
   const isHead = head === undefined || head.createRevision >= createRevision;
-  return { createRevision, existing, before: existing, header, isHead };
+  return { createRevision, existing, header, isHead };
 }
 
 /** A condition that holds while the key created at this revision exists. */

@@ -90,8 +90,6 @@ const KEYS: readonly Step[] = [
   { match: /^group members/ },
   { match: /^(limit|protect|block) (set|list)|^drop-in / },
   { match: /^(limit|protect|block) unset/ },
-  { match: /^protect remove/, before: "kvorumctl protect set /registry/" },
-  { match: /^client unblock/, before: "kvorumctl block set user batch --for 1m" },
   { match: /^user add/, before: "kvorumctl user delete ops || true", input: PASSWORD.repeat(2) },
   {
     match: /^user passwd/,

@@ -97,8 +97,8 @@ function controlTraffic(world: World): Promise<unknown> {
     "limit set prefix /bulk/ --bytes 100kB",
     "limit set prefix /bulk/ --requests 5",
     "limit unset prefix /bulk/",
-    "protect /bulk/ --max-deletes 2",
-    "protect remove /bulk/",
+    "protect set /bulk/ --max-deletes 2",
+    "protect unset /bulk/",
   ];
   return kvorumctl(world, world.pick(lines)!);
 }

@@ -30,8 +30,6 @@ export interface EndpointFailure {
   readonly text: string;
   /** True if the failure may clear without intervention, for example after a member restarts. */
   readonly isTransient?: boolean;
-  /** @deprecated Use `isTransient`. */
-  readonly mayPass: boolean;
 }
 
 /** The reason why an endpoint cannot be used. */
@@ -53,7 +51,7 @@ export function toFailure(
   { reason, text, isTransient = false }: FailureCause,
 ): EndpointFailure {
   const address = shortAddress(endpoint);
-  return { endpoint: endpoint.text, address, reason, text, isTransient, mayPass: isTransient };
+  return { endpoint: endpoint.text, address, reason, text, isTransient };
 }
 
 /** The cause of a call's error when no endpoint could be reached. */

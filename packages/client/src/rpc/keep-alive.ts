@@ -35,8 +35,6 @@ export interface KeepAliveOptions {
   readonly signal?: AbortSignal | undefined;
   /** How long to wait for the first response before the lease is considered lost. Default: 10 s. */
   readonly firstResponseTimeoutMs?: number | undefined;
-  /** @deprecated Use `firstResponseTimeoutMs`. */
-  readonly firstAnswerMs?: number | undefined;
   /** Reports the lease as lost this long before it can expire. Must be less than the TTL. Default: 0. */
   readonly graceMs?: number | undefined;
   /** @internal */
@@ -93,8 +91,7 @@ export class KeepAliveLoop {
     const ID = BigInt.asIntN(64, id);
     const {
       signal,
-      firstAnswerMs = FIRST_RESPONSE_TIMEOUT_MS,
-      firstResponseTimeoutMs = firstAnswerMs,
+      firstResponseTimeoutMs = FIRST_RESPONSE_TIMEOUT_MS,
       graceMs = 0,
       onRenewed,
     } = options;

@@ -36,8 +36,6 @@ export interface SnapshotOptions extends CallOptions {
   readonly defersBackupRecord?: boolean | undefined;
   /** If true, a member without a quorum sends its data, which may lack acknowledged writes, instead of failing. */
   readonly allowsUnconfirmed?: boolean | undefined;
-  /** @deprecated Use `onSkipped`. */
-  readonly onLeftOut?: ((names: string) => void) | undefined;
 }
 
 /** The Maintenance service. Most methods take the endpoint of the target member. */
@@ -132,8 +130,7 @@ export class MaintenanceClient {
     options: SnapshotOptions = {},
   ): AsyncGenerator<SnapshotResponse, void, void> {
     const {
-      onLeftOut,
-      onSkipped = onLeftOut,
+      onSkipped,
       defersBackupRecord = false,
       allowsUnconfirmed = false,
       ...callOptions

@@ -80,11 +80,6 @@ export class CallScope {
     return this.isAborted || this.isExpired;
   }
 
-  /** @deprecated Use `remainingMs`. This is the deadline as a wall-clock time, or Infinity for a background scope. */
-  get deadline(): number {
-    return this.#isBackground ? Infinity : Date.now() + this.remainingMs;
-  }
-
   /** Makes this a background scope, like `unref` of a timer. */
   unref(): this {
     this.#isBackground = true;
@@ -142,11 +137,6 @@ export class CallScope {
     return () => {
       for (const signal of this.#signals) removeAbortListener(signal, listener);
     };
-  }
-
-  /** @deprecated Use `onEnd` or `onAbort`. */
-  onCancel(cancel: () => void): () => void {
-    return this.#isBackground ? this.onEnd(cancel) : this.onAbort(cancel);
   }
 
   /** Reports the cancellation of a call at its deadline, by either side, as the timeout that it is. */

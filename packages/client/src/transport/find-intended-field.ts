@@ -4,6 +4,7 @@
 const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map(
   Object.entries({
     abortsignal: ["signal"],
+    again: ["requeue"],
     deadline: ["timeoutMs"],
     else: ["failure"],
     end: ["rangeEnd"],

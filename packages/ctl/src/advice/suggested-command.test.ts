@@ -101,7 +101,9 @@ describe("a suggested command", () => {
   });
 
   test("belongs to its own invocation among concurrent ones", async () => {
-    const ios = ["a", "b"].map((name) => new MemoryIo(["protect", "ls", `--context=${name}`]));
+    const ios = ["a", "b"].map(
+      (name) => new MemoryIo(["member", "invitation", "revoke", "kvorum1_x", `--context=${name}`]),
+    );
     await Promise.all(ios.map(run));
     assert.deepEqual(
       ios.map(({ stderr }) => /--context (\w)/.exec(stderr)?.[1]),

@@ -62,7 +62,6 @@ const MEMBER_LOCAL_COMMANDS = [
   "top",
   "client list",
   "client kill",
-  "client unblock",
   "block set",
   "block unset",
   "block list",

@@ -21,12 +21,7 @@ export interface LeadershipOptions extends ScopedSessionOptions {
    * or resigns as its last step. The timeout applies to each campaign. Default: false.
    */
   readonly requeue?: boolean | undefined;
-  /** @deprecated Use `requeue`. */
-  readonly again?: boolean | undefined;
 }
-
-/** @deprecated Use `LeadershipOptions`. */
-export type LeadOptions = LeadershipOptions;
 
 /** The leader's work. It must stop when the signal aborts, and can update the leader's value through `election`. */
 export type LeaderWork<Result> = (
@@ -47,8 +42,8 @@ export async function withLeadership<Result>(
 ): Promise<Result> {
   checkName(name);
   checkFunction("work", work);
-  checkWaitOptions(leadership, ...SESSION_OPTIONS, "value", "requeue", "again");
-  const { value = "", again = false, requeue = again, ...options } = leadership;
+  checkWaitOptions(leadership, ...SESSION_OPTIONS, "value", "requeue");
+  const { value = "", requeue = false, ...options } = leadership;
   const campaign = async (session: Session, limits: WaitOptions) => {
     const election = new Election(session, name);
     return { election, held: await election.acquire(value, limits) };

@@ -51,7 +51,7 @@ export async function saveDataDirectory(
   const { flags, io } = context;
   const dataDir = resolve(flags.string("data-dir"));
   const walDir = resolve(flags.string("wal-dir") || join(dataDir, "member", "wal"));
-  const skipsCorrupt = flags.bool("skip-corrupt") || flags.bool("skip-damaged");
+  const skipsCorrupt = flags.bool("skip-corrupt");
   const provenance = await withWorkDirectory([dirname(path)], async (workDirectory) => {
     const state = await withOffline((offline) =>
       offline.loadDataDirectory({ dataDir, walDir }, workDirectory, skipsCorrupt),

@@ -106,7 +106,7 @@ async function download(session: Session, io: Io, target: SaveTarget): Promise<D
       acceptsRehearsal: !flags.changed("require-quorum"),
       acceptsDiskFault: !flags.changed("require-quorum"),
       compresses: flags.bool("compress"),
-      skipsCorrupt: flags.bool("skip-corrupt") || flags.bool("skip-damaged"),
+      skipsCorrupt: flags.bool("skip-corrupt"),
       timeoutMs: timeout / MILLISECOND || undefined,
       onProgress: (bytes, totalBytes) => progress.advance(bytes, totalBytes),
       onWarning: (text) => progress.warn(text),

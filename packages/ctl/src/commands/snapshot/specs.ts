@@ -135,7 +135,6 @@ KVORUM_MIN_FREE_BYTES=0 turns that check off.`,
           usage:
             "omit and report corrupt records, and with --data-dir a damaged log, instead of failing",
         },
-        { name: "skip-damaged", extension: true, kind: "bool", usage: "alias of --skip-corrupt" },
         {
           name: "data-dir",
           extension: true,

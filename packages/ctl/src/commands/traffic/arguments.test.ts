@@ -28,7 +28,6 @@ const MISTAKES: readonly (readonly [string, RegExp])[] = [
   ["client kill connection 42", /use MEMBER\/ID/],
   ["client kill connection m1/0", /use MEMBER\/ID/],
   ["client kill user a --block 2h", /at most 1h/],
-  ["client unblock address [::1]:80", /a block has no port/],
   ["limit set user a", /--requests, --bytes or both/],
   ["limit set prefix --requests 1", /prefix needs a value/],
   ["limit set user a prefix /a --requests 1", /not both/],
@@ -38,19 +37,14 @@ const MISTAKES: readonly (readonly [string, RegExp])[] = [
   ["limit set user a --bytes 10XB", /invalid --bytes/],
   ["limit set user a --exempt", /only a prefix/],
   ["limit set prefix /a --exempt --requests 1", /cannot be combined/],
-  ["protect", /takes one prefix/],
-  ["protect /a /b", /set, unset or list/],
+  ["protect set", /set takes one prefix/],
   ["protect set a b", /set takes one prefix/],
   ["protect unset", /unset takes one prefix/],
-  ["protect remove", /remove takes one prefix/],
   ["block set", /nothing is selected/],
   ["block set user a --for 0s", /--for must be above 0/],
   ["block unset address [::1]:80", /a block has no port/],
   ["block list a", /no arguments/],
-  ["protect rm /a", /use kvorumctl protect unset PREFIX/],
-  ["protect ls", /use kvorumctl protect list/],
-  ["protect --max-deletes 0 -- ls", /at least 1/],
-  ["protect /a --max-deletes 0", /at least 1/],
+  ["protect set /a --max-deletes 0", /at least 1/],
 ];
 
 test("invalid arguments get one line, before any connection is made", async () => {
@@ -59,6 +53,20 @@ test("invalid arguments get one line, before any connection is made", async () =
     assert.equal(await run(io), ExitCode.badArgs, line);
     assert.match(io.stderr, /^Error: .*\n$/, line);
     assert.match(io.stderr, message, line);
+  }
+});
+
+test("a prefix or an unknown verb in place of a subcommand fails", async () => {
+  for (const line of [
+    "protect /a",
+    "protect /a --max-deletes 1",
+    "protect -- /a",
+    "protect remove /a",
+    "client unblock user a",
+  ]) {
+    const io = new MemoryIo(line.split(" "));
+    assert.notEqual(await run(io), 0, line);
+    assert.match(io.stderr, /^Error: unknown (command|flag)/, line);
   }
 });
 

@@ -1,10 +1,9 @@
 /** `protect set`, `unset` and `list`: manage the prefixes that are protected from mass deletion. */
 import type { Protection } from "@kvorum/proto";
 import { toBytes } from "@kvorum/proto/go";
-import { kvorumctl, type SuggestedCommand } from "../../advice/suggested-command.ts";
+import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
 import { badArguments } from "../../ctl-error.ts";
-import { leafCommand } from "../../grammar/command-spec.ts";
 import { prefixRange } from "../../input/key-range.ts";
 import { tableLines } from "../../printers/columns.ts";
 import { formatKeyCount, formatPrefix, textField } from "../../printers/format-key.ts";
@@ -13,42 +12,13 @@ import { singleArgument } from "../shared/arguments.ts";
 import { prepareChange } from "./prepare-change.ts";
 import { awaitRuleResponse, lookupOptions } from "./rules.ts";
 
-/** Words that are more likely a mistyped subcommand than a prefix. */
-const MISTYPED: ReadonlyMap<string, SuggestedCommand> = new Map([
-  ...["ls", "show"].map((word) => [word, kvorumctl("protect list")] as const),
-  ...["rm", "delete", "del"].map((word) => [word, kvorumctl("protect unset", ["PREFIX"])] as const),
-]);
-
 function protectionJson({ prefix, keysMax }: Protection): Readonly<Record<string, unknown>> {
   return { ...textField("prefix", prefix), maxDeletes: keysMax };
 }
 
-/** `protect PREFIX` is short for `protect set PREFIX`. */
-export const protect: Command = async (context) => {
-  const { args, dashIndex } = context;
-  const meant = dashIndex === 0 ? undefined : MISTYPED.get(args[0] ?? "");
-  if (meant !== undefined) {
-    throw badArguments(
-      `unknown command "${args[0]}"; use ${meant}, or put -- before a prefix of that name`,
-    );
-  }
-  singleArgument(
-    args,
-    "protect takes one prefix ('' for all keys), or the command set, unset or list",
-  );
-  return protectSet(context);
-};
-
 export const protectSet: Command = async (context) => {
   const { args, flags, io } = context;
-  // In 0.4.0, `set` was a prefix like any other.
-  const [text = "set"] = args;
-  if (args.length > 1) throw badArguments("protect set takes one prefix ('' for all keys)");
-  if (args.length === 0) {
-    io.err(
-      `Warning: taking "set" as the prefix; for another, run ${kvorumctl("protect set", ["PREFIX"])}\n`,
-    );
-  }
+  const text = singleArgument(args, "protect set takes one prefix ('' for all keys)");
   const protection = { prefix: toBytes(text), keysMax: flags.number("max-deletes") };
   if (protection.keysMax < 1) throw badArguments("--max-deletes must be at least 1");
   const name = formatPrefix(protection.prefix);
@@ -70,8 +40,7 @@ export const protectSet: Command = async (context) => {
 };
 
 export const protectUnset: Command = async (context) => {
-  const usage = `protect ${leafCommand(context.path).name} takes one prefix`;
-  const text = singleArgument(context.args, usage);
+  const text = singleArgument(context.args, "protect unset takes one prefix");
   const prefix = toBytes(text);
   const report = textListing([`Removed the protection of ${formatPrefix(prefix)}`], {
     removed: textField("prefix", prefix),

@@ -141,12 +141,6 @@ if more than one client matches.`,
       ],
       load: async () => (await import("./client-kill.ts")).clientKill,
     },
-    {
-      ...blockUnset,
-      use: "unblock [user <name>] [address <ip>]",
-      short: 'Alias of "block unset"',
-      example: `  kvorumctl client unblock user batch`,
-    },
   ],
 };
 
@@ -245,13 +239,13 @@ const protectUnset: CommandDeclaration = {
 };
 
 export const protect: CommandDeclaration = {
-  ...protectSet,
-  use: "protect <prefix>",
-  long: `Protect prefixes from mass deletion. Changes need the root role. Not supported by etcd servers.
-
-"protect PREFIX" is an alias of "protect set PREFIX".`,
+  use: "protect <subcommand>",
+  short: "Protect prefixes from mass deletion",
+  long: "Protect prefixes from mass deletion. Changes need the root role. Not supported by etcd servers.",
+  example: `  kvorumctl protect set /registry/
+  kvorumctl protect list`,
   group,
-  load: async () => (await import("./protect.ts")).protect,
+  extension: true,
   commands: [
     protectSet,
     protectUnset,
@@ -261,12 +255,6 @@ export const protect: CommandDeclaration = {
       example: `  kvorumctl protect list`,
       extension: true,
       load: async () => (await import("./protect.ts")).protectList,
-    },
-    {
-      ...protectUnset,
-      use: "remove <prefix>",
-      short: 'Alias of "protect unset"',
-      example: `  kvorumctl protect remove /registry/`,
     },
   ],
 };
