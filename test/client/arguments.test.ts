@@ -179,7 +179,11 @@ const BAD_OPTIONS = [
   new AbortController().signal,
   { timeout: 5 },
   { timeoutMS: 5 },
-  { timeoutMs: "5s" },
+  { timeoutMs: "5000" },
+  { timeoutMs: NaN },
+  1,
+  "SIGTERM",
+  null,
   { signal: new AbortController() },
 ];
 
@@ -224,7 +228,20 @@ test("the error names the argument and the remedy", async () => {
     [client, "watch", [{ key: "p", prefix: true }], /prefixRange/],
     [client, "watch", [{ key: 1 }], /must be a string/],
     [client, "watch", [{ key: "k", startRevision: "1st" }], /startRevision must be a number/],
-    [client, "watch", [{ key: "k", filters: 1n }], /invalid watch options/],
+    [client, "watch", [{ key: "k", filters: 1n }], /filters must be an array/],
+    [kv, "put", [{ key: [1] }], /key must be a string/],
+    [kv, "put", [{ key: "k", lease: "123" }], /lease must be a bigint/],
+    [kv, "put", [{ key: "k", prevKv: 1 }], /prevKv must be true or false/],
+    [kv, "range", [{ key: "k", limit: "10" }], /limit must be a number/],
+    [kv, "range", [{ key: "k", revision: "latest" }], /revision must be a number/],
+    [kv, "range", [{ key: "k", sortOrder: "ASCEND" }], /1 \(ASCEND\)/],
+    [cluster, "memberAdd", [{ peerURLs: new Set(["http://a"]) }], /must be an array/],
+    [client, "session", [{ ttlSeconds: "10" }], /ttlSeconds must be a number/],
+    [client, "withLeadership", ["l", work, { again: true }], /set requeue/],
+    [lease, "keepAlive", [1n, { graceMs: "5" }], /graceMs must be a number/],
+    [lib, "createClient", [{ endpoints: [endpoint], dialTimeoutMs: "5" }], /must be a number/],
+    [lib, "createClient", [{ endpoints: [endpoint], tls: true }], /tls must be an object/],
+    [lib, "createClient", [{ endpoints: [endpoint], tls: { key: [{ pem: "" }] } }], /must be PEM/],
     [lib, "putOp", ["k", "v", 1n], /\{ lease \}/],
     [kv, "get", [undefined], /key must be a string or a Uint8Array/],
     [kv, "get", ["k", { prefix: true }], /prefixRange/],
@@ -255,54 +272,26 @@ test("the error names the argument and the remedy", async () => {
   assert.throws(() => new lib.Barrier(untyped(session), "b"), /session.client/);
 });
 
-test("untyped arguments that do what they appear to do are accepted", async () => {
+test("an object may have unrelated fields", async () => {
   const { kv, lease } = client;
   const stored = KeyValue.create({ key: Buffer.of(1), modRevision: 3, version: 2, lease: 1n });
-  const both = { key: "k", timeoutMs: "5000" };
+  const both = { key: "k", timeoutMs: 5000 };
   const cases: readonly (readonly [object, string, ...unknown[]])[] = [
     [kv, "put", stored],
     [kv, "range", stored],
     [kv, "put", both, both],
     [kv, "range", { key: "k", signal: new AbortController().signal }],
-    [kv, "put", { key: [1], lease: "123", ttl: 5, id: 1 }],
-    [kv, "range", { ...lib.prefixRange("p"), prefix: "p", limit: "10", sortOrder: "ASCEND" }],
+    [kv, "put", { key: "k", lease: 123n, ttl: 5, id: 1 }],
+    [kv, "range", { ...lib.prefixRange("p"), prefix: "p" }],
     [kv, "get", "k", { endpoints: [endpoint], limit: 1, prefix: false }],
     [kv, "get", "k", new AbortController()],
-    [kv, "get", "k", { timeoutMs: NaN }],
-    [kv, "txn", { success: ["a", "b"].map(untyped(lib.getOp)) }],
-    [kv, "txn", { success: ["a", "b"].map(untyped(lib.deleteOp)) }],
-    [lease, "grant", { TTL: "5", ID: 0 }],
-    [lease, "revoke", "0x7f"],
-    [lease, "revoke", 1n, 1n, new Set([1n])],
     [lease, "timeToLive", { ID: undefined }],
     [kv, "get", "k", { endpoints: [endpoint] }],
-    [client.cluster, "memberAdd", { peerURLs: new Set(["http://a"]) }],
-    [kv, "get", "k", 1, ["j", "k"]],
     [kv, "get", "k", { host: "h", prefix: "app/", timeout: 5 }],
-    [kv, "range", { key: "k", limit: NaN, revision: "latest", sortOrder: "asc" }],
     [kv, "range", { key: undefined, rangeEnd: "z" }],
     [kv, "put", { key: "k", owner: "me", ttl: 5 }],
-    [kv, "txn", { compare: false, success: [lib.putOp("k", "v", untyped({ value: 5 }))] }],
   ];
   for (const [target, method, ...args] of cases) {
     await assert.rejects(invoke(target, method, args), (error) => error === SENT);
   }
-});
-
-test("watches, keep-alives and clients accept what an unset variable or JSON gives", async (t) => {
-  const loose = connect(t, members, untyped({ maxSendBytes: null, AUTH_TOKEN: "own" }));
-  const { ID } = await loose.lease.grant({ TTL: 60 });
-  await using renewals = loose.lease.keepAlive(untyped(String(ID)));
-  assert.equal((await renewals.next()).value?.ID, ID);
-
-  const { header } = await loose.kv.range(key);
-  await loose.kv.put({ key: "k", value: "after" });
-  await using watcher = loose.watch({ key: "k", startRevision: NaN, after: header });
-  assert.equal(lib.toText((await watcher.events().next()).value?.kv?.value), "after");
-  for (const options of [{}, { key: "a", other: 1 }, { ...lib.prefixRange("p"), prefix: true }]) {
-    loose.watch(options).cancel();
-  }
-
-  await (await loose.session({ leaseId: ID })).close(untyped("SIGTERM"));
-  assert.equal((await loose.lease.timeToLive({ ID })).TTL, -1);
 });

@@ -44,18 +44,6 @@ test("invalid options get one line that quotes no key", () => {
   }
 });
 
-test("the loose options that 0.6.0 accepted still work", async (t) => {
-  const tls = { ca: ca.cert, ...pair };
-  const cases: object[] = [
-    { tls, commandTimeoutMs: NaN, keepaliveTimeMs: "20000", autoSyncIntervalMs: false },
-    { tls, onPrem: true, balancing: "round_robin" },
-    { tls: { ...tls, caFile: "unused.pem", key: [{ pem: pair.key }] } },
-    { tls: { ...tls, ca: Buffer.alloc(0), insecureSkipVerify: true } },
-  ];
-  for (const options of cases)
-    assert.equal(await connect(t, cluster, options).kv.get("none"), undefined);
-});
-
 test("a client follows its files, and keeps the last valid pair", async (t) => {
   const files = ca.issueFiles(makeTempDir("client"), "app", { commonName: "stranger" });
   const warnings: string[] = [];

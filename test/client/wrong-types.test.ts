@@ -39,15 +39,13 @@ test("a value that is not bytes fails its own call, and no later one", async () 
   assert.equal(toText((await client.kv.get("k"))?.value), "kept");
 });
 
-test("durations may be numeric strings, and a grace period never shortens the lease", async () => {
+test("a grace period never shortens the lease", async () => {
   for (const [graceSeconds, expected] of [
-    ["2", 12],
+    [2, 12],
     [-5, 10],
     [0.9, 11],
   ]) {
-    const session = await client.session(
-      untyped({ ttlSeconds: "10", graceSeconds, timeoutMs: "60000" }),
-    );
+    const session = await client.session(untyped({ ttlSeconds: 10, graceSeconds }));
     assert.equal(session.ttlSeconds, expected);
   }
 });

@@ -25,7 +25,6 @@ export const LONG_PERIOD = 12;
 
 const FAILOVER_MATRIX = "test/failover/matrix.long.test.ts";
 const ROTATED_BY_SEED = [
-  "test/client/loose-arguments.long.test.ts",
   "test/failover/etcd.long.test.ts",
   "test/failover/earlier-clients.long.test.ts",
 ];

@@ -1,6 +1,6 @@
 /** The result of `kvorum --dry-run` for programs, which must not depend on the wording of its report. */
 
-/** If this variable is 1, the report ends with a line of JSON. Releases before 0.7.0 ignore it, and would reject a flag. */
+/** If this variable is 1, the report ends with a line of JSON. */
 export const DRY_RUN_JSON_VARIABLE = "KVORUM_DRY_RUN_JSON";
 
 /** The findings of one check that a program may act on. */

@@ -27,73 +27,68 @@ export interface MemberDetails {
   readonly lastWriteMs?: number;
   /** See `SnapshotProvenance.originId`. */
   readonly originId?: string | undefined;
-  /** A random ID that changes at each start, and so tells apart two processes with one member ID. Absent before 0.8.0. */
+  /** A random ID that changes at each start, and so tells apart two processes with one member ID. */
   readonly instanceId?: string;
-  /** Present if the member ignored `--force-new-cluster`, because its previous start also had it. Absent before 0.8.0. */
+  /** Present if the member ignored `--force-new-cluster`, because its previous start also had it. */
   readonly isForceIgnored?: true | undefined;
   /** An absolute path. */
   readonly dataDir?: string;
-  /** Absent before 0.3.0, when every member ran on LevelDB. */
   readonly storageEngine?: string;
-  /** Absent if the member knows of no rescue, and before 0.3.0. */
+  /** Absent if the member knows of no rescue. */
   readonly rescue?: RescueDetails | undefined;
-  /** Present if the cluster was created by a restore. Absent before 0.7.0. */
+  /** Present if the cluster was created by a restore. */
   readonly restore?: RestoreDetails | undefined;
-  /** Absent unless a member is known to hold another history, and before 0.4.0. */
+  /** Absent unless a member is known to hold another history. */
   readonly divergence?: DivergenceDetails | undefined;
   /** The peers that this member rejects; absent if there are none. */
   readonly refused?: readonly RejectedMember[];
-  /** Absent without TLS, and before 0.3.0. */
+  /** Absent without TLS. */
   readonly pki?: PkiDetails;
-  /** The links to the other members. Absent before 0.3.0. */
+  /** The links to the other members. */
   readonly peers?: readonly PeerLink[];
-  /** Absent before 0.3.0. */
   readonly listeners?: readonly ListenerDetails[];
-  /** The use of each connection limit. Absent before 0.3.0. */
+  /** The use of each connection limit. */
   readonly connections?: readonly ConnectionCount[];
-  /** The first few client connections that are at their stream limit. Absent if there are none, and before 0.6.0. */
+  /** The first few client connections that are at their stream limit. Absent if there are none. */
   readonly fullConnections?: readonly FullConnection[];
-  /** Absent if the cluster has never had continuous backup, and before 0.3.0. */
+  /** Absent if the cluster has never had continuous backup. */
   readonly backup?: BackupStatus;
   /** Present if the data was restored from a cluster with continuous backup, and this one has no location for it. */
   readonly hasEndedBackup?: true;
-  /** The last archiver's settings, also after a restore. Long recipients are omitted. Absent before 0.7.0. */
+  /** The last archiver's settings, also after a restore. Long recipients are omitted. */
   readonly backupSettings?: RecordedBackupSettings;
   /** Why the member cannot serve requests, if it knows. */
   readonly unavailable?: string;
-  /** Absent before 0.4.0. */
   readonly health?: MemberHealth;
   /** The value of the member's `--read-replica`, present only if it contradicts the member's role. */
   readonly readReplicaFlag?: boolean;
-  /** The peer URLs in the member's own settings, which the member list may lack. Absent before 0.4.0. */
+  /** The peer URLs in the member's own settings, which the member list may lack. */
   readonly advertisedPeerURLs?: readonly string[];
-  /** The address changes in its data directory that the member list does not reflect yet. Absent before 0.4.0. */
+  /** The address changes in its data directory that the member list does not reflect yet. */
   readonly moves?: readonly MoveDetails[];
   /** Present until a migration from etcd is finalized. */
   readonly migration?: MigrationDetails;
-  /** The directories in which the member keeps etcd's files from its conversion. Absent if there are none, and before 0.5.0. */
+  /** The directories in which the member keeps etcd's files from its conversion. Absent if there are none. */
   readonly etcdFiles?: readonly string[];
-  /** The systemd service that runs the member, without its suffix. Absent if there is none, and before 0.6.0. */
+  /** The systemd service that runs the member, without its suffix. Absent if there is none. */
   readonly service?: string;
-  /** The value of the member's `--auto-join`. Absent before 0.5.0. */
+  /** The value of the member's `--auto-join`. */
   readonly autoJoin?: boolean;
-  /** Absent before 0.5.0. */
   readonly security?: SecurityDetails;
-  /** Absent before 0.7.0. */
   readonly tls?: TlsModeDetails | undefined;
-  /** True if the cluster was secured in place, and its members must accept only TLS. Absent before 0.8.0. */
+  /** True if the cluster was secured in place, and its members must accept only TLS. */
   readonly requiresTls?: boolean;
   /** True if the data records that requirement, but no member follows it, as after a restore to plaintext URLs. */
   readonly hasLostTls?: boolean | undefined;
-  /** Present if the peer port accepts the certificates of applications. Absent before 0.8.0. */
+  /** Present if the peer port accepts the certificates of applications. */
   readonly openPeerPort?:
     | { readonly cause: "sharedCa" | "unverified" | "plaintext"; readonly hasAuth: boolean }
     | undefined;
-  /** The peers that send Raft messages with this cluster's ID, but are neither listed nor removed. Absent before 0.5.0. */
+  /** The peers that send Raft messages with this cluster's ID, but are neither listed nor removed. */
   readonly unlistedPeers?: readonly UnlistedPeer[];
-  /** The connected members that lag behind this leader. Absent if there are none, and before 0.5.0. */
+  /** The connected members that lag behind this leader. Absent if there are none. */
   readonly catchUps?: readonly CatchUp[];
-  /** Present while an early compaction has shortened the retention. Absent before 0.7.0. */
+  /** Present while an early compaction has shortened the retention. */
   readonly earlyCompaction?: EarlyCompactionDetails;
 }
 
@@ -226,15 +221,15 @@ export interface MemoryUsage {
 }
 
 export interface MemoryDetails extends MemoryUsage {
-  /** The memory that is reserved for clients, or 0 if it does not lower the budget. Absent before 0.9.0. */
+  /** The memory that is reserved for clients, or 0 if it does not lower the budget. */
   readonly reservedBytes?: number;
   /** An estimate. */
   readonly watcherBytes: number;
   /** True if the whole cluster rejects puts and lease grants because of this member. */
   readonly rejectsWrites: boolean;
   readonly rejectsWatchers: boolean;
-  /** True if the replicated data has nearly used the budget. Absent before 0.7.0, where clients counted toward it. */
-  readonly isDataLarge?: boolean;
+  /** True if the replicated data has nearly used the budget. */
+  readonly isDataLarge: boolean;
   readonly clients?: ClientPressure;
 }
 
@@ -300,7 +295,7 @@ export interface FullConnection {
 }
 
 /**
- * The HTTP/1.1 path of `LocalReport` on the client ports, since 0.3.0. With auth enabled, it takes a password (Basic,
+ * The HTTP/1.1 path of `LocalReport` on the client ports. With auth enabled, it takes a password (Basic,
  * with the user name percent-encoded), a token (Bearer) or a client certificate. `?read=false` omits the read.
  */
 export const DIAGNOSIS_PATH = "/diagnosis";
@@ -321,7 +316,7 @@ export interface LocalReport {
 }
 
 /**
- * The response to `DIAGNOSIS_PATH?stop=NAME`, since 0.6.0. A member gives it only about itself and to its own host, but
+ * The response to `DIAGNOSIS_PATH?stop=NAME`. A member gives it only about itself and to its own host, but
  * without credentials. `&wait` says that the caller waits to stop the member.
  */
 export interface StopReport {
@@ -354,13 +349,13 @@ export interface PeerLink {
   /** Why the last dial failed, or why the stream is unusable. Present only if `canSend` is false. */
   readonly error?: string;
   /**
-   * Present with `error` since 0.4.0. `refused` means that the peer responded, but did not accept the stream, and `stalled`
+   * Present with `error`. `refused` means that the peer responded, but did not accept the stream, and `stalled`
    * that heartbeats reach it but entries do not.
    */
   readonly errorKind?: "network" | "tls" | "otherCluster" | "refused" | "stalled";
-  /** The dialed URL, if `error` is that the peer's certificate is for other hosts. Not reported by 0.6.0 and earlier. */
+  /** The dialed URL, if `error` is that the peer's certificate is for other hosts. */
   readonly uncertifiedURL?: string;
-  /** The URL at which the peer is connected, if the member list lacks it. Not reported by 0.6.0 and earlier. */
+  /** The URL at which the peer is connected, if the member list lacks it. */
   readonly unlistedURL?: string;
   /** Why the peer is not reached at its listed URLs. Present only with `unlistedURL`. */
   readonly listedURLError?: string;

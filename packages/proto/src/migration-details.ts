@@ -11,13 +11,13 @@ export interface MigrationDetails {
   readonly mismatchRevision?: number;
   /** Why the member withholds its log from an etcd member, if it does. */
   readonly withheld?: string;
-  /** The number of users that should have a password, but have none on this member. Absent if 0, and before 0.5.0. */
+  /** The number of users that should have a password, but have none on this member. Absent if 0. */
   readonly emptyPasswords?: number;
-  /** Present if the member has seen etcd store v2 keys since it started. Absent before 0.5.0. */
+  /** Present if the member has seen etcd store v2 keys since it started. */
   readonly hasV2Keys?: true;
-  /** The cluster version, such as `3.5.0`. Absent until it is decided, and before 0.5.0. */
+  /** The cluster version, such as `3.5.0`. Absent until it is decided. */
   readonly etcdVersion?: string;
-  /** As of the member's applied index. Absent before 0.5.0. */
+  /** As of the member's applied index. */
   readonly usage?: EtcdUsage;
   /** The etcd members with which it exchanges no Raft messages, with their IDs in hexadecimal. Absent if there are none. */
   readonly ignoredPeers?: readonly { readonly id: string; readonly version: string }[];

@@ -19,9 +19,8 @@ export interface PkiDetails {
   readonly error?: string;
   /** Why the member still uses certificate files that have since been replaced. */
   readonly reloadError?: string;
-  /** Absent before 0.7.0. */
   readonly sharedNames?: SharedNamesDetails;
-  /** The client certificates in use that expire first, if any expires soon. Absent before 0.8.0. */
+  /** The client certificates in use that expire first, if any expires soon. */
   readonly expiringClients?: readonly ExpiringClient[];
 }
 

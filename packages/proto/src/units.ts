@@ -75,7 +75,7 @@ export function parseDurationMs(text: string): number | undefined {
 }
 
 /**
- * Rewrites days and weeks in units that etcd and release 0.2.0 can read: `1d12h` becomes `36h`. Any other text
+ * Rewrites days and weeks in units that etcd can read: `1d12h` becomes `36h`. Any other text
  * is returned unchanged.
  */
 export function toGoDuration(text: string): string {

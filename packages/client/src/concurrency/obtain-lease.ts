@@ -41,10 +41,15 @@ export async function obtainLease(
   options: SessionOptions,
 ): Promise<GrantedLease> {
   checkCallOptions(options, [...CALL_OPTIONS, ...SESSION_OPTIONS, "leaseId"]);
-  const { ttlSeconds: ttl, graceSeconds: grace, leaseId, timeoutMs, ...rest } = options;
-  const ttlSeconds = Number.isNaN(Number(ttl)) ? DEFAULT_TTL_SECONDS : Number(ttl);
-  // A string from the environment would be concatenated, and a negative grace period would outlive the lease.
-  const graceSeconds = Math.max(0, Number(grace) || 0);
+  const {
+    ttlSeconds = DEFAULT_TTL_SECONDS,
+    graceSeconds: grace = 0,
+    leaseId,
+    timeoutMs,
+    ...rest
+  } = options;
+  // A negative grace period would outlive the lease.
+  const graceSeconds = Math.max(0, grace);
   const deadline = new CallScope(timeoutMs);
   let id = leaseId;
   for (let count = 1; ; count++) {

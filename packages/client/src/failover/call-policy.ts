@@ -238,7 +238,7 @@ export class CallPolicy {
       const isInformative = isTimeout && last.cause === undefined && !this.write?.hasOpenAttempt;
       return (isInformative ? this.#persistentError : undefined) ?? last;
     }
-    const saysSo = mayBeApplied(last, 0) || last.message.startsWith(WRITE_APPLIED);
+    const saysSo = mayBeApplied(last) || last.message.startsWith(WRITE_APPLIED);
     if (last === this.#cause || (saysSo && !isTimeout)) return last;
     // Programs take a status such as "too many requests" to mean that nothing was written, and would repeat the write.
     const { code, message } = this.#cause ?? EtcdErrors.contextDeadlineExceeded;
@@ -270,8 +270,8 @@ export class CallPolicy {
     };
   }
 
-  #classify({ path, sentAt, group }: Attempt, failure: Failure): FailureKind {
-    const { error, now, isDisconnected } = failure;
+  #classify({ path, group }: Attempt, failure: Failure): FailureKind {
+    const { error, isDisconnected } = failure;
     if (isStreamRefused(error)) {
       // HAProxy also refuses a stream that it has forwarded, even after a GOAWAY. Only a call without an ID has to rely on that.
       return path.isDirect || (isDisconnected && group?.id === undefined) ? "unsent" : "lost";
@@ -281,8 +281,7 @@ export class CallPolicy {
       const isDoubtful = group.open > 1 || group.refusedOn.length > 0 || path.balancesRequests;
       if (isDoubtful) return "refused";
     }
-    const elapsedMs = this.#traits.isOpenEnded ? Infinity : now - sentAt;
-    return classifyFailure(error, elapsedMs, path.isDirect);
+    return classifyFailure(error, this.#traits.isOpenEnded, path.isDirect);
   }
 
   #record(group: AttemptGroup, path: Path, kind: FailureKind, error: EtcdError): void {
@@ -295,7 +294,7 @@ export class CallPolicy {
       write.failId(group, isExpired);
     } else if (kind === "refused" || isRefusedByProxy) write.refuse(group, path);
     else if (kind === "unsent" || kind === "rejected") write.reject(group);
-    else if (mayBeApplied(error, 0) || isProxyFailure(error)) {
+    else if (mayBeApplied(error) || isProxyFailure(error)) {
       this.#cause ??= error;
     }
   }
@@ -382,5 +381,5 @@ function failWithTimeout(): Action {
 
 /** True for the refusal of a learner or of another cluster, which waiting does not end. */
 function isRefusedForGood(error: EtcdError): boolean {
-  return (isRefusal(error, 0) && !isUnavailable(error)) || isStaleToken(error);
+  return (isRefusal(error) && !isUnavailable(error)) || isStaleToken(error);
 }

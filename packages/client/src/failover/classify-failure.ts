@@ -39,22 +39,17 @@ const MEMBER_ERROR =
 /** The response was lost after the server had processed the request, although the status code does not say so. */
 const RESPONSE_LOST = /^(context deadline exceeded|context canceled|etcdserver: request timed out)/;
 
-/**
- * Kvorum before 0.6.0 also responds with "no leader" when a proposal times out, and may still apply it. That timeout is
- * always longer than this.
- */
-const PROPOSAL_TIMEOUT_MS_MIN = 5000;
-
-/** `isDirect` rules out that a proxy has made up the status. */
+/** `isOpenEnded` marks a call that may have written before it lost its leader. `isDirect` rules out that a proxy has made up the status. */
 export function classifyFailure(
   error: EtcdError,
-  elapsedMs: number,
+  isOpenEnded: boolean,
   isDirect: boolean,
 ): FailureKind {
   if (isNotSent(error) || isWithdrawn(error)) return "unsent";
   if (isUnreadable(error)) return "unreadable";
-  if (isRefusal(error, elapsedMs) || isStaleToken(error) || isProxyRefusal(error)) return "refused";
-  if (mayBeApplied(error, elapsedMs) || (isProxyFailure(error) && !isDirect)) return "lost";
+  if (isOpenEnded && error.is(EtcdErrors.noLeader)) return "lost";
+  if (isRefusal(error) || isStaleToken(error) || isProxyRefusal(error)) return "refused";
+  if (mayBeApplied(error) || (isProxyFailure(error) && !isDirect)) return "lost";
   return error.message === WRITE_ID_EXPIRED.message ? "refused" : "rejected";
 }
 
@@ -69,9 +64,9 @@ export function isStreamRefused({ message }: EtcdError): boolean {
 }
 
 /** True if the member refused the request without processing it, for a reason that need not apply to other members. */
-export function isRefusal(error: EtcdError, elapsedMs: number): boolean {
+export function isRefusal(error: EtcdError): boolean {
   return (
-    (error.is(EtcdErrors.noLeader) && elapsedMs < PROPOSAL_TIMEOUT_MS_MIN) ||
+    error.is(EtcdErrors.noLeader) ||
     error.is(EtcdErrors.notSupportedForLearner) ||
     error.is(EtcdErrors.clusterIdMismatch) ||
     error.message.startsWith(FAILOVER_REFUSAL)
@@ -79,8 +74,8 @@ export function isRefusal(error: EtcdError, elapsedMs: number): boolean {
 }
 
 /** True if a write that failed with this error may have been applied, or may still be. */
-export function mayBeApplied(error: EtcdError, elapsedMs: number): boolean {
-  if (isNotSent(error) || isRefusal(error, elapsedMs) || error.is(EtcdErrors.unhealthy)) {
+export function mayBeApplied(error: EtcdError): boolean {
+  if (isNotSent(error) || isRefusal(error) || error.is(EtcdErrors.unhealthy)) {
     return false;
   }
   return (
@@ -130,7 +125,7 @@ export function isProxyRejection({ message }: EtcdError): boolean {
 export function isEndpointFailure(error: EtcdError): boolean {
   if (error.is(EtcdErrors.unhealthy)) return false;
   if (isNotSent(error) || error.code === GrpcCode.DeadlineExceeded) return true;
-  return isUnavailable(error) || isRefusal(error, 0);
+  return isUnavailable(error) || isRefusal(error);
 }
 
 /** True if the member is running, but cannot reach a quorum at the moment. */

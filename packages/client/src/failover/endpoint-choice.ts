@@ -40,7 +40,7 @@ const PROBE_VALID_INTERVALS = 4;
 /** Waiting does not help with a learner, as it does with a proxy that has no backend. */
 function rejectsForGood({ rank, fault }: EndpointHealth): boolean {
   if (rank !== Rank.rejecting || fault === undefined) return false;
-  return isRefusal(fault.error, 0) && !isUnavailable(fault.error);
+  return isRefusal(fault.error) && !isUnavailable(fault.error);
 }
 
 function lacksBackend(health: EndpointHealth): boolean {
@@ -106,8 +106,7 @@ export class EndpointChoice {
     const isUnverified = endpoints.isPinned && !endpoints.belongs(health);
     const isRetry = failedAt !== undefined;
     const isConfirmed = fault?.confirmedAt !== undefined;
-    const wasRejected =
-      isRetry && fault && (isRefusal(fault.error, 0) || isProxyFailure(fault.error));
+    const wasRejected = isRetry && fault && (isRefusal(fault.error) || isProxyFailure(fault.error));
     const isSuspect = isConfirmed || wasRejected === true;
     if (!connection.isReady || isSuspect || isUnverified) health.probe(0, now);
     // A lagging etcd member passes a probe that has no token, so no fault would start the search for a hedge.

@@ -159,11 +159,10 @@ describe("failover", () => {
 
   test("only a prompt 'no leader' shows that a write was not applied", () => {
     const noLeader = EtcdError.from(EtcdErrors.noLeader);
-    assert.equal(mayBeApplied(noLeader, 300), false);
-    assert.equal(mayBeApplied(noLeader, 7000), true);
-    assert.equal(mayBeApplied(new EtcdError(14, "read ECONNRESET"), 0), true);
-    assert.equal(mayBeApplied(new EtcdError(14, "No connection established"), 0), false);
-    assert.equal(mayBeApplied(EtcdError.from(EtcdErrors.unhealthy), 0), false);
+    assert.equal(mayBeApplied(noLeader), false);
+    assert.equal(mayBeApplied(new EtcdError(14, "read ECONNRESET")), true);
+    assert.equal(mayBeApplied(new EtcdError(14, "No connection established")), false);
+    assert.equal(mayBeApplied(EtcdError.from(EtcdErrors.unhealthy)), false);
   });
 });
 

@@ -278,7 +278,7 @@ export class ResumingStream<Request, Response extends { header?: ResponseHeader 
     this.#router.fail(route, error);
     if (!this.#router.hasChoice(this.#options)) {
       if (this.#router.canMove(route, this.#options)) return true;
-      return !isFinalNoLeader && (isBrokenStream(error) || !isRefusal(error, 0));
+      return !isFinalNoLeader && (isBrokenStream(error) || !isRefusal(error));
     }
     const { names, slots } = this.#router.endpoints;
     const mayReachOthers =

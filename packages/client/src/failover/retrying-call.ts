@@ -267,7 +267,7 @@ export class RetryingCall<Result> {
       await flight.scope.race(pending);
       return error;
     } catch (thrown) {
-      const isUndone = !this.#spec.isWrite || (error !== undefined && isRefusal(error, 0));
+      const isUndone = !this.#spec.isWrite || (error !== undefined && isRefusal(error));
       if (isUndone && thrown instanceof EtcdError && !(thrown instanceof CallError)) return thrown;
       if (error && !flight.canceler.aborted) this.#onFailure(flight, error);
       throw thrown;

@@ -6,11 +6,6 @@ export type Certificates = Partial<Record<PemField, Buffer>>;
 
 function toBuffer(value: unknown, field: PemField): Buffer {
   if (typeof value === "string" || ArrayBuffer.isView(value)) return Buffer.from(value as string);
-  // Node.js accepts a list, such as `tls.rootCertificates`.
-  if (Array.isArray(value))
-    return Buffer.from(value.map((each) => toBuffer(each, field)).join("\n"));
-  if (typeof value === "object" && value !== null && "pem" in value)
-    return toBuffer(value.pem, field);
   throw new TypeError(`tls.${field} must be PEM in a string or a Buffer`);
 }
 

@@ -9,7 +9,7 @@ import type { Invoker } from "../failover/invoker.ts";
 import type { CallOptions } from "../transport/options.ts";
 import { type CheckedInvoker, withChecks } from "./check-request.ts";
 
-/** Continuous backup and live restore. Requires the root role and Kvorum 0.3.0; etcd returns Unimplemented. */
+/** Continuous backup and live restore. Requires the root role; etcd returns Unimplemented. */
 export class BackupClient {
   readonly #invoker: CheckedInvoker;
 

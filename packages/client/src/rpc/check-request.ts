@@ -4,6 +4,8 @@ import type { Invoker } from "../failover/invoker.ts";
 import {
   argumentError,
   CALL_OPTIONS,
+  checkArray,
+  checkBoolean,
   checkBytes,
   checkCallOptions,
   checkExtraFields,
@@ -22,7 +24,7 @@ interface Schema {
   readonly names: readonly string[];
   /** Only the outermost message gets defaults, and the encoder fails on a nested one without these fields. */
   readonly needsWhenNested: readonly string[];
-  /** Matches the fields that say what the request acts on, for which undefined or NaN cannot mean the default. */
+  /** Matches the fields that say what the request acts on, for which undefined cannot mean the default. */
   readonly subject: RegExp | undefined;
 }
 
@@ -61,21 +63,24 @@ export function checkCall(
 
 /** `label` names the argument in an error. */
 export function checkRequest(type: AnyMessage, request: unknown, label = "the request"): void {
-  const { fields, names, subject } = schemaOf(type);
+  const { names } = schemaOf(type);
   if (!hasFields(request)) {
     throw argumentError(label, `an object with fields of { ${names.join(", ")} }`, request);
   }
+  checkTypes(type, request);
+  checkExtraFields(request, names);
+}
+
+export function checkTypes(type: AnyMessage, request: Fields): void {
+  const { fields, subject } = schemaOf(type);
   for (const name in request) {
     const [field, value] = [fields.get(name), request[name]];
     if (field === undefined) continue;
     // A range without a key begins at the start of its namespace, and a put with `ignoreValue` needs no value.
     const isUnused = name === "value" ? request["ignoreValue"] : request["rangeEnd"];
     const isNeeded = subject?.test(name) === true && !isUnused;
-    if (isNeeded && !field.bigint && /int/.test(field.kind) && Number.isNaN(Number(value ?? NaN)))
-      throw argumentError(name, "a number", value);
-    if (isNeeded || (value !== undefined && value !== null)) checkField(field, value);
+    if (isNeeded || value !== undefined) checkField(field, value);
   }
-  checkExtraFields(request, names);
 }
 
 /** @internal */
@@ -111,26 +116,19 @@ function checkMethod<Request, Response>(
 
 function checkField(field: FieldInfo, value: unknown): void {
   if (!field.repeated) return checkValue(field, value);
-  if (!value) return;
-  // The encoder indexes messages, but iterates over other items.
-  const isList = Array.isArray(value) || (value instanceof Set && field.messageType === undefined);
-  if (!isList) throw argumentError(field.localName, "an array", value);
+  checkArray(field.localName, value);
   for (const item of value) checkValue(field, item);
 }
 
 function checkValue(field: FieldInfo, value: unknown): void {
   const { kind, localName: name, messageType, enumType } = field;
   if (kind === "bytes") return checkBytes(name, value);
-  if (field.bigint) return checkId(name, value ?? undefined);
+  if (field.bigint) return checkId(name, value);
   if (messageType !== undefined) return checkNested(messageType, value, field);
   if (kind === "string" && typeof value !== "string") throw argumentError(name, "a string", value);
-  if (kind === "bool" && value === "false") throw argumentError(name, "true or false", value);
-  if (kind === "string" || kind === "bool") return;
-  if (typeof value === "bigint") throw argumentError(name, "a number", value);
-  const isName = typeof value === "string" && Number.isNaN(Number(value));
-  if (enumType === undefined || !isName) return checkNumber(name, value);
-  // A name is sent as 0. That is right for the first one, and for the order that a range has by default.
-  if (enumType[value.toUpperCase()] === 0 || /^asc/i.test(value)) return;
+  if (kind === "string") return;
+  if (kind === "bool") return checkBoolean(name, value);
+  if (enumType === undefined || typeof value === "number") return checkNumber(name, value);
   const choices = Object.entries(enumType).map(([key, number]) => `${number} (${key})`);
   throw argumentError(name, `one of the numbers ${choices.join(", ")}`, value);
 }

@@ -1,7 +1,5 @@
 import {
   Cluster,
-  EtcdError,
-  GrpcCode,
   type InvitationCreateResponse,
   type InvitationListResponse,
   type InvitationRevokeResponse,
@@ -24,7 +22,7 @@ import {
   Watch,
 } from "@kvorum/proto";
 import type { Invoker } from "../failover/invoker.ts";
-import { checkCallOptions, checkFields, toArray } from "../transport/check-argument.ts";
+import { checkCallOptions, checkFields } from "../transport/check-argument.ts";
 import type { CallOptions, RetryPolicy } from "../transport/options.ts";
 import { readClusterId, readHeaderAnonymously } from "../failover/member-probe.ts";
 import { type CheckedInvoker, withChecks } from "./check-request.ts";
@@ -74,16 +72,16 @@ export class ClusterClient {
     return this.#invoker.unary(Cluster.memberAdd, request, "nonRepeatable", options);
   }
 
-  /** Adds a read replica. Requires Kvorum 0.4.0 on all members; etcd returns Unimplemented. */
+  /** Adds a read replica. etcd returns Unimplemented. */
   async memberAddReplica(
     peerUrls: readonly string[],
     options?: CallOptions & { readonly name?: string },
   ): Promise<MemberAddResponse> {
-    const request = { peerUrls: toArray("peerUrls", peerUrls), name: options?.name ?? "" };
+    const request = { peerUrls: peerUrls as string[], name: options?.name ?? "" };
     return this.#invoker.unary(Replicas.add, request, "nonRepeatable", options);
   }
 
-  /** Unlike `memberList`, this also names the members that have not started. Requires Kvorum 0.6.0. */
+  /** Unlike `memberList`, this also names the members that have not started. etcd returns Unimplemented. */
   memberNames(options?: CallOptions): Promise<MemberNamesResponse> {
     return this.#invoker.unary(Members.listNames, {}, "repeatable", options);
   }
@@ -125,29 +123,25 @@ export class ClusterClient {
   ): Promise<InvitationCreateResponse> {
     checkFields("the invitation", invitation, ["name", "ttlSeconds", "peerUrls", "readReplica"]);
     const { name = "", ttlSeconds = 0, peerUrls = [], readReplica = false } = invitation;
-    const response = await this.#invoker.unary(
+    return this.#invoker.unary(
       Invitations.create,
-      { name, ttl: ttlSeconds, peerUrls: toArray("peerUrls", peerUrls), readReplica },
+      { name, ttl: ttlSeconds, peerUrls: peerUrls as string[], readReplica },
       "nonRepeatable",
       options,
     );
-    if (response.readReplica === readReplica) return response;
-    // An older member has invited a voter. If it cannot revoke that, the token is still lost with this response.
-    await this.invitationRevoke([response.id], options).catch(() => undefined);
-    throw new EtcdError(GrpcCode.Unimplemented, "the member does not support read replicas");
   }
 
-  /** Lists the invitations, without their secrets. Requires Kvorum 0.3.0. */
+  /** Lists the invitations, without their secrets. */
   invitationList(options?: CallOptions): Promise<InvitationListResponse> {
     return this.#invoker.unary(Invitations.list, {}, "repeatable", options);
   }
 
-  /** Revokes invitations, so that they admit no member. Requires Kvorum 0.3.0 on all members. */
+  /** Revokes invitations, so that they admit no member. */
   async invitationRevoke(
     ids: readonly string[],
     options?: CallOptions,
   ): Promise<InvitationRevokeResponse> {
-    const request = { ids: toArray("ids", ids) };
+    const request = { ids: ids as string[] };
     return this.#invoker.unary(Invitations.revoke, request, "repeatable", options);
   }
 
@@ -163,7 +157,7 @@ export class ClusterClient {
     checkFields("the change", change, ["set", "unset"]);
     const { set = {}, unset = [] } = change;
     const pairs = Object.entries(set).map(([flag, value]) => Setting.create({ flag, value }));
-    const request = { set: pairs, unset: toArray("unset", unset) };
+    const request = { set: pairs, unset: unset as string[] };
     return this.#invoker.unary(Settings.change, request, "nonRepeatable", options);
   }
 

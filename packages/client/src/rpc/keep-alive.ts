@@ -23,7 +23,7 @@ import { runInPollPhase } from "../transport/poll-phase.ts";
 import type { Invoker } from "../failover/invoker.ts";
 import type { OpenStream, ResumingStream } from "../failover/resuming-stream.ts";
 import { cancelable, type DisposableGenerator } from "./cancelable.ts";
-import { checkId } from "../transport/check-argument.ts";
+import { checkCallOptions, checkId } from "../transport/check-argument.ts";
 import { ResponseQueue } from "./response-queue.ts";
 
 const REOPEN_MS = 500;
@@ -87,6 +87,7 @@ export class KeepAliveLoop {
   /** Starts renewing immediately. Stops when the generator is closed or `signal` aborts. */
   keepAlive(id: bigint, options: KeepAliveOptions): DisposableGenerator<LeaseKeepAliveResponse> {
     checkId("ID", id);
+    checkCallOptions(options, ["signal", "firstResponseTimeoutMs", "graceMs"]);
     // Responses are matched by their signed ID.
     const ID = BigInt.asIntN(64, id);
     const {

@@ -103,7 +103,7 @@ export class MaintenanceClient {
 
   /**
    * Reports that a snapshot of a cluster is stored, to `endpoint` or else to any member. Resolves to false if that member
-   * belongs to another cluster, or runs etcd or a release before 0.7.0.
+   * belongs to another cluster, or runs etcd.
    */
   async recordBackup(
     clusterId: bigint,

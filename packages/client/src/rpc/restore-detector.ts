@@ -4,7 +4,7 @@
  *
  * 1. Another cluster ID, or a revision or a term that goes back, is certain with any server.
  * 2. A restored member states its restore point. Any earlier position precedes the restore.
- * 3. Where a header states no revision or no term, as before 0.8.0, a rise that only a restore explains takes its place.
+ * 3. Where a header states no revision or no term, as etcd's does, a rise that only a restore explains takes its place.
  */
 import { getRestorePoint, getRestoreTerm, isTermJump, type ResponseHeader } from "@kvorum/proto";
 

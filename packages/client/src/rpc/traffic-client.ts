@@ -24,7 +24,7 @@ export interface LimitInput extends Partial<Omit<Limit, "target">> {
 }
 
 /**
- * Load by client, rate limits and protected prefixes. Requires Kvorum 0.4.0; older members and etcd return
+ * Load by client, rate limits and protected prefixes. etcd returns
  * Unimplemented. `top`, `clientList` and `clientKill` concern only the member that responds.
  */
 export class TrafficClient {

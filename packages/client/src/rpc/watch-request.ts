@@ -1,5 +1,6 @@
 import { toRangeFields, unpooled, WatchCreateRequest, type WatchInput } from "@kvorum/proto";
-import { checkNumber, hasFields } from "../transport/check-argument.ts";
+import { checkOption, hasFields } from "../transport/check-argument.ts";
+import { checkTypes } from "./check-request.ts";
 import type { KeyPrefix } from "./key-prefix.ts";
 
 /** The key that servers watch when a request's key is empty. */
@@ -13,7 +14,9 @@ const OPTION_NAMES: ReadonlySet<string> = new Set([
 /** Throws a TypeError for options that would watch other keys than they appear to. */
 export function checkWatchOptions(options: unknown): void {
   if (!hasFields(options)) throw new TypeError(`watch takes an object of options; ${USAGE}`);
+  checkTypes(WatchCreateRequest, options);
   const { key, rangeEnd, prefix } = options;
+  for (const name of ["signal", "timeoutMs", "hasLeader"]) checkOption(name, options[name]);
   if (rangeEnd !== undefined) return;
   const unknown = Object.keys(options).find((name) =>
     key === undefined ? !OPTION_NAMES.has(name) : name === "prefix" && prefix === true,
@@ -21,20 +24,14 @@ export function checkWatchOptions(options: unknown): void {
   if (unknown !== undefined) throw new TypeError(`watch has no option "${unknown}"; ${USAGE}`);
 }
 
-/** Returns a copy that is known to encode, so that a bad option throws at once. */
+/** Returns a copy, which the caller's later changes do not affect. */
 export function toWatchRequest(
   input: WatchInput & { readonly after?: { readonly revision: number } | undefined },
   prefix: KeyPrefix,
 ): WatchCreateRequest {
   const { key, rangeEnd } = toRangeFields(input);
   const range = prefix.add({ key: key.length === 0 ? FIRST_KEY : key, rangeEnd });
-  checkNumber("startRevision", input.startRevision);
-  const given = Number(input.startRevision ?? NaN);
-  const startRevision = Number.isNaN(given) ? (input.after?.revision ?? -1) + 1 : given;
-  try {
-    const request = WatchCreateRequest.create({ ...input, ...range, startRevision });
-    return WatchCreateRequest.decode(unpooled(WatchCreateRequest.encode(request)));
-  } catch (cause) {
-    throw new TypeError(`invalid watch options: ${(cause as Error).message}`, { cause });
-  }
+  const startRevision = input.startRevision ?? (input.after?.revision ?? -1) + 1;
+  const request = WatchCreateRequest.create({ ...input, ...range, startRevision });
+  return WatchCreateRequest.decode(unpooled(WatchCreateRequest.encode(request)));
 }

@@ -54,7 +54,7 @@ export class CallScope {
 
   constructor(timeoutMs: number | undefined, ...signals: (Signal | undefined)[]) {
     const isLimited = timeoutMs !== undefined && timeoutMs > 0;
-    this.#expiresAt = isLimited ? performance.now() + Number(timeoutMs) : Infinity;
+    this.#expiresAt = isLimited ? performance.now() + timeoutMs : Infinity;
     this.#signals = signals.filter((signal) => signal !== undefined);
   }
 

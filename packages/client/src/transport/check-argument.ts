@@ -1,7 +1,4 @@
-/**
- * JavaScript callers get no type errors. These checks reject an argument that would fail obscurely or change the meaning
- * of a call. They accept every other, because programs rely on how earlier releases converted or ignored it.
- */
+/** JavaScript callers get no type errors. These checks reject an argument of the wrong type, and a misspelled field. */
 import { isBytes, isPromise } from "@kvorum/proto";
 import { findIntendedField } from "./find-intended-field.ts";
 
@@ -39,7 +36,6 @@ export function hasFields(value: unknown): value is Fields {
 
 export function checkBytes(name: string, value: unknown): void {
   if (typeof value === "string" || isBytes(value)) return;
-  if ((value as number[] | undefined)?.every?.((byte) => byte === (byte & 0xff))) return;
   throw argumentError(
     name,
     "a string or a Uint8Array, for example from String or JSON.stringify",
@@ -51,26 +47,23 @@ export function checkFunction(name: string, value: unknown): void {
   if (typeof value !== "function") throw argumentError(name, "a function", value);
 }
 
-/** Accepts any iterable but a text, which would be split into characters. */
-export function toArray<Item>(name: string, items: Iterable<Item>): Item[] {
-  if (Symbol.iterator in Object(items) && !(items && typeof items === "string")) return [...items];
-  throw argumentError(name, "an array", items);
+export function checkArray(name: string, value: unknown): asserts value is readonly unknown[] {
+  if (!Array.isArray(value)) throw argumentError(name, "an array", value);
 }
 
-/** NaN, as from an unset variable, and a word such as "latest" mean the default. A text such as "5s" does not. */
 export function checkNumber(name: string, value: unknown): void {
-  if (typeof value === "number" || !Number.isNaN(Number(value ?? 0))) return;
-  if (typeof value !== "string" || /\d/.test(value)) throw argumentError(name, "a number", value);
+  if (typeof value !== "number" || Number.isNaN(value))
+    throw argumentError(name, "a number", value);
 }
 
-/** Accepts what the encoder converts exactly. A number cannot hold the 64 bits of an ID. */
+export function checkBoolean(name: string, value: unknown): void {
+  if (typeof value !== "boolean") throw argumentError(name, "true or false", value);
+}
+
+/** A number cannot hold the 64 bits of an ID. */
 export function checkId(name: string, value: unknown): void {
-  if (typeof value === "bigint") return;
-  try {
-    BigInt.asUintN(64, value as bigint);
-  } catch {
+  if (typeof value !== "bigint")
     throw argumentError(name, 'a bigint, such as 7n or BigInt("0x" + hex)', value);
-  }
 }
 
 /**
@@ -94,14 +87,10 @@ export function describeRemedy(field: string): string {
   return field === "lease" ? "set lease to the ID from lease.grant({ TTL })" : `set ${field}`;
 }
 
-/**
- * Checks the options of a call or a recipe. `known` lists their names. A method that serves as a callback gets an index
- * or the name of a signal in their place.
- */
+/** Checks the options of a call or a recipe. `known` lists their names. */
 export function checkCallOptions(options: unknown, known: readonly string[] = CALL_OPTIONS): void {
-  if (isPromise(options)) throw argumentError("options", "an object", options);
-  if (!hasFields(options)) return;
-  if ("throwIfAborted" in options)
+  if (options === undefined) return;
+  if (hasFields(options) && "throwIfAborted" in options)
     throw new TypeError("options must be { signal }, not the signal");
   checkFields("options", options, known);
 }
@@ -115,13 +104,18 @@ export function checkFields(label: string, input: unknown, known: readonly strin
   checkExtraFields(input, known);
 }
 
-function checkOption(name: string, value: unknown): void {
-  if (name === "endpoint" && typeof (value ?? "") !== "string")
+const NUMBER_OPTION = /(Ms|Seconds|Bytes|Max)$/;
+const BOOLEAN_OPTION =
+  /^(failFast|hasLeader|insecureSkipVerify|prevKv|readReplica|renewsTimeout|requeue|sequential|withoutToken)$/;
+
+export function checkOption(name: string, value: unknown): void {
+  if (value === undefined) return;
+  if (name === "endpoint" && typeof value !== "string")
     throw argumentError(name, 'a string, such as "127.0.0.1:2379"', value);
-  if (!value) return;
-  if (name === "signal" && typeof (value as AbortSignal).addEventListener !== "function")
+  if (name === "signal" && typeof (value as AbortSignal | null)?.addEventListener !== "function")
     throw argumentError(name, "an AbortSignal, such as controller.signal", value);
-  if (/^(timeoutMs|ttlSeconds|attemptsMax)$/.test(name)) checkNumber(name, value);
+  if (NUMBER_OPTION.test(name)) checkNumber(name, value);
+  else if (BOOLEAN_OPTION.test(name)) checkBoolean(name, value);
   else if (name === "lease" || name === "leaseId") checkId(name, value);
   else if (name === "value") checkBytes(name, value);
 }

@@ -80,7 +80,7 @@ export class GrpcSession {
       "grpc.enable_channelz": 0,
       "grpc.max_receive_message_length": options.maxRecvBytes ?? -1,
       "grpc-node.flow_control_window": Math.trunc(
-        Number(options.receiveWindowBytes ?? RECEIVE_WINDOW_BYTES),
+        options.receiveWindowBytes ?? RECEIVE_WINDOW_BYTES,
       ),
     });
     this.http2 = connector.session!;

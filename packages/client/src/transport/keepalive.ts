@@ -8,7 +8,7 @@ const TIMEOUT_MS = 10_000;
 
 /** Returns 0 if pings are disabled. */
 export function getPingIntervalMs({ keepaliveTimeMs = INTERVAL_MS }: TransportOptions): number {
-  return keepaliveTimeMs > 0 ? Math.max(Number(keepaliveTimeMs), INTERVAL_MS_MIN) : 0;
+  return keepaliveTimeMs > 0 ? Math.max(keepaliveTimeMs, INTERVAL_MS_MIN) : 0;
 }
 
 /**
@@ -32,7 +32,7 @@ export function startKeepalive(
     if (!hasCalls()) return wait();
     const { bytesRead } = socket;
     const check = (): void => (socket.bytesRead > bytesRead ? wait() : session.drop());
-    schedule(check, Number(options.keepaliveTimeoutMs ?? TIMEOUT_MS));
+    schedule(check, options.keepaliveTimeoutMs ?? TIMEOUT_MS);
     session.ping(wait);
   };
   wait();

@@ -15,7 +15,7 @@ async function listProtections({ client, call }: Store): Promise<readonly Protec
   try {
     return (await call((options) => client.traffic.protectionList(options))).protections;
   } catch (error) {
-    // etcd and releases before 0.4.0 have no protections.
+    // etcd has no protections.
     if (error instanceof EtcdError && error.code === GrpcCode.Unimplemented) return [];
     throw error;
   }

@@ -56,7 +56,7 @@ const LOOKUPS: Readonly<Record<Exclude<ResourceKind, "context" | "setting">, Loo
   key: listKeys,
   member: async ({ client, call }) => {
     const { members } = await call((options) => client.cluster.memberList(options));
-    // The list has no name for a member that has not started, and only Kvorum 0.6.0 and later report it.
+    // The list has no name for a member that has not started, and only Kvorum reports it.
     const added = members.some(({ name }) => name === "")
       ? await call((options) => client.cluster.memberNames(options)).catch(() => undefined)
       : undefined;

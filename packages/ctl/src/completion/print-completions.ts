@@ -25,7 +25,7 @@ function parseRequest(args: readonly string[]): Request {
         formatReply: (candidate) => Buffer.from(candidate).toString("base64"),
       };
     default:
-      // fish and the scripts of earlier releases pass the words as separate arguments.
+      // fish passes the words as separate arguments.
       return { words: format === "--" ? args.slice(1) : args };
   }
 }

@@ -1,6 +1,6 @@
 /** Finds the names of members that have not started, which etcd's member list leaves empty. */
 import { setMaxListeners } from "node:events";
-import { type Member, type MemberName, Members } from "@kvorum/proto";
+import type { Member, MemberName } from "@kvorum/proto";
 import type { Session } from "../session/session.ts";
 import { valueOf } from "./observations.ts";
 import { Prober } from "./prober.ts";
@@ -16,11 +16,6 @@ export type NamedMember = Member & Named;
 /** Returns the name that selects the member, which is empty if it is unknown. */
 export const nameOf = ({ name, addedName }: Named): string => addedName ?? name;
 
-interface Reply {
-  readonly endpoint: string;
-  readonly names: readonly MemberName[];
-}
-
 export class AddedNames {
   readonly #session: Session;
   #prober: Prober | undefined;
@@ -32,23 +27,11 @@ export class AddedNames {
 
   /** Sets `addedName` where it is known. Sends no request if all members have started, and needs no quorum. */
   async annotate(members: readonly Member[]): Promise<readonly NamedMember[]> {
-    return withNames(members, (await this.#read(members))?.names);
+    return withNames(members, await this.#read(members));
   }
 
-  /** Like `annotate`, but first records a name that is missing, as after an addition through a member of release 0.5.0. */
-  async complete(members: readonly Member[], added: MemberName): Promise<readonly NamedMember[]> {
-    const reply = await this.#read(members);
-    if (reply?.names.some(({ id, name }) => id === added.id && name === "") !== true) {
-      return withNames(members, reply?.names);
-    }
-    const response = await this.#getProber().probe(reply.endpoint, (client, options) =>
-      client.call(Members.setName, added, { ...options, retry: "repeatable" }),
-    );
-    return withNames(members, (valueOf(response) ?? reply).names);
-  }
-
-  /** Asks every member, because older releases store the names but do not report them. */
-  async #read(members: readonly Member[]): Promise<Reply | undefined> {
+  /** Asks every member, because some may be down or run etcd. */
+  async #read(members: readonly Member[]): Promise<readonly MemberName[] | undefined> {
     const unstarted = members.filter(({ name }) => name === "");
     if (unstarted.length === 0) return undefined;
     const urls = new Set([
@@ -57,7 +40,7 @@ export class AddedNames {
     ]);
     const done = new AbortController();
     setMaxListeners(0, done.signal);
-    const reads = [...urls].map(async (endpoint): Promise<Reply> => {
+    const reads = [...urls].map(async (endpoint) => {
       const response = await this.#getProber().probe(
         endpoint,
         async (client, options) => {
@@ -71,7 +54,7 @@ export class AddedNames {
       );
       const names = valueOf(response) ?? [];
       if (!listsAll(names, unstarted)) throw new Error(`${endpoint} does not report the names`);
-      return { endpoint, names };
+      return names;
     });
     return Promise.any(reads)
       .catch(() => undefined)

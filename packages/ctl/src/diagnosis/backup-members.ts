@@ -85,8 +85,8 @@ export function examineMembers(
       if (isKnownOnlyByLinks(member, state)) {
         results.push({ where: name, reason: response.missing });
       } else addUnknown(name, response.missing);
-    } else if (about === undefined || /^0\.[123]\./.test(about.version)) {
-      results.push({ where: name, reason: "its release does not report its backup settings" });
+    } else if (about === undefined) {
+      results.push({ where: name, reason: "etcd has no backup settings" });
     } else if (own === undefined) results.push(withoutLocation(name, shareStep));
     else {
       candidates.push({ name, own });
@@ -111,7 +111,7 @@ function withoutLocation(where: string, shareStep: Step): Finding {
 
 /** With only the location, a member that takes over would prune the archive by its own retention. */
 function setLocationStep(state: ClusterState, { progress, member }: BackupStatus): Step {
-  // An archiver of an older release records nothing, and reports only abbreviated recipients.
+  // The recorded settings may be missing, and an archiver reports only abbreviated recipients.
   const reported = Object.entries(COMPARED).flatMap(([name, format]) =>
     member?.isArchiver === true && (name !== "backup-recipients" || member.recipients.length === 0)
       ? [[name, format(member)] as const]

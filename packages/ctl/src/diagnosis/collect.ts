@@ -28,6 +28,7 @@ import { EndpointProber, type EndpointView } from "./endpoint-prober.ts";
 import { linksFromMetrics } from "./link-metrics.ts";
 import { startForeignSurvey } from "./foreign-endpoints.ts";
 import { parseMetrics, type Page, readPage } from "./member-http.ts";
+import { refuseOldRelease } from "./old-release.ts";
 import { Prober } from "./prober.ts";
 import { parseSettings } from "./settings.ts";
 import { observeSides } from "./sides.ts";
@@ -82,11 +83,12 @@ export class Collector {
         : readPage(endpoint, path, { tls, timeoutMs });
   }
 
-  /** Throws CtlError if the password is wrong. */
+  /** Throws CtlError if the password is wrong, or if a member runs a release before 0.9.0. */
   async collect(isDeep = false): Promise<ClusterState> {
     // An election or a membership change may fall between two members' responses, but hardly in every sample.
     for (let samples = 1; ; samples++) {
       const state = await this.#sample(isDeep);
+      for (const { name, about } of state.members) refuseOldRelease(name, about);
       const isAgreed = agreement.examine(state).every((result) => "reason" in result);
       if (isAgreed || samples === SAMPLES_MAX) return state;
     }

@@ -65,7 +65,7 @@ export function checkEachMember<T>(
     });
 }
 
-/** Reads a Kvorum-specific metric, which etcd and older releases lack. */
+/** Reads a Kvorum-specific metric, which etcd lacks. */
 export function kvorumMetric(metrics: Observation<Metrics>, name: string): Observation<number> {
   if ("missing" in metrics) return metrics;
   const value = metrics.value.value(name);

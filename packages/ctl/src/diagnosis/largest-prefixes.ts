@@ -2,7 +2,7 @@
 import { startsWith } from "../input/key-range.ts";
 import { scanUsage } from "../keyspace/scan-usage.ts";
 import type { Usage, UsageSummary } from "../keyspace/usage.ts";
-import { canScanUsage, type ClusterState, responsiveMembers, valueOf } from "./observations.ts";
+import { isKvorum, type ClusterState, responsiveMembers, valueOf } from "./observations.ts";
 import type { Prober } from "./prober.ts";
 
 const PREFIXES_MAX = 3;
@@ -33,8 +33,7 @@ export async function observeLargestPrefixes(
   prober: Prober,
 ): Promise<Usage[] | undefined> {
   const [member] =
-    responsiveMembers(state).find(([item]) => canScanUsage(item) && item.readError === undefined) ??
-    [];
+    responsiveMembers(state).find(([item]) => isKvorum(item) && item.readError === undefined) ?? [];
   if (member === undefined) return undefined;
   const observation = await prober.probe(member.endpoint, async (client, options) => {
     const query = { prefix: "", separator: "/", oldVersions: true };

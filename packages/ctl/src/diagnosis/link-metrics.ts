@@ -1,4 +1,4 @@
-/** Derives a member's links from its metrics, because etcd and releases before 0.3.0 do not report them. */
+/** Derives a member's links from its metrics, because etcd does not report them. */
 import type { PeerLink } from "@kvorum/proto";
 import { hexId } from "../printers/table-data.ts";
 import type { Metrics } from "./metrics.ts";

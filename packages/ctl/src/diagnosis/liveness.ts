@@ -5,7 +5,7 @@
  * Whose links count depends on the decision. A diagnosis must not call a running member dead, so any link suffices
  * (`isPresumedRunning`). A membership change depends on the quorum, so the leader's link decides (`isConnectedToLeader`).
  */
-import { type MemberDetails, OTHER_CLUSTER_ERROR, type PeerLink } from "@kvorum/proto";
+import type { MemberDetails, PeerLink } from "@kvorum/proto";
 import { hexId } from "../printers/table-data.ts";
 import { type ClusterState, type MemberState, responsiveMembers, valueOf } from "./observations.ts";
 
@@ -16,20 +16,11 @@ function linkState(links: readonly PeerLink[], id: bigint): "up" | "one-way" | "
   return own.some(({ canSend, canReceive }) => canSend || canReceive) ? "one-way" : "down";
 }
 
-/** Returns the other members' links to `member`. Only members of 0.3.0 or later report them promptly enough. */
+/** Returns the other members' links to `member`. Only Kvorum reports them promptly enough. */
 function linksTo({ id }: MemberState, state: ClusterState): readonly PeerLink[] {
   return responsiveMembers(state)
     .flatMap(([{ about }]) => about?.peers ?? [])
     .filter((link) => link.id === hexId(id));
-}
-
-export type LinkError = Pick<PeerLink, "error" | "errorKind">;
-
-/** Release 0.3.0 reports a link's error only as text. */
-export function linkErrorKind({ error = "", errorKind }: LinkError): PeerLink["errorKind"] {
-  if (errorKind !== undefined) return errorKind;
-  if (error === OTHER_CLUSTER_ERROR) return "otherCluster";
-  return /certificate|TLS|SSL/i.test(error) ? "tls" : undefined;
 }
 
 export function isHeardByPeers(member: MemberState, state: ClusterState): boolean {
@@ -39,7 +30,7 @@ export function isHeardByPeers(member: MemberState, state: ClusterState): boolea
 /** Reports whether a member of another cluster runs at the member's address. */
 export function isInOtherCluster(member: MemberState, state: ClusterState): boolean {
   const { status } = member;
-  if (linksTo(member, state).some((link) => linkErrorKind(link) === "otherCluster")) return true;
+  if (linksTo(member, state).some((link) => link.errorKind === "otherCluster")) return true;
   return "missing" in status && status.kind === "otherCluster" && !isHeardByPeers(member, state);
 }
 
@@ -52,17 +43,12 @@ export function isPresumedRunning(member: MemberState, state: ClusterState): boo
   return status.kind === "otherMember" && linksTo(member, state).length === 0;
 }
 
-/** False if a member may run etcd or a release before 0.4.0, whose report its peers cannot fetch. */
+/** False if a member may run etcd, whose report its peers cannot fetch. */
 export function canRelayReports(reports: readonly (MemberDetails | undefined)[]): boolean {
-  return reports.every(
-    (about) =>
-      about?.health !== undefined &&
-      about.migration === undefined &&
-      !/^0\.[0-3]\./.test(about.clusterVersion),
-  );
+  return reports.every((about) => about?.health !== undefined && about.migration === undefined);
 }
 
-/** Reports whether a peer is connected to `member`, in a cluster that is too old to offer better evidence. */
+/** Reports whether a peer is connected to `member`, in a cluster that offers no better evidence. */
 export function isKnownOnlyByLinks(member: MemberState, state: ClusterState): boolean {
   return (
     !canRelayReports(responsiveMembers(state).map(([{ about }]) => about)) &&

@@ -33,7 +33,7 @@ export function toAuthorization(login: Login): string {
   return `Basic ${Buffer.from(pair).toString("base64")}`;
 }
 
-/** `member` is the hexadecimal ID of a peer whose report is to be relayed. 0.3.0 ignores it, and returns its own. */
+/** `member` is the hexadecimal ID of a peer whose report is to be relayed. */
 export type ReportQuery = { readonly shouldRead: boolean } | { readonly member: string };
 
 function formatQuery(query: ReportQuery): string {
@@ -41,7 +41,6 @@ function formatQuery(query: ReportQuery): string {
   return query.shouldRead ? "" : "?read=false";
 }
 
-/** Requests the report that members serve since Kvorum 0.3.0. */
 export async function readLocalReport(
   request: PageRequester,
   login: Login | undefined,
@@ -73,7 +72,7 @@ export async function readLocalReport(
   }
 }
 
-/** Approximates the report with `/metrics` and `/health`, which etcd and every release serve without credentials. */
+/** Approximates the report with `/metrics` and `/health`, which etcd and Kvorum serve without credentials. */
 export async function readOpenEndpoints(request: PageRequester): Promise<LocalView | undefined> {
   const page = await request("/metrics");
   if ("missing" in page) return undefined;

@@ -229,7 +229,7 @@ export function responsiveMembers({
   );
 }
 
-/** Returns "kvorum 0.2.0" or "etcd 3.5.9", for example, or undefined for an unresponsive member. */
+/** Returns "kvorum 0.9.0" or "etcd 3.5.9", for example, or undefined for an unresponsive member. */
 export function formatRelease({ about, status }: MemberState): string | undefined {
   if ("missing" in status) return undefined;
   return about === undefined ? `etcd ${status.value.version}` : `kvorum ${about.version}`;
@@ -246,24 +246,16 @@ export interface QuotaUsage {
   readonly quota: number;
 }
 
-/**
- * Returns false for etcd and for Kvorum before 0.3, where free space counts toward the quota until the next
- * defragmentation.
- */
-export function reclaimsSpace({ about }: Pick<MemberState, "about">): boolean {
-  return about !== undefined && !/^0\.[12]\./.test(about.version);
-}
-
-/** Returns false for etcd and for Kvorum before 0.6, which can neither count old versions nor compact early. */
-export function canScanUsage({ about }: Pick<MemberState, "about">): boolean {
-  return about !== undefined && !/^0\.[1-5]\./.test(about.version);
+/** Only Kvorum keeps free space out of the quota, counts old versions, compacts early, and backs up continuously. */
+export function isKvorum({ about }: Pick<MemberState, "about">): boolean {
+  return about !== undefined;
 }
 
 /** Members older than etcd 3.6 report their quota only in their metrics. */
 export function quotaUsage({ about, status, metrics }: MemberState): Observation<QuotaUsage> {
   if ("missing" in status) return status;
   const { dbSize, dbSizeInUse, dbSizeQuota } = status.value;
-  const size = reclaimsSpace({ about }) ? dbSizeInUse : dbSize;
+  const size = isKvorum({ about }) ? dbSizeInUse : dbSize;
   const quota = dbSizeQuota || valueOf(metrics)?.value("etcd_server_quota_backend_bytes");
   if (quota !== undefined) return { value: { size, quota } };
   return "missing" in metrics ? metrics : { missing: "its metrics do not include the quota" };

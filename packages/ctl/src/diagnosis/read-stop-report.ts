@@ -15,7 +15,7 @@ function parseReport(text: string): StopReport | undefined {
   }
 }
 
-/** Resolves to undefined unless one of the endpoints is that member, on this host, with Kvorum 0.6.0 or later. */
+/** Resolves to undefined unless one of the endpoints is that member, on this host. */
 export async function readStopReport(
   { endpoints, flags }: Session,
   name: string,

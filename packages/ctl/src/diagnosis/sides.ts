@@ -35,10 +35,8 @@ export async function observeSides(
 
 type Response = Pick<Responder, "endpoint" | "status" | "about">;
 
-/** A release before 0.8.0 has no instance ID, but separate restores still differ in their origin IDs. */
-export function getInstanceId({ about }: Pick<Responder, "about">): string | undefined {
-  return about?.instanceId ?? about?.originId;
-}
+const getInstanceId = ({ about }: Pick<Responder, "about">): string | undefined =>
+  about?.instanceId;
 
 /** A restart between two responses also gives two instance IDs, but the earlier one then never responds again. */
 async function confirmDuplicates(

@@ -76,7 +76,7 @@ async function* streamSums(
   }
 }
 
-/** Rejects with Unimplemented on etcd and before release 0.6.0. `onProgress` receives the versions scanned so far. */
+/** Rejects with Unimplemented on etcd. `onProgress` receives the versions scanned so far. */
 export async function scanUsage(
   client: Pick<Client, "stream">,
   query: UsageQuery & { readonly oldVersions: boolean },

@@ -5,16 +5,10 @@ export type Bytes = string | Uint8Array;
 
 export function toBytes(bytes: Bytes): Uint8Array {
   if (typeof bytes === "string") return Buffer.from(bytes);
-  if (!isBytes(bytes)) checkUntyped(bytes);
-  return bytes;
-}
-
-/** JavaScript callers may omit a value, or pass an array of bytes. Anything else would be stored as garbage. */
-function checkUntyped(value: unknown): void {
-  if (value === undefined || value === null) return;
-  if (Array.isArray(value) && value.every((byte: number) => byte === (byte & 0xff))) return;
+  if (isBytes(bytes)) return bytes;
+  // JavaScript callers get no type errors, and anything else would be stored as garbage.
   throw new TypeError(
-    `a key or value must be a string or a Uint8Array, got ${typeof value}; convert it with String or JSON.stringify`,
+    `a key or value must be a string or a Uint8Array, got ${typeof bytes}; convert it with String or JSON.stringify`,
   );
 }
 

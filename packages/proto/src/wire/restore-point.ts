@@ -30,7 +30,7 @@ export function setRestorePoint(header: RestorePoint, point: RestorePoint | unde
   if (point !== undefined) (header as Header)[TO_SEND] = point;
 }
 
-/** Returns what a decoded header states. etcd, grpc-proxy and releases before 0.8.0 state nothing, which gives zeros. */
+/** Returns what a decoded header states. etcd and grpc-proxy state nothing, which gives zeros. */
 export function getRestorePoint(header: RestorePoint): RestorePoint {
   return (header as Header)[RECEIVED] ?? NONE;
 }

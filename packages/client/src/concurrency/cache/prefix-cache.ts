@@ -39,7 +39,7 @@ export class PrefixCache implements Iterable<KeyValue> {
   #error: EtcdError | undefined;
 
   private constructor(client: KeyspaceClient, prefix: Bytes, staleAfterMs: number) {
-    this.#staleAfterMs = Number(staleAfterMs);
+    this.#staleAfterMs = staleAfterMs;
     this.#scope = client.scope().fork(this.#closed);
     this.#view = new PrefixView(client, prefix, {
       onError: (error) => (this.#error = toEtcdError(error)),

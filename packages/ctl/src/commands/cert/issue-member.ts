@@ -26,9 +26,7 @@ async function sign(context: CommandContext, request: MemberRequest): Promise<Is
   const session = await context.session();
   const { ttlSeconds: ttl, ...subject } = request;
   const endpoint = await findSignerEndpoint(session);
-  const unsupported =
-    "cert issue-member needs a signer that runs Kvorum 0.4.0 or newer: upgrade it";
-  return callSigner(session, endpoint, Certificates.issueMember, { ...subject, ttl }, unsupported);
+  return callSigner(session, endpoint, Certificates.issueMember, { ...subject, ttl });
 }
 
 export const certIssueMember: Command = async (context) => {

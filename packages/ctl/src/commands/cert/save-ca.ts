@@ -4,7 +4,7 @@ import { shellQuote, toUtf8 } from "@kvorum/proto/text";
 import type { Command, CommandContext } from "../../command.ts";
 import { badArguments, commandError } from "../../ctl-error.ts";
 import { shortFingerprint } from "../../diagnosis/cluster-pki.ts";
-import { explainRejectedRecipient, parseRecipientLists } from "../../input/recipients.ts";
+import { parseRecipientLists } from "../../input/recipients.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
 import { tryStat } from "../../io/file-identity.ts";
 import { withOffline } from "../../offline.ts";
@@ -44,9 +44,7 @@ export const certSaveCa: Command = async (context) => {
   await checkDestination(file, flags.bool("force"));
   const session = await context.session();
   const endpoint = await findSignerEndpoint(session);
-  const unsupported = "the signer cannot save the CA: upgrade it to Kvorum 0.6.0 or later";
-  const saving = callSigner(session, endpoint, Certificates.saveCa, { recipients }, unsupported);
-  const saved = await saving.catch(explainRejectedRecipient);
+  const saved = await callSigner(session, endpoint, Certificates.saveCa, { recipients });
   const bytes = flags.bool("armor")
     ? await withOffline((offline) => offline.addArmor(saved.file))
     : saved.file;

@@ -26,8 +26,6 @@ import type { Report } from "../../report.ts";
 import { checkOutputFormat, resultReport } from "../shared/result.ts";
 import { callSigner, findSigners, noSignerError, toMemberPki } from "../shared/signers.ts";
 
-const UNSUPPORTED = "shared names need a signer that runs Kvorum 0.7.0 or newer";
-
 export const certNameAdd: Command = (context) => changeNames(context, "add");
 export const certNameRemove: Command = (context) => changeNames(context, "remove");
 
@@ -53,7 +51,7 @@ async function changeNames(context: CommandContext, action: "add" | "remove"): P
   const collector = await openCollector(session);
   const endpoint = chooseSigner(await collector.collect());
   const request = { [action]: given };
-  const changing = callSigner(session, endpoint, Certificates.changeNames, request, UNSUPPORTED);
+  const changing = callSigner(session, endpoint, Certificates.changeNames, request);
   const { changed, names: recorded } = await changing;
   const asked = given.map((name) => canonicalHost(name.trim()));
   for (const deadlineMs = performance.now() + (timeoutMs || Infinity); ; await pause(POLL_MS)) {

@@ -70,7 +70,7 @@ const issueMember: CommandDeclaration = {
 the member's data directory: with "kvorum --auto-join", they let it rejoin after losing its disk. The certificate admits
 only that name on those hosts, and is not a user. It is not renewed, and removing the member does not revoke it.
 
-Requires the root role and a running signer of Kvorum 0.4.0, or --data-dir on a signer's host.`,
+Requires the root role and a running signer, or --data-dir on a signer's host.`,
   example: `  kvorumctl cert issue-member m2 --hosts 10.0.0.2,m2.example.com --output-dir m2-tls`,
   completes: ["member"],
   flags: [
@@ -160,7 +160,7 @@ key. With this file, "kvorum init --restore" brings back a lost cluster whose cl
 "cert restore-ca" gives a cluster that has lost every signer a new one.
 
 Anyone who can decrypt the file can issue a certificate for any user. Save it again after "cert rotate-ca". Requires the
-root role and a running signer of Kvorum 0.6.0.`,
+root role and a running signer.`,
   example: `  # "age-keygen -o backup.key" prints the public key
   kvorumctl cert save-ca ca.age --recipients age1...`,
   flags: [
@@ -213,7 +213,7 @@ const sharedName: CommandDeclaration = {
   use: "name <subcommand>",
   short: "Manage the names that all members serve, such as a load balancer's",
   long: `Manage the cluster's shared names: host names and addresses that every member has in its certificate for the
-client port. "kvorum init --san" sets the first ones. A change requires a signer of Kvorum 0.7.0 or newer.`,
+client port. "kvorum init --san" sets the first ones. A change requires a signer.`,
   example: `  kvorumctl cert name list`,
   commands: [
     {
@@ -247,8 +247,8 @@ export const cert: CommandDeclaration = {
   use: "cert <subcommand>",
   short: "Issue certificates and rotate the CA",
   long: `Manage the certificates that the cluster issues. A signer is a member that holds the key of the certificate
-authority (CA); it issues client certificates and renews those of the members. Requires Kvorum 0.3.0, except for
-"cert status".`,
+authority (CA); it issues client certificates and renews those of the members. On etcd, only "cert status"
+works.`,
   example: `  kvorumctl cert status
   kvorumctl cert issue app`,
   group: "Authentication commands",

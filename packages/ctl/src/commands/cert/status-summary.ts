@@ -1,4 +1,4 @@
-/** Gathers the facts that `cert status` shows, from whatever each member's release reports. */
+/** Gathers the facts that `cert status` shows. */
 import type { KeyHolder, RotationStatus, TrustedCa } from "@kvorum/proto";
 import type { CallerCertificate } from "../../diagnosis/caller-certificate.ts";
 import { certificates } from "../../diagnosis/checks/certificates.ts";
@@ -14,8 +14,7 @@ const DAY_MS = 86_400_000;
 export interface CertificateRow {
   readonly side: "client" | "peer";
   readonly daysLeft: number;
-  /** Unknown for members before 0.3.0, which report whole days. */
-  readonly notAfterMs?: number;
+  readonly notAfterMs: number;
   readonly renewAtMs?: number;
   readonly ca?: string;
   readonly state: "valid" | "overdue" | "expired";
@@ -55,12 +54,7 @@ function certificateRows(member: MemberState, now: number): readonly Certificate
       ? []
       : [{ side: "client", ...expiry(certificateExpiry) }];
   }
-  if (about.pki === undefined) {
-    return about.certificates
-      .filter(({ use }) => use === "server")
-      .map(({ side, daysLeft }) => ({ side, daysLeft, state: daysLeft < 0 ? "expired" : "valid" }));
-  }
-  return about.pki.certificates.map((served) => {
+  return (about.pki?.certificates ?? []).map((served) => {
     const row = { ...served, ...expiry(served.notAfterMs) };
     return row.state === "valid" && isOverdue(served, now) ? { ...row, state: "overdue" } : row;
   });

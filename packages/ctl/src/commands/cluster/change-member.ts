@@ -162,4 +162,4 @@ export function listMembers(session: Session): Promise<Observation<readonly Memb
 }
 
 export const REPLICAS_UNSUPPORTED_MESSAGE =
-  "read replicas require Kvorum 0.4.0 or newer on all members; etcd does not support them";
+  "read replicas require Kvorum on all members; etcd does not support them";

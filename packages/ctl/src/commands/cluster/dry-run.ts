@@ -34,9 +34,7 @@ export async function dryRun(
     );
   } catch (error) {
     if (!(error instanceof EtcdError) || error.code !== GrpcCode.Unimplemented) throw error;
-    io.err(
-      "Warning: the server may still reject the change: only Kvorum 0.6.0 and later check it in a dry run\n",
-    );
+    io.err("Warning: the server may still reject the change: only Kvorum checks it in a dry run\n");
   }
   io.err(formatToleranceWarning(after));
   return textListing(

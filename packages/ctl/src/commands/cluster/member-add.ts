@@ -156,11 +156,8 @@ async function report(
   const { flags, io } = context;
   const session = await context.session();
   const id = response.member?.ID ?? 0n;
-  const names = new AddedNames(session);
   const [members, after] = await Promise.all([
-    flags.bool("dry-run")
-      ? names.annotate(response.members)
-      : names.complete(response.members, { id, name }),
+    new AddedNames(session).annotate(response.members),
     printsWarnings(context) && !isLearner ? countAfterChange(session, response) : undefined,
   ]);
   if (!changed) io.err(`${sanitize(name)} is already a member: nothing was added\n`);

@@ -4,6 +4,7 @@ import type { Command, CommandContext } from "../../command.ts";
 import { badArguments, commandError } from "../../ctl-error.ts";
 import { usesAutoJoin } from "../../diagnosis/auto-join.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
+import { refuseOldRelease } from "../../diagnosis/old-release.ts";
 import { parseDecimalMemberId } from "../../input/ids.ts";
 import { confirmOrAbort } from "../../io/confirm.ts";
 import { LINE_BREAK } from "../../io/escape.ts";
@@ -110,6 +111,7 @@ function checkPeerTls(members: readonly MemberInfo[], { peerUrls }: Replacement)
 
 /** The cluster would refuse the invitation, but only after the old member may have been removed. */
 function checkAdmitsMembers(members: readonly MemberInfo[], { old }: Replacement): void {
+  for (const { name, response } of members) refuseOldRelease(sanitize(name), response?.details);
   if (!members.some(({ response }) => response?.details?.tls?.mode === "allowed")) return;
   throw commandError(
     `cannot replace ${sanitize(old)}, because no member can join while the cluster accepts both TLS and plaintext; ` +

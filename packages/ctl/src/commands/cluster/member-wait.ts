@@ -188,7 +188,7 @@ export const memberWait: Command = async ({ args, flags, io, session }) => {
   if (member.isOutOfReach === true) {
     io.err(
       `Warning: ${label} is connected to its peers, but may still be catching up: this host cannot reach it, ` +
-        "and only Kvorum 0.4.0 and later report through a peer\n",
+        "and only Kvorum reports through a peer\n",
     );
   }
   return textListing(

@@ -1,16 +1,15 @@
 /** `config set` and `config unset`: change cluster-wide settings. */
-import { toGoDuration } from "@kvorum/proto";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
 import { badArguments } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { explainRejectedRecipient, parseRecipientLists } from "../../input/recipients.ts";
+import { parseRecipientLists } from "../../input/recipients.ts";
 import type { Io } from "../../io/io.ts";
 import { textListing } from "../../report.ts";
 import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
 
 export const SETTINGS_UNSUPPORTED =
-  "this server does not support cluster-wide settings: set the flag on each member; Kvorum supports them since 0.2.0";
+  "this server does not support cluster-wide settings: set the flag on each member";
 
 type Pair = readonly [name: string, value: string];
 
@@ -33,15 +32,11 @@ export const configSet: Command = async ({ args, io, session }) => {
   const set = Object.fromEntries(pairs);
   const conflict = pairs.find(([name, value]) => set[name] !== value);
   if (conflict !== undefined) throw badArguments(`${conflict[0]} is given two different values`);
-  // The member may run an older release that does not parse day and week units.
-  const sent = Object.fromEntries(
-    pairs.map(([name, value]) => [name, name.endsWith("-retention") ? toGoDuration(value) : value]),
-  );
   const { client, call } = await session();
   await withUnsupportedMessage(
-    call((options) => client.cluster.changeSettings({ set: sent }, options)),
+    call((options) => client.cluster.changeSettings({ set }, options)),
     SETTINGS_UNSUPPORTED,
-  ).catch(explainRejectedRecipient);
+  );
   return textListing(
     [
       ...pairs.map(([name, value]) => `${name} is ${value} for all members`),

@@ -66,10 +66,7 @@ export async function inferScope(name: string, session: Session, io: Io): Promis
   return isKey === true ? exact : prefix;
 }
 
-/**
- * Returns an error if longer keys that begin with `name` may have old versions. Without a flag, 0.2.0 purged them too
- * and 0.3.0 did not, so a script may expect either, and success could leave a secret readable.
- */
+/** Returns an error if longer keys that begin with `name` may have old versions, because success could leave a secret readable. */
 export async function checkLongerKeys(
   name: string,
   { client }: Session,

@@ -6,7 +6,6 @@ import {
   EtcdError,
   EtcdErrors,
   type EraseRequest,
-  GrpcCode,
   History,
   PURGE_INCOMPLETE,
 } from "@kvorum/proto";
@@ -15,6 +14,7 @@ import { addConnectionFlags } from "../../advice/member-advice.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { confirmOrAbort } from "../../io/confirm.ts";
 import { badArguments, commandError } from "../../ctl-error.ts";
+import { refuseOldEndpoint } from "../../diagnosis/old-release.ts";
 import {
   checkLongerKeys,
   inferScope,
@@ -62,6 +62,7 @@ async function purge(context: CommandContext, scope: PurgeScope): Promise<Listin
     return withUnsupportedMessage(preview, UNSUPPORTED_MESSAGE);
   }
   await checkWritable();
+  await refuseOldEndpoint({ client, call });
   if (flags.bool("erase")) await requireRoot({ client, call });
   const question = confirmationPrompt(scope);
   if (!flags.bool("yes")) await confirmOrAbort(io, question, "nothing was removed");
@@ -69,7 +70,7 @@ async function purge(context: CommandContext, scope: PurgeScope): Promise<Listin
     requestPurge(client, scope, flags.bool("erase")),
     UNSUPPORTED_MESSAGE,
   );
-  // An endpoint on an earlier release neither compacts nor waits for the other members. An erasure does both.
+  // An endpoint on 0.9.0 neither compacts nor waits for the other members. An erasure does both.
   const mustErase = flags.bool("erase") || !response.complete;
   const compactRevision = response.uncompacted > 0 ? getRevision(response) : 0;
   const erasure = await eraseFiles(client, { compactRevision, force: flags.bool("erase") });
@@ -77,10 +78,7 @@ async function purge(context: CommandContext, scope: PurgeScope): Promise<Listin
   const report = purgeReport({ scope, response, erasure, mustErase, archive });
   if (!mustErase || isComplete(erasure)) return report;
   await print(report);
-  // Members of older releases do not record that a purged name was an exact key, so a rerun without --exact could treat
-  // it as a prefix.
-  const exactHint = scope.isExact && !flags.bool("exact") ? ", with --exact or --prefix," : "";
-  const text = `${erasureErrors(erasure).join("; ")}; run this command again${exactHint} once that is resolved`;
+  const text = `${erasureErrors(erasure).join("; ")}; run this command again once that is resolved`;
   throw commandError(text);
 }
 
@@ -251,8 +249,6 @@ async function countOldVersions(
 
 const ROOT_REQUIRED_MESSAGE =
   "erasing values from the members' files requires the root role; authenticate as a user that has it";
-const ERASE_UNSUPPORTED_MESSAGE =
-  "the endpoint runs a release older than 0.3.0, which does not support erasure; upgrade all members";
 
 export interface MemberErasure {
   /** The member ID in hexadecimal. */
@@ -299,9 +295,6 @@ async function eraseFiles(client: Client, request: EraseRequest): Promise<Erasur
     return { members };
   } catch (error) {
     if (!(error instanceof EtcdError)) throw error;
-    if (error.code === GrpcCode.Unimplemented) {
-      return { members, failure: ERASE_UNSUPPORTED_MESSAGE };
-    }
     return {
       members,
       failure: error.is(EtcdErrors.permissionDenied) ? ROOT_REQUIRED_MESSAGE : error.message,

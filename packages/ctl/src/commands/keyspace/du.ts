@@ -64,7 +64,7 @@ function usageReport({ revision, total, parts }: UsageSummary, withOld: boolean)
 
 const ATTEMPTS_MAX = 3;
 const UNSUPPORTED =
-  "--old-versions needs a member that runs Kvorum 0.6.0 or newer: choose one with --endpoints, or omit the flag";
+  "--old-versions needs a member that runs Kvorum: choose one with --endpoints, or omit the flag";
 
 /** Asks a member for the usage, and reads the values only if the member cannot compute it. */
 async function measureUsage(

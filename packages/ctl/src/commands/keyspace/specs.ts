@@ -80,7 +80,7 @@ export const du: CommandDeclaration = {
   long: `Show the total size of keys and values per directory, with the latest revision in each. Storage overhead is
 not included. Old versions count toward the quota until they are compacted; --old-versions includes them.
 
-The member computes the sizes from metadata. With etcd or Kvorum before 0.6.0, every value is read instead.
+The member computes the sizes from metadata. With etcd, every value is read instead.
 
 ${DIRECTORIES_HELP}`,
   example: `  kvorumctl du /registry/

@@ -1,5 +1,5 @@
 /** `migrate cleanup`: deletes the files that the members have kept from etcd. */
-import { EtcdError, EtcdErrors, GrpcCode, Migration } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, Migration } from "@kvorum/proto";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
 import { commandError, refuse } from "../../ctl-error.ts";
@@ -44,11 +44,7 @@ async function cleanUp(
     };
   } catch (error) {
     if (!(error instanceof EtcdError) || error.is(EtcdErrors.permissionDenied)) throw error;
-    const isOld = error.code === GrpcCode.Unimplemented;
-    return {
-      ...outcome,
-      error: isOld ? "runs a release older than 0.5.0: upgrade it" : error.message,
-    };
+    return { ...outcome, error: error.message };
   }
 }
 

@@ -28,10 +28,7 @@ function withEndpoints(session: Session, endpoints: readonly string[]): Session 
   };
 }
 
-/**
- * Returns the responsive members, most up to date first (by last log term, then index). Older releases do not report
- * their last log entry.
- */
+/** Returns the responsive members, most up to date first (by last log term, then index), which etcd does not report. */
 function runningMembers(state: ClusterState): readonly SurvivingMember[] {
   return responsiveMembers(state)
     .map(([member, status]) => ({

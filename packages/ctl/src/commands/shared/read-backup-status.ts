@@ -15,7 +15,7 @@ export async function readBackupStatus(
   try {
     const { status } = await withUnsupportedMessage(
       call((options) => client.backup.status(options)),
-      `${feature} requires Kvorum 0.3.0 or later, but the endpoint runs etcd or an older release${advice}`,
+      `${feature} requires Kvorum, but the endpoint runs etcd${advice}`,
     );
     return status ?? BackupStatus.create({});
   } catch (error) {

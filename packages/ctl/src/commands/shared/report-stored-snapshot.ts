@@ -5,9 +5,7 @@ import type { Io } from "../../io/io.ts";
 import { logWarning } from "../../io/log.ts";
 import type { Session } from "../../session/session.ts";
 
-/** Earlier releases count a snapshot when they send it, and etcd keeps no record. */
-const AWAITS_REPORT = /^Kvorum (?!0\.[1-6]\.)/;
-/** During an upgrade, a load balancer may pass the report to members that ignore it. */
+/** A load balancer may pass the report to members that ignore it, such as etcd's during a migration. */
 const ATTEMPTS = 16;
 
 /** Never rejects, because the snapshot is valid without the report. Any member accepts it. */
@@ -17,7 +15,8 @@ export async function reportStoredSnapshot(
   { endpoint, provenance }: { readonly endpoint: string; readonly provenance: SnapshotProvenance },
 ): Promise<void> {
   const { clusterId, isConfirmed, isPartial, release } = provenance;
-  if (!isConfirmed || isPartial || !AWAITS_REPORT.test(release)) return;
+  // etcd keeps no record.
+  if (!isConfirmed || isPartial || !release.startsWith("Kvorum ")) return;
   const done = new AbortController();
   const report = async (target?: string): Promise<void> => {
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {

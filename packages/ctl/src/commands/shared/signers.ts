@@ -8,8 +8,7 @@ import type { MemberState } from "../../diagnosis/observations.ts";
 import type { Session } from "../../session/session.ts";
 import { withUnsupportedMessage } from "./with-unsupported-message.ts";
 
-export const CERTIFICATES_UNSUPPORTED =
-  "this server does not issue certificates: use your own CA; Kvorum issues them since 0.3.0";
+export const CERTIFICATES_UNSUPPORTED = "this server does not issue certificates: use your own CA";
 
 /** Sends a request that is safe to repeat to a signer's endpoint, because members do not forward it. */
 export function callSigner<Request, Response>(
@@ -17,12 +16,11 @@ export function callSigner<Request, Response>(
   endpoint: string,
   method: MethodDefinition<Request, Response>,
   request: Partial<Request>,
-  unsupportedMessage: string = CERTIFICATES_UNSUPPORTED,
 ): Promise<Response> {
   const response = call((options) =>
     client.call(method, request, { ...options, endpoint, retry: "repeatable" }),
   );
-  return withUnsupportedMessage(response, unsupportedMessage);
+  return withUnsupportedMessage(response, CERTIFICATES_UNSUPPORTED);
 }
 
 export interface MemberPki {
@@ -33,9 +31,7 @@ export interface MemberPki {
   readonly endpoint: string;
   /** Why the member could not be checked; undefined if it responded. */
   readonly problem: string | undefined;
-  /** The Kvorum release; undefined for etcd and for a member that did not respond. */
-  readonly version: string | undefined;
-  /** Undefined if the member did not respond, does not use TLS, or runs etcd or a release before 0.3.0. */
+  /** Undefined if the member did not respond, does not use TLS, or runs etcd. */
   readonly pki: PkiDetails | undefined;
 }
 
@@ -48,7 +44,7 @@ export function toMemberPki({
   about,
 }: MemberState): MemberPki {
   const problem = "missing" in status ? status.missing : undefined;
-  return { id, name, addedName, endpoint, problem, version: about?.version, pki: about?.pki };
+  return { id, name, addedName, endpoint, problem, pki: about?.pki };
 }
 
 /** Queries every member, and needs no quorum. The result includes the members that did not respond. */
@@ -74,8 +70,7 @@ export function noSignerError(members: readonly MemberPki[]): CtlError {
     );
   }
   if (members.every(({ pki }) => pki === undefined) && unchecked.length === 0) {
-    const text =
-      "this cluster does not issue certificates: that requires Kvorum 0.3.0 or later, with TLS";
+    const text = "this cluster does not issue certificates: that requires Kvorum with TLS";
     return badFeature(text);
   }
   const failed = members.find(({ pki }) => pki?.error !== undefined);
@@ -85,7 +80,7 @@ export function noSignerError(members: readonly MemberPki[]): CtlError {
     if (failed !== undefined) return `${failed.name} reports: ${failed.pki?.error}`;
     return members.every(({ pki }) => pki?.isManaged === true)
       ? `${String(RESTORE_CA)}; if the key is lost, create a new CA with ${kvorumctl("cert rotate-ca")}`
-      : "start a member of Kvorum 0.3.0 or later with --ca-key-file, or use your own CA";
+      : "start a member with --ca-key-file, or use your own CA";
   };
   return commandError(`no reachable member holds the CA key: ${remedy()}`);
 }

@@ -11,8 +11,7 @@ export function lookupOptions(flags: FlagValues): CallOptions {
   return { timeoutMs: flags.milliseconds("dial-timeout") };
 }
 
-const UNSUPPORTED =
-  "this server does not support limits and protected prefixes; Kvorum supports them since 0.4.0";
+const UNSUPPORTED = "this server does not support limits and protected prefixes";
 
 /** Awaits a response. `notFound` is the message for a rule that does not exist. */
 export async function awaitRuleResponse<T>(response: Promise<T>, notFound?: string): Promise<T> {

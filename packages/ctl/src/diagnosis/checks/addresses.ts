@@ -13,11 +13,6 @@ import {
   valueOf,
 } from "../observations.ts";
 
-/** Releases up to 0.6.0 report a certificate for other hosts only as text. */
-const WRONG_HOST = /does not match certificate's altnames|certificate is valid for/;
-/** The host that the dialing member expected. It follows a move that the connected peer has announced. */
-const DIALED_HOST = /(?:IP|Host): (\S+?)\.? is not |valid for .*, not (\S+)$/;
-
 interface Change {
   readonly member: MemberState;
   readonly peerUrls: readonly string[];
@@ -78,15 +73,8 @@ function findUncertifiedUrls(
   listed: readonly string[],
 ): readonly string[] | undefined {
   const reported = links.flatMap(({ uncertifiedURL }) => uncertifiedURL ?? []).slice(0, 1);
-  if (reported.length > 0) return sharesUrl(reported, listed) ? listed : reported;
-  const error = links.find(({ error = "" }) => WRONG_HOST.test(error))?.error;
-  if (error === undefined) return undefined;
-  const match = DIALED_HOST.exec(error);
-  const host = match?.[1] ?? match?.[2];
-  if (host === undefined) return listed;
-  const bracketed = host.includes(":") ? `[${host}]` : host;
-  const dialed = listed.map((url) => url.replace(/\/\/.*(?=:\d+$)/, () => `//${bracketed}`));
-  return sharesUrl(dialed, listed) ? listed : [...new Set(dialed)];
+  if (reported.length === 0) return undefined;
+  return sharesUrl(reported, listed) ? listed : reported;
 }
 
 function findChanges(state: ClusterState): Change[] {

@@ -32,7 +32,7 @@ const CHOOSE_STEP =
 const names = (members: readonly MemberState[]): string =>
   members.map(({ name }) => name).join(", ");
 
-/** Omits what a member publishes at each start, and the role of a read replica, which older releases do not know. */
+/** Omits what a member publishes at each start, and the role of a read replica, which etcd does not know. */
 function formatEntry({ ID, isLearner, peerURLs }: Member): string {
   return `${isLearner ? "learner" : "voter"} ${hexId(ID)} at ${peerURLs.toSorted().join(",")}`;
 }

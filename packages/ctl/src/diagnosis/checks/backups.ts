@@ -10,6 +10,7 @@ import { type Check, CLUSTER, type Finding, type Gap, type Note } from "../findi
 import { processStartTime } from "../metrics.ts";
 import {
   type ClusterState,
+  isKvorum,
   isMigrating,
   type MemberState,
   responsiveMembers,
@@ -18,8 +19,6 @@ import {
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
-/** For release 0.3.0, which does not report its limit. */
-const LAG_MS_MAX = 60_000;
 const VERIFICATION_AGE_MS_MAX = 2 * DAY_MS;
 
 export const ENABLE_STEP: Step = step`enable continuous backup: ${kvorumctl("config set", ["backup-to", "s3://BUCKET/PATH"])} (or file:///PATH), or start the members with --backup-to`;
@@ -69,11 +68,9 @@ function examineState(
   const warning = (problem: string, ...next: Step[]): Problem[] => [
     { severity: "warning", problem, next },
   ];
-  switch (status.state || inferState(status)) {
+  switch (status.state) {
     case BackupState.RESTORABLE:
       return [];
-    case BackupState.UNREPORTED:
-      return [{ reason: "release 0.3.0 does not report whether it has checked the archive" }];
     case BackupState.NO_QUORUM:
       return warning(
         "the state of continuous backup is unknown: no member has confirmed it with a quorum",
@@ -121,14 +118,6 @@ function examineState(
         "upgrade kvorumctl",
       );
   }
-}
-
-/** For release 0.3.0, which reports no state. */
-function inferState({ archiver, lagMs, lagLimitMs, progress }: BackupStatus): BackupState {
-  if (archiver === "") return BackupState.NO_ARCHIVER;
-  if (progress?.error) return BackupState.FAILING;
-  if (!progress?.restorableRevision) return BackupState.NO_SNAPSHOT;
-  return lagMs > (lagLimitMs || LAG_MS_MAX) ? BackupState.LAGGING : BackupState.UNREPORTED;
 }
 
 function examineDamage({ damage }: BackupProgress): Problem[] {
@@ -211,7 +200,7 @@ function examineBackups(state: ClusterState): readonly (Finding | Gap)[] {
   }
   const starts = responsive.map(({ metrics }) => processStartTime(valueOf(metrics)));
   if (starts.includes(undefined)) return [gap("not all members report their start time")];
-  // A member before 0.7.0 may have served a backup just before its last restart, so a start time is a possible backup time.
+  // etcd forgets its snapshots at a restart, so a start time is a possible backup time.
   const latestPossible = Math.max(...starts.map(Number), ...responsive.map(lastBackupTime));
   if (responsive.length === 0 || state.now - latestPossible < BACKUP_DAYS_MAX * DAY_MS) return [];
   if (responsive.some(hasUndatedBackup)) {
@@ -222,7 +211,7 @@ function examineBackups(state: ClusterState): readonly (Finding | Gap)[] {
     ? step`continuous backup is off; ${resumeStep(findRecordedSettings(state))}`
     : ENABLE_STEP;
   const next = [
-    ...(responsive.every(supportsContinuousBackup)
+    ...(responsive.every(isKvorum)
       ? [enable, "or save a snapshot daily, and store it on another host:"]
       : ["save one daily, and store it on another host:"]),
     kvorumctl("snapshot save", ["backup.db"]),
@@ -234,7 +223,7 @@ function examineBackups(state: ClusterState): readonly (Finding | Gap)[] {
 /** A weekly job is healthy, so the alert's shorter limit must not change the exit status. */
 function stoppedBackupNotes(state: ClusterState): readonly Note[] {
   const responsive = responsiveMembers(state).map(([member]) => member);
-  if (findBackupStatus(state) !== undefined || !responsive.every(sharesBackupTime)) return [];
+  if (findBackupStatus(state) !== undefined || !responsive.every(isKvorum)) return [];
   const lastMs = Math.max(0, ...responsive.map(lastBackupTime));
   if (lastMs === 0 || state.now - lastMs <= STOPPED_DAYS * DAY_MS) return [];
   const next = [
@@ -243,11 +232,6 @@ function stoppedBackupNotes(state: ClusterState): readonly Note[] {
   ];
   const text = `the last snapshot was saved ${formatAge(lastMs, state.now)} ago`;
   return [{ kind: "backup", text, next }];
-}
-
-/** From 0.7.0 on, members keep the time across restarts and tell one another. */
-function sharesBackupTime({ about }: MemberState): boolean {
-  return about !== undefined && !/^0\.[1-6]\./.test(about.version);
 }
 
 export function hasDivergedRecently({ divergedTime }: BackupStatus, now: number): boolean {
@@ -278,10 +262,6 @@ function examineDivergence(status: BackupStatus, state: ClusterState): readonly 
     kvorumctl("diff", ["cluster.db", "other.db"]).standalone(),
   ];
   return [{ where: CLUSTER, severity: "warning", problem, since: status.divergedTime, next }];
-}
-
-function supportsContinuousBackup({ about }: MemberState): boolean {
-  return about !== undefined && !/^0\.[12]\./.test(about.version);
 }
 
 const gap = (reason: string): Gap => ({ where: CLUSTER, reason });

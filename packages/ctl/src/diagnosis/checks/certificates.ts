@@ -296,8 +296,8 @@ export const goClients: Check = {
       const isRenewed = about?.certificates.some(({ side, renews }) => side === "client" && renews);
       const steps = {
         uri: isRenewed
-          ? "run Kvorum 0.4.0 or newer on all members; a signer then replaces the certificate"
-          : "reissue the certificate without that URI; if the cluster issued it, first run Kvorum 0.4.0 or newer on all members",
+          ? "keep a signer running; it replaces the certificate"
+          : "reissue the certificate without that URI",
         hosts:
           "reissue the certificate with its hosts as subject alternative names that the CA permits",
         ca: about?.pki?.isManaged

@@ -77,7 +77,7 @@ function toClusterQuota(bytes: number): string {
   return bytes > 0 ? String(Math.max(bytes, CLUSTER_QUOTA_BYTES_MIN)) : "none";
 }
 
-/** True if the setting can be changed cluster-wide. etcd and Kvorum 0.1.0 members only support flags. */
+/** True if the setting can be changed cluster-wide. etcd only supports flags. */
 export function canSetClusterWide(members: readonly MemberState[], name: string): boolean {
   const isSetting = (CLUSTER_SETTINGS as readonly string[]).includes(name) && name !== MODE;
   return (
@@ -99,8 +99,7 @@ export const versions: Check = {
   examine: (state) => {
     if (isMigrating(state)) return unfinishedMigration(state);
     const members = responsiveMembers(state).map(([member]) => member);
-    const isKvorum = members.some(({ about }) => about !== undefined);
-    const byRelease = Map.groupBy(members, (member) => releaseName(member, isKvorum));
+    const byRelease = Map.groupBy(members, formatRelease);
     if (byRelease.size < 2) return [];
     const parts = [...byRelease].map(
       ([release, group]) => `${release} (${group.map(({ name }) => name).join(", ")})`,
@@ -116,9 +115,4 @@ function unfinishedMigration({ members }: ClusterState): readonly Finding[] {
   if (members.every(({ about }) => about?.migration?.isShadow !== false)) return [];
   const problem = "the migration from etcd has not been finalized";
   return [{ where: CLUSTER, severity: "warning", problem, next: [kvorumctl("migrate status")] }];
-}
-
-/** Kvorum 0.1.0 does not report its own version. */
-function releaseName(member: MemberState, isKvorum: boolean): string {
-  return isKvorum && member.about === undefined ? "kvorum 0.1.0" : (formatRelease(member) ?? "");
 }

@@ -1,22 +1,16 @@
 /** Checks of each member's disk, limits, memory and clock. */
-import { valueOf, type Observation, type MemberState, type ClusterState } from "../observations.ts";
+import type { Observation, MemberState, ClusterState } from "../observations.ts";
 import { type Check, checkEachMember, type Finding } from "../finding.ts";
 import { slowSeries, processStartTime } from "../metrics.ts";
 import { connectionStep } from "../traffic/advice.ts";
 
-/** Releases before 0.4.0 report low disk space only as text. */
-const LOW_DISK_PATTERN = /^disk nearly full: (.*) left$/;
-
 export const FREE_DISK_STEP =
   "free up space on the disk that holds its data directory; the member then resumes automatically";
 
-/** Returns the free space of a member that is low on it, such as "12 MiB". Kvorum members report it in their status. */
-export function lowDiskSpace({ status, about }: MemberState): string | undefined {
-  if (about?.health !== undefined) {
-    const { lowDiskBytes } = about.health;
-    return lowDiskBytes === undefined ? undefined : `${Math.floor(lowDiskBytes / 2 ** 20)} MiB`;
-  }
-  return valueOf(status)?.errors.flatMap((text) => LOW_DISK_PATTERN.exec(text)?.[1] ?? [])[0];
+/** Returns the free space of a Kvorum member that is low on it, such as "12 MiB". */
+export function lowDiskSpace({ about }: MemberState): string | undefined {
+  const bytes = about?.health?.lowDiskBytes;
+  return bytes === undefined ? undefined : `${Math.floor(bytes / 2 ** 20)} MiB`;
 }
 
 /** Detects disks that are full or nearly full. */

@@ -23,7 +23,7 @@ import { FREE_DISK_STEP, lowDiskSpace } from "./host.ts";
 import { freeSpaceSteps, space } from "./storage.ts";
 import { compareAndRebuildSteps, hashCommand } from "../data-advice.ts";
 
-/** etcd and releases before 0.4.0 report alarms only as text, which omits a member ID of 0. */
+/** etcd reports alarms only as text, which omits a member ID of 0. */
 const ALARM = /(?:memberID:(\d+)\s+)?alarm:(\w+)/;
 
 function listAlarms({ about, status }: MemberState): { id: bigint; kind: string }[] {
@@ -98,7 +98,7 @@ function describeNoSpace(
     const problem = because("it is still raised, although disk and database have free space");
     return { problem, next: [step`if it does not clear within ten seconds: ${disarm}`] };
   }
-  // etcd and Kvorum 0.1.0, which send no member details, do not clear the alarm automatically.
+  // etcd does not clear the alarm automatically.
   const next = [...freeSpaceSteps(state), ...(member.about === undefined ? [disarm] : [])];
   return { problem: because("its database is full"), next };
 }
@@ -148,17 +148,11 @@ function mismatchFinding(
   };
 }
 
-/** Releases before 0.4.0 report the count only as text. */
-const CORRUPT_RECORDS_ERROR = /^damaged records: (\d+)$/m;
-
-function countCorruptRecords({ status, deep, about }: MemberState): Observation<number> {
+function countCorruptRecords({ deep, about }: MemberState): Observation<number> {
   if (deep.metricsAfterHash !== NOT_COLLECTED) {
     return kvorumMetric(deep.metricsAfterHash, "kvorum_damaged_records");
   }
-  if (about?.health !== undefined) return { value: about.health.corruptRecords };
-  // Every responsive member has a status, whereas its metrics may be unreachable.
-  const [, count = 0] = CORRUPT_RECORDS_ERROR.exec(valueOf(status)?.errors.join("\n") ?? "") ?? [];
-  return { value: Number(count) };
+  return { value: about?.health?.corruptRecords ?? 0 };
 }
 
 /** Detects records that are corrupt on disk. */

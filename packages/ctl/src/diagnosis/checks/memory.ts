@@ -91,13 +91,12 @@ function describeData(
   { isLearner }: MemberState,
   state: ClusterState,
 ): Shortage | undefined {
-  const { rejectsWrites, rejectsWatchers, isDataLarge } = details;
-  if (!(isDataLarge ?? (rejectsWrites || !rejectsWatchers))) return undefined;
+  const { rejectsWrites, isDataLarge } = details;
+  if (!isDataLarge) return undefined;
   const budget = humanizeBytes(details.budgetBytes);
-  const outlook =
-    isLearner && isDataLarge
-      ? `; not far above ${budget}, it stops serving`
-      : `; at ${budget}, the cluster rejects puts and lease grants`;
+  const outlook = isLearner
+    ? `; not far above ${budget}, it stops serving`
+    : `; at ${budget}, the cluster rejects puts and lease grants`;
   const deletion = step`delete keys or revoke leases, and compact again: ${kvorumctl("du", [], { top: "10" })}`;
   return {
     severity: rejectsWrites ? "critical" : "warning",
@@ -110,14 +109,8 @@ function describeData(
   };
 }
 
-function describeClients(details: MemoryDetails): Shortage | undefined {
-  const { clients, rejectsWatchers, rejectsWrites, watcherBytes } = details;
-  if (clients === undefined) {
-    // Release 0.6.0 rejects the watchers of all clients.
-    if (!rejectsWatchers || rejectsWrites) return undefined;
-    const problem = `rejects new watchers: it ${describeUsage(details)}, about ${humanizeBytes(watcherBytes)} for watchers`;
-    return { severity: "critical", problem, next: [FIND_WATCHERS_STEP, restartStep(details)] };
-  }
+function describeClients({ clients }: MemoryDetails): Shortage | undefined {
+  if (clients === undefined) return undefined;
   const { cause, source, connections, usedBytes } = clients;
   const size = `${humanizeBytes(usedBytes)}, nearly all the memory that it has for them`;
   const [problem, step] =

@@ -1,9 +1,9 @@
 /** Checks that members reach each other, and that each can serve clients. */
-import { EtcdErrors } from "@kvorum/proto";
+import type { PeerLink } from "@kvorum/proto";
 import { hexId } from "../../printers/table-data.ts";
 import { type Check, checkEachMember, type Finding } from "../finding.ts";
-import { CHECK_DISKS_STEP, isLocalFault } from "./faults.ts";
-import { isPresumedRunning, type LinkError, linkErrorKind } from "../liveness.ts";
+import { isLocalFault } from "./faults.ts";
+import { isPresumedRunning } from "../liveness.ts";
 import {
   type ClusterState,
   type MemberState,
@@ -51,7 +51,7 @@ export const links: Check = {
 function brokenLink(
   from: MemberState,
   { name, peerUrls = [] }: Pick<MemberState, "name"> & Partial<MemberState>,
-  link: LinkError,
+  link: Pick<PeerLink, "error" | "errorKind">,
 ): Finding {
   const cause = link.error === undefined ? "" : `: ${link.error}`;
   const problem = `cannot send to ${name} (the link ${from.name} -> ${name} is broken)${cause}`;
@@ -64,7 +64,7 @@ function brokenLink(
     network: `check the network and firewall from ${from.name} to ${port}, and the logs of both`,
   };
   // A later release may add kinds.
-  const next = steps[linkErrorKind(link) ?? "network"] ?? steps.network;
+  const next = steps[link.errorKind ?? "network"] ?? steps.network;
   return { where: from.name, peer: name, severity: "critical", problem, next: [next] };
 }
 
@@ -97,11 +97,6 @@ function describeReadFailure(
   if (fault !== undefined && isLocalFault(fault)) return undefined;
   if (fault !== undefined) {
     return { problem: `cannot serve clients: ${fault.message}`, next: ["check its log"] };
-  }
-  // Release 0.3.0 reports a fault only as text.
-  const unavailable = about?.health === undefined ? about?.unavailable : undefined;
-  if (unavailable !== undefined && unavailable !== EtcdErrors.noLeader.message) {
-    return { problem: `cannot serve clients: ${unavailable}`, next: [CHECK_DISKS_STEP] };
   }
   if (readError === undefined || !hasLeader) return undefined;
   const next = ["check its links to the leader, its disk and its log"];

@@ -133,7 +133,7 @@ function findGaps(state: ClusterState): Gap[] {
   if (members.length === 1 || !isSecure) return [];
   return responsiveMembers(state).flatMap(([{ name: where, about, deep }]) => {
     if (about?.security !== undefined) return [];
-    if (about !== undefined) return { where, reason: "not reported before Kvorum 0.5.0" };
+    if (about !== undefined) return { where, reason: "only its metrics could be read" };
     const { settings } = deep;
     return {
       where,

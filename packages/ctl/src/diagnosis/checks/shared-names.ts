@@ -75,7 +75,7 @@ export function findOutdatedNames(state: ClusterState): Finding[] {
         next: hasOwnCertificate(served.member)
           ? [OWN_CERTIFICATE_ADVICE]
           : [
-              "keep a signer of Kvorum 0.7.0 or newer running, with a quorum and a link to this member",
+              "keep a signer running, with a quorum and a link to this member",
               served.missing.length > 0
                 ? kvorumctl("cert name add", served.missing)
                 : kvorumctl("cert name remove", served.obsolete),

@@ -5,7 +5,6 @@ import { kvorumctl } from "../../advice/suggested-command.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
 import type { ClusterState, Responder } from "../observations.ts";
-import { getInstanceId } from "../sides.ts";
 
 export const splitBrain: Check = {
   name: "split-brain",
@@ -92,7 +91,7 @@ function findOldMembers(state: ClusterState, rescue: RescueSummary): OldMember[]
     const hasRival = rivals.some((item) => item.rescue?.id === rescue.id);
     return fencedBy !== undefined || hasRival || excluded.has(idOf(responder));
   });
-  // A member of an older release reports nothing, but follows the same leader as the rest of its side.
+  // An etcd member reports nothing, but follows the same leader as the rest of its side.
   const leaders = new Set(known.map(({ status }) => status.leader).filter((id) => id > 0n));
   const observed = others
     .filter((responder) => known.includes(responder) || leaders.has(responder.status.leader))
@@ -164,7 +163,7 @@ function describeLeaders(contested: readonly Responder[], state: ClusterState): 
 }
 
 function describeDuplicates(duplicated: readonly Responder[], state: ClusterState): Description {
-  const processes = [...Map.groupBy(duplicated, (item) => getInstanceId(item) ?? "").values()];
+  const processes = [...Map.groupBy(duplicated, ({ about }) => about?.instanceId).values()];
   const places = processes.map(([first]) => first!.endpoint).join(", ");
   const name = findName(idOf(duplicated[0]!), state);
   return {

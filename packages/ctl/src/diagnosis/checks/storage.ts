@@ -3,14 +3,13 @@ import { type Step, step } from "../../advice/step.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import {
-  canScanUsage,
+  isKvorum,
   responsiveMembers,
   type ClusterState,
   type Observation,
   type MemberState,
   valueOf,
   quotaUsage,
-  reclaimsSpace,
 } from "../observations.ts";
 import {
   type Check,
@@ -50,7 +49,7 @@ export function freeSpaceSteps(state: ClusterState): readonly Step[] {
     state,
     step`delete keys and compact again, or: ${kvorumctl("config set", ["quota-backend-bytes", "SIZE"])}`,
   );
-  const needsDefrag = !responsiveMembers(state).every(([member]) => reclaimsSpace(member));
+  const needsDefrag = !responsiveMembers(state).every(([member]) => isKvorum(member));
   return [
     ...(needsDefrag ? [...steps.slice(0, -1), kvorumctl("defrag", [], { cluster: true })] : steps),
     ...usageSteps(state),
@@ -85,7 +84,7 @@ function earlyCompactionSteps({ members, largestPrefixes = [] }: ClusterState): 
 
 /** True if a member can name the largest prefixes, and a finding is likely to concern the quota. */
 export function isQuotaAtRisk(state: ClusterState): boolean {
-  if (!state.members.some(canScanUsage)) return false;
+  if (!state.members.some(isKvorum)) return false;
   const hasAlarm = state.members.some(({ about }) =>
     about?.health?.alarms.some(({ alarm }) => alarm === "NOSPACE"),
   );

@@ -75,7 +75,7 @@ function findPlaintextMembers(state: ClusterState): Finding[] {
   });
 }
 
-/** Such a member runs release 0.7.0, or started before the requirement was recorded. */
+/** Such a member started before the requirement was recorded. */
 function findUnverifiedPorts(members: readonly MemberState[]): Finding[] {
   if (!requiresTls(members)) return [];
   return members.flatMap(({ name, about }) => {

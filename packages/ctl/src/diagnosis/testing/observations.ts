@@ -89,8 +89,8 @@ export function member(id: number, overrides: Partial<MemberState> = {}): Member
     endpoint: `127.0.0.1:${id}`,
     status: { value: memberStatus(id) },
     about: {
-      version: "0.2.0",
-      clusterVersion: "0.2.0",
+      version: "0.9.0",
+      clusterVersion: "0.9.0",
       certificates: [],
       ...(!hasErrorText && { health: HEALTHY }),
     },

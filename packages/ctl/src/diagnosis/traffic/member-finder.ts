@@ -134,7 +134,7 @@ export class MemberFinder {
     const release = about === undefined ? `etcd ${version}` : `Kvorum ${about.version}`;
     const failure: Missing =
       result.missing === UNSUPPORTED
-        ? { missing: `it runs ${release}; this needs Kvorum 0.4.0 or later`, kind: "unsupported" }
+        ? { missing: `it runs ${release}, which does not support this`, kind: "unsupported" }
         : { missing: explain(result) };
     return { member, result: failure, appliedIndex };
   }

@@ -1,5 +1,5 @@
 /** Asks a member which clients load it, so that the checks can name them. */
-import { type LimitState, type TopResponse, TopRequest_Order } from "@kvorum/proto";
+import { type TopResponse, TopRequest_Order } from "@kvorum/proto";
 import { UNSUPPORTED } from "../../session/error-summary.ts";
 import { isNearConnectionLimit } from "../checks/network.ts";
 import type { EndpointView } from "../endpoint-prober.ts";
@@ -54,17 +54,16 @@ export async function observeTraffic(
   const rules = isComplete
     ? await listLimits(prober, endpoint, cancel ?? giveUp)
     : { value: { limits: [] } };
-  // Release 0.4.0 does not say when a limit last rejected a request.
-  const isThrottling = about.version.startsWith("0.4.") && Boolean(byTime.value.total?.throttled);
-  const isRejecting = ({ rejecting, rejected }: LimitState): boolean =>
-    rejecting || (isThrottling && rejected > 0);
   const restraints =
     "missing" in clients
       ? clients
       : "missing" in rules
         ? rules
         : {
-            value: { blocks: clients.value.blocks, limits: rules.value.limits.filter(isRejecting) },
+            value: {
+              blocks: clients.value.blocks,
+              limits: rules.value.limits.filter(({ rejecting }) => rejecting),
+            },
           };
   return {
     value: {

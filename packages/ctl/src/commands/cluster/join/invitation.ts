@@ -7,8 +7,7 @@ import { unsupportedFormatError } from "../../../printers/printer.ts";
 import type { Session } from "../../../session/session.ts";
 import { withUnsupportedMessage } from "../../shared/with-unsupported-message.ts";
 
-const UNSUPPORTED_MESSAGE =
-  "listing and revoking invitations requires an endpoint that runs Kvorum 0.3.0 or newer";
+const UNSUPPORTED_MESSAGE = "etcd does not support invitations";
 
 function toJson({ id, name, state, expires, memberId, readReplica }: InvitationInfo) {
   const member = memberId === 0n ? undefined : memberId.toString(16);

@@ -1,13 +1,13 @@
 /** `member invite`: prints the command that starts a new member. */
 import type { Command } from "../../../command.ts";
 import { badArguments } from "../../../ctl-error.ts";
+import { refuseOldEndpoint } from "../../../diagnosis/old-release.ts";
 import { textListing } from "../../../report.ts";
 import { withUnsupportedMessage } from "../../shared/with-unsupported-message.ts";
 import { REPLICAS_UNSUPPORTED_MESSAGE } from "../change-member.ts";
 import { explainingRefusal } from "../explain-refusal.ts";
 
-const UNSUPPORTED_MESSAGE =
-  "etcd does not support invitations: use member add; Kvorum supports them since 0.2.0";
+const UNSUPPORTED_MESSAGE = "etcd does not support invitations: use member add";
 const CERTIFICATES_HINT =
   "The cluster cannot sign certificates (see the --ca-key-file flag), so the new host needs its own: " +
   "replace each FILE with the path of the corresponding file.\n";
@@ -36,6 +36,7 @@ export const memberInvite: Command = explainingRefusal(
     if (ttlSeconds < 1) throw badArguments("--ttl must be at least one second");
     const { client, call } = await session();
     const readReplica = flags.bool("read-replica");
+    if (readReplica) await refuseOldEndpoint({ client, call });
     const invitation = { name: flags.string("name"), ttlSeconds, readReplica };
     const { id, token, name, expires, neededFlags } = await withUnsupportedMessage(
       call((options) => client.cluster.memberInvite(invitation, options)),

@@ -124,7 +124,7 @@ function handOverError(leaving: MemberInfo, reason: string): CtlError {
 function toMemberPki({ id, name, response }: MemberInfo): MemberPki {
   const { endpoint = "", details } = response ?? {};
   const problem = response === undefined ? "cannot be reached from this host" : undefined;
-  return { id, name, endpoint, problem, version: details?.version, pki: details?.pki };
+  return { id, name, endpoint, problem, pki: details?.pki };
 }
 
 /** Makes `target` a signer. Resolves to the reason if that fails. */

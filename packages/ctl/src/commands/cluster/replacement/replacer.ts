@@ -28,7 +28,6 @@ import {
   revokeInvitations,
   type StartCommand,
 } from "./start-command.ts";
-import { AddedNames } from "../../../diagnosis/added-names.ts";
 import { sanitize } from "../../../diagnosis/format-findings.ts";
 import { CAUSES } from "../refusal-cause.ts";
 
@@ -218,7 +217,7 @@ export class Replacer {
     const { name, peerUrls } = this.#replacement;
     const request = { name, peerURLs: [...peerUrls], isLearner: true };
     const { cluster } = view.client;
-    const { member, members } = await session.call((options) =>
+    const { member } = await session.call((options) =>
       this.#replacement.isReadReplica === true
         ? cluster.memberAddReplica(peerUrls, { ...options, name })
         : cluster.memberAdd(request, options),
@@ -229,7 +228,6 @@ export class Replacer {
     this.#announced.add("add");
     // Scripts parse the progress lines on stdout, so their wording is fixed.
     report(`Added ${this.#replacement.name} (${hexId(id)}), without a vote.`);
-    await new AddedNames(session).complete(members, { id, name });
   }
 
   async #start(learner: MemberInfo, members: readonly MemberInfo[]): Promise<Wait | undefined> {
@@ -244,7 +242,7 @@ export class Replacer {
     if (isRerun && isInGrace && (await hasPendingInvitation(options, this.#replacement))) {
       return { reason: "the new member may be starting with the earlier join line" };
     }
-    const hasJoined = await revokeInvitations(options, this.#replacement, isRerun);
+    const hasJoined = await revokeInvitations(options, this.#replacement);
     // A member that receives a snapshot is connected long before it publishes its name.
     if (learner.isRunning === true) return notStarted;
     if (hasJoined) return this.#discardFailedJoin(learner);

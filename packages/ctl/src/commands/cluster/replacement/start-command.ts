@@ -60,12 +60,11 @@ function pendingIds(invitations: readonly InvitationInfo[], name: string): strin
 
 /**
  * Revokes the pending invitations for the new member, so that only the latest join line works. Resolves to true if the
- * learner has already used one. Warns if the cluster is too old, unless this run added the learner.
+ * learner has already used one.
  */
 export async function revokeInvitations(
-  { view, call, warn }: InviteOptions,
+  { view, call }: InviteOptions,
   { name, newId }: Replacement,
-  isRerun: boolean,
 ): Promise<boolean> {
   if (view.binary !== "kvorum") return false;
   const { cluster } = view.client;
@@ -77,11 +76,6 @@ export async function revokeInvitations(
     if (ids.length > 0) await call((options) => cluster.invitationRevoke(ids, options));
   } catch (error) {
     if (!isUnsupported(error)) throw error;
-    if (isRerun || error.code !== GrpcCode.Unimplemented) {
-      warn(
-        "earlier join lines stay valid until they expire, because revoking them requires Kvorum 0.3.0 on all members",
-      );
-    }
   }
   return hasJoined;
 }
@@ -101,7 +95,7 @@ export async function createStartCommand(
       view.client.cluster.memberInvite({ name, peerUrls, readReplica }, options),
     );
     const files = neededFlags.map((flag) => ` ${formatNeededFlag(flag)}`).join("");
-    // The token also carries the address, for a configuration file. The flag is for releases before 0.3.0.
+    // The token also carries the address, for a configuration file.
     const address = shellQuote(peerUrls.join(","));
     return {
       lines: [`kvorum --join ${token} --initial-advertise-peer-urls ${address}${files}`],

@@ -2,7 +2,6 @@
 import { badArguments, commandError } from "../../../ctl-error.ts";
 import { listEtcdMembers } from "../../../diagnosis/checks/migration.ts";
 import { type ClusterState, responsiveMembers } from "../../../diagnosis/observations.ts";
-import { ExitCode } from "../../../exit-codes.ts";
 import type { ProgramFailure } from "../../../io/run-program.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import { type MemberCommand, runMemberCommand, type RunOptions } from "./member-command.ts";
@@ -55,8 +54,6 @@ export class MigrationSteps {
   readonly #migration: MigrationCommand;
   readonly #state: ClusterState;
   readonly #isAllAtOnce: boolean;
-  /** The members whose hosts accept only the command as it was typed, as with kvorumctl 0.5.0. */
-  readonly #older = new Set<bigint>();
   readonly #committing = new Set<MemberCommand>();
   #aborting: Promise<void> | undefined;
 
@@ -104,11 +101,8 @@ export class MigrationSteps {
   }
 
   /** Runs the command in one step, for `cluster exec`. */
-  async exec(command: MemberCommand, options: RunOptions): Promise<ProgramFailure | undefined> {
-    const failure = await this.#run(command, undefined, options);
-    return (await this.#isOlder(command, failure, options))
-      ? runMemberCommand(command, options)
-      : failure;
+  exec(command: MemberCommand, options: RunOptions): Promise<ProgramFailure | undefined> {
+    return this.#run(command, undefined, options);
   }
 
   /** Takes one host at a time, because ssh and sudo may prompt. Throws unless all are prepared. */
@@ -121,10 +115,7 @@ export class MigrationSteps {
       return;
     }
     for (const command of commands) {
-      let failure = await this.#run(command, "prepare", options);
-      if (await this.#isOlder(command, failure, options)) {
-        failure = await runMemberCommand(withFlags(command, ["--dry-run"]), options);
-      }
+      const failure = await this.#run(command, "prepare", options);
       options.signal.throwIfAborted();
       if (failure === undefined) continue;
       const text = `the command failed for ${command.name}: ${failure.message}; its host is not prepared, so no member was stopped`;
@@ -134,7 +125,6 @@ export class MigrationSteps {
 
   async commit(command: MemberCommand, options: RunOptions): Promise<ProgramFailure | undefined> {
     const { direction, isRepeatable } = this.#migration;
-    if (this.#older.has(command.id)) return runMemberCommand(command, options);
     if (!isRepeatable) return this.#run(command, undefined, options);
     this.#committing.add(command);
     const failure = await this.#run(command, "commit", options);
@@ -153,21 +143,6 @@ export class MigrationSteps {
       if (this.#committing.size === 0) return;
       await Promise.all([...this.#committing].map((each) => this.#run(each, "abort", options)));
     }
-  }
-
-  /** An unknown flag has the same exit status as a failed check, so a step that checks nothing tells them apart. */
-  async #isOlder(
-    command: MemberCommand,
-    failure: ProgramFailure | undefined,
-    options: RunOptions,
-  ): Promise<boolean> {
-    if (failure?.exitCode !== ExitCode.error || !this.#migration.isRepeatable) return false;
-    if ((await this.#run(command, "probe", options))?.exitCode !== ExitCode.error) return false;
-    options.io.err(
-      `Warning: the host of ${command.name} rejects the flags that verify its IDs, as kvorumctl 0.5.0 does; trying without them\n`,
-    );
-    this.#older.add(command.id);
-    return true;
   }
 
   #run(

@@ -12,7 +12,6 @@ import { pausePolling } from "./cluster-observer.ts";
 import { tryPause } from "../../../io/pause.ts";
 
 export const LOCK_ID: bigint = ROLL_LOCK_ID;
-/** The lock of Kvorum 0.5.0, whose rolls announce no turns, is recognized by its TTL of 35. */
 const LOCK_TTL = 36;
 /**
  * Renewing the lock would also succeed after it has expired and another roll has taken it. A second lease, which is
@@ -35,7 +34,7 @@ export async function isRollingOthers(
   readLease: (id: bigint) => ReturnType<Leases["timeToLive"]>,
 ): Promise<boolean> {
   const lock = await readLease(LOCK_ID);
-  if (lock.TTL < 0 || lock.grantedTTL < LOCK_TTL) return false;
+  if (lock.TTL < 0) return false;
   const turns = await Promise.all(memberIds.map((id) => readLease(getTurnId(id))));
   return turns.some(({ TTL }) => TTL < 0);
 }

@@ -20,7 +20,7 @@ export function findUnsupported(member: MemberState): string | undefined {
     "change the members' TLS flags instead (docs/guides/secure.md#change-the-flags-yourself)";
   if ("missing" in status)
     return `${name} cannot be checked (${status.missing}): start or remove it`;
-  if (about?.tls === undefined) return `${name} does not run Kvorum 0.7.0 or newer: upgrade it`;
+  if (about?.tls === undefined) return `${name} does not report a TLS mode: it must run Kvorum`;
   if (about.migration !== undefined) return "the migration from etcd is unfinished: finalize it";
   if (about.autoJoin === true) {
     return `${name} uses --auto-join, so its settings must outlive its data directory: ${byHand}`;

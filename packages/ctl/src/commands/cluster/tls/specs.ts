@@ -92,9 +92,7 @@ export const tls: CommandDeclaration = {
 
   1. "cluster tls allow" and "cluster roll" make the members accept TLS beside plaintext.
   2. "member update" moves the members to TLS, and "cert issue" gives each client a certificate.
-  3. "cluster tls require" and "cluster roll" close the plaintext ports.
-
-Requires Kvorum 0.7.0 on all members.`,
+  3. "cluster tls require" and "cluster roll" close the plaintext ports.`,
   example: `  kvorumctl cluster tls status`,
   extension: true,
   commands: [allow, requireTls, off, status, hostStep],

@@ -19,13 +19,7 @@ test("a dry run's summary overrides its sentences, and is not shown", () => {
   assert.deepEqual(readDryRun([...lines, formatDryRunSummary(SUMMARY)]), { ...SUMMARY, lines });
 });
 
-test("the dry run of release 0.6.0 is read from its sentences", () => {
-  const lines = [
-    "Directory: /var/lib/etcd (etcd's data, in use by process 7)",
-    "Plan: convert etcd's data, and continue as member a1 of cluster c2",
-    "warning  disk          converting and going back to etcd take 1 GB in /var/lib/etcd: free some space",
-    "ok       listeners     https://10.0.0.1:2379 is held by the running member",
-    "FAILED   peers         cannot query m2 (https://10.0.0.2:2380): no response",
-  ];
-  assert.deepEqual(readDryRun(lines), { ...SUMMARY, etcdVersion: undefined, lines });
+test("a plan without a summary is refused, and an early failure is shown", () => {
+  assert.throws(() => readDryRun(["Plan: restart as member ff of cluster ff"]), /too old/);
+  assert.deepEqual(readDryRun(["unknown flag"]), { lines: ["unknown flag"] });
 });

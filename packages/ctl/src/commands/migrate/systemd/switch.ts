@@ -164,6 +164,7 @@ async function runStep(
   if (step !== "" && !STEPS.includes(step)) {
     throw badArguments(`--step is one of ${STEPS.join(", ")}`);
   }
+  // A roll of kvorumctl 0.9.0 stops verifying the IDs on a host that rejects this step.
   if (step === "probe") return undefined;
   const unit = await Service.findId(context.flags.string("unit"));
   const run = { context, unit, step, request, files: new CommitFiles(unit) };

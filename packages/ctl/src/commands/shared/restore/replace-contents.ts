@@ -14,6 +14,7 @@ import type { SnapshotContents } from "@kvorum/server/offline";
 import { kvorumctl } from "../../../advice/suggested-command.ts";
 import type { CommandContext } from "../../../command.ts";
 import { badArguments, commandError, CtlError, exitCodeOf } from "../../../ctl-error.ts";
+import { refuseOldEndpoint } from "../../../diagnosis/old-release.ts";
 import { ExitCode } from "../../../exit-codes.ts";
 import { formatError } from "../../../format-error.ts";
 import { humanizeBytes } from "../../../go/humanize.ts";
@@ -93,7 +94,7 @@ export interface LiveOutcome {
   readonly savedRevision: number | undefined;
 }
 
-const UNSUPPORTED = "--live requires Kvorum 0.3.0 or later on all members";
+const UNSUPPORTED = "--live requires Kvorum on all members";
 const LOCKS_WARNING =
   "Locks and elections are replaced too. Their holders may not notice before they next renew their leases.";
 /** The WAL, the staged file and the second store, with the storage engine's overhead. */
@@ -113,7 +114,8 @@ export async function checkLiveRestore(context: CommandContext): Promise<LiveRes
   const alternative = "--prefix writes keys back without it";
   const { lineage, timeline } = await readBackupStatus(session, "--live", alternative);
   if (!isDryRun && !flags.bool("yes")) requireInteractive(io);
-  // Asking for the state of an unknown restore changes nothing, but fails if a member's release is too old.
+  await refuseOldEndpoint(session);
+  // Asking for the state of an unknown restore changes nothing, but fails during a migration from etcd.
   const probe = { id: "0".repeat(16) };
   if (!isDryRun) {
     await withUnsupportedMessage(
@@ -140,13 +142,10 @@ function nameOf({ memberNames }: LiveRestore, id: bigint): string {
 
 /** The members check this at the commit, but only after the upload, and not before release 0.10.0. */
 async function findRefusal(
-  cluster: RestoreContents | undefined,
-  restored: SnapshotContents | undefined,
+  cluster: RestoreContents,
+  restored: SnapshotContents,
 ): Promise<string | undefined> {
-  const reason =
-    cluster === undefined || restored === undefined
-      ? "the endpoint cannot tell whether revoked access would return"
-      : await withOffline((offline) => offline.describeRevivedAccess(cluster, restored));
+  const reason = await withOffline((offline) => offline.describeRevivedAccess(cluster, restored));
   return (
     reason &&
     `${reason}; add --keep-users to keep the cluster's users and roles, or --restore-users to take the backup's`
@@ -155,19 +154,17 @@ async function findRefusal(
 
 /** Changes nothing. */
 export async function planLiveRestore(live: LiveRestore, source: LiveSource): Promise<LivePlan> {
-  const { session, keepUsers, memberNames } = live;
-  const { contents, space } = await withUnsupportedMessage(
+  const { session, keepUsers } = live;
+  const preview = await withUnsupportedMessage(
     requestPreview(session, source.upload.totalBytes),
     UNSUPPORTED,
   );
-  const restored = contents && (await source.readContents(contents.purges));
-  const effects = restored && (await findEffects(session, contents, restored, keepUsers));
+  const [contents, space] = [preview.contents!, preview.space!];
+  const restored = await source.readContents(contents.purges);
+  const effects = await findEffects(session, contents, restored, keepUsers);
   const refusal =
     keepUsers || live.restoreUsers ? undefined : await findRefusal(contents, restored);
-  const unchecked =
-    space === undefined
-      ? [...memberNames.keys()]
-      : [...space.unmeasuredMemberIds, ...space.unreachableMemberIds];
+  const unchecked = [...space.unmeasuredMemberIds, ...space.unreachableMemberIds];
   return { ...source, effects, refusal, uncheckedMembers: unchecked.map((id) => nameOf(live, id)) };
 }
 
@@ -182,7 +179,7 @@ function describeChecks({
   upload,
   warnings = [],
 }: LivePreview): string[] {
-  if (upload === undefined) {
+  if (upload === undefined || effects === undefined) {
     return [
       "Not checked without --identity: which users, roles and purged values come back, and the members' free disk space.",
     ];

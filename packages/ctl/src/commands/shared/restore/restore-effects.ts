@@ -172,13 +172,7 @@ function formatPurged({ purgedKeys, unreadableKeys }: PurgedKeys): string[] {
   return lines;
 }
 
-/** `effects` is undefined if the endpoint cannot report them. */
-export function formatEffects(effects: RestoreEffects | undefined): string[] {
-  if (effects === undefined) {
-    return [
-      "Warning: the endpoint runs Kvorum 0.3.0, which cannot tell which users, roles and purged values come back",
-    ];
-  }
+export function formatEffects(effects: RestoreEffects): string[] {
   const changes = ACCOUNT_CHANGES.filter((change) => effects[change].length > 0);
   return [
     ...changes.map((change) => `${LABELS[change]}: ${effects[change].join(", ")}`),
@@ -197,13 +191,13 @@ export function effectFields(
 /** Returns the cluster's purges, or why they cannot be read. */
 async function readPurges(store: Store): Promise<readonly RestorePurge[] | string> {
   try {
-    return (await requestPreview(store, 0)).contents?.purges ?? "the endpoint runs Kvorum 0.3.0";
+    return (await requestPreview(store, 0)).contents?.purges ?? "the endpoint does not report them";
   } catch (error) {
     if (isPermissionDenied(error)) return "that requires the root role";
     if (!(error instanceof EtcdError)) throw error;
     // etcd has no purges.
     if (error.code === GrpcCode.Unimplemented) return [];
-    if (error.code === GrpcCode.FailedPrecondition) return "a member runs an older release";
+    if (error.code === GrpcCode.FailedPrecondition) return `the endpoint refuses: ${error.message}`;
     throw error;
   }
 }

@@ -35,8 +35,6 @@ const CHUNKS_IN_FLIGHT = { min: 4, max: 128 };
 const RENEW_MS = 10 * 60_000;
 /** A member that cannot report its free space notices a low disk only once a second, with as little as 16 MiB left. */
 const UNMEASURED_BYTES_PER_MS = (4 * 1024 * 1024) / 1000;
-/** How long members that may not support a restore get to prepare it, beyond twice the time that the others took. */
-const UNPROVEN_GRACE_MS = 15_000;
 
 /** The commit may or may not have been applied. */
 export class UnknownOutcomeError extends CtlError {
@@ -109,29 +107,19 @@ export class RestoreSteps {
     return work().finally(() => clearInterval(timer));
   }
 
-  /**
-   * Resolves once every running member has built its store. A member that does not support restores never reports, so
-   * the wait for those that might not is limited, and the cluster then refuses the commit.
-   */
+  /** Resolves once every running member has built its store. */
   async prepare(
     nameOf: (id: bigint) => string,
     onPending: (names: string[]) => void,
-    graceMs: number = UNPROVEN_GRACE_MS,
   ): Promise<void> {
-    const startMs = performance.now();
-    let provenMs = 0;
     for (let state = await this.#step({ prepare: true }); ; state = await this.#step({})) {
-      const { prepared, pendingMemberIds, unprovenMemberIds } = state;
+      const { prepared, pendingMemberIds } = state;
       const failed = prepared.find(({ error }) => error !== "");
       if (failed !== undefined) {
         const text = `member ${nameOf(failed.memberId)} cannot prepare the restore: ${addConnectionFlags(failed.error)}`;
         throw commandError(text);
       }
       if (pendingMemberIds.length === 0 && prepared.length > 0) return;
-      const elapsedMs = performance.now() - startMs;
-      const awaitsProven = pendingMemberIds.some((id) => !unprovenMemberIds.includes(id));
-      if (awaitsProven || prepared.length === 0) provenMs = elapsedMs;
-      else if (elapsedMs > 2 * provenMs + graceMs) return;
       onPending(pendingMemberIds.map(nameOf));
       await pause(FASTEST_POLL_MS, this.#signal);
     }
