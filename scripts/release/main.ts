@@ -30,11 +30,6 @@ import { type Options, readOptions } from "./options.ts";
 const root = join(import.meta.dirname, "../..");
 const target = join(root, "release");
 
-function interfaces(...args: string[]): void {
-  const program = ["--conditions=source", "test/interfaces/main.ts"];
-  execFileSync(process.execPath, [...program, ...args], { cwd: root, stdio: "inherit" });
-}
-
 async function verify(server: string, client: string): Promise<void> {
   const prefix = makeTempDir("installed");
   await checkInstalled(await INSTALLERS["npm -g"](server, prefix), prefix);
@@ -74,7 +69,6 @@ function writeFiles(files: readonly string[], notes: string): void {
 }
 
 function record({ version, commit, earlier }: Candidate): void {
-  interfaces("record", version);
   const rows = [...earlier, { version, commit }].map(
     (release) => `  { "version": "${release.version}", "commit": "${release.commit}" }`,
   );
@@ -88,7 +82,6 @@ function record({ version, commit, earlier }: Candidate): void {
 async function release({ isDryRun, runtimes, image, repository, skipped }: Options): Promise<void> {
   rmSync(target, { recursive: true, force: true });
   const candidate = readCandidate(root, isDryRun);
-  interfaces();
   console.log(`packing ${candidate.version} from ${candidate.commit}`);
   const files = image === undefined ? [] : [await packChart(root, candidate.version, image)];
   execFileSync("npm", ["run", "build"], { cwd: root, stdio: "inherit" });

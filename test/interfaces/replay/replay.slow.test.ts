@@ -1,30 +1,29 @@
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import { test } from "node:test";
+import { pathToFileURL } from "node:url";
 import { run } from "@kvorum/ctl";
-import { RELEASES } from "../../upgrade/releases.ts";
+import { releasedBuild } from "../../upgrade/released-build.ts";
+import { LAST_RELEASE } from "../../upgrade/releases.ts";
 import { describeOutcome, findLost } from "./outcome.ts";
-import { readRecord } from "./records.ts";
-import { runSession, SESSIONS } from "./run-session.ts";
+import { type Build, runSession, SESSIONS } from "./run-session.ts";
+
+const build = await releasedBuild(LAST_RELEASE);
 
 for (const session of SESSIONS) {
-  test(`${session} session: released command lines keep their exit statuses and JSON fields`, async () => {
-    const results = await runSession({ run, hasInitAndBackup: true }, session);
-    const expected = RELEASES.flatMap(({ version }) =>
-      [...readRecord(version)]
-        .filter(([name]) => name.startsWith(`${session}: `))
-        .map(([name, facts]) => ({ version, facts, line: name.slice(session.length + 2) })),
-    );
-    assert.notEqual(expected.length, 0);
-    const broken = expected.flatMap(({ version, facts, line }) => {
+  const title = `${session} session: command lines keep the exit statuses and JSON fields of the last release`;
+  test(title, { skip: build.skip }, async () => {
+    assert.equal(build.skip, false);
+    const entry = pathToFileURL(join(build.dir, "packages/ctl/dist/index.js"));
+    const released = (await import(entry.href)) as Build;
+    const expected = await runSession({ run: released.run, bin: join(build.dir, "bin") }, session);
+    const results = await runSession({ run }, session);
+    assert.notEqual(expected.size, 0);
+    const broken = [...expected].flatMap(([line, { facts }]) => {
       const result = results.get(line);
-      if (result === undefined) return `${line}: known to ${version}, but not to this build`;
-      // A later release may have given a meaning to a line that was an error.
-      const isValid = expected.some((other) => other.line === line && other.facts[0] === "exit=0");
-      const required = facts.filter((fact) => !(isValid && /^exit=[^0]/.test(fact)));
-      const lost = findLost(required, result.facts).join(" ");
-      return lost === ""
-        ? []
-        : `${line}: ${version} gave ${lost}; got ${result.facts[0]} ${result.stderr}`;
+      if (result === undefined) return `${line}: unknown to this build`;
+      const lost = findLost(facts, result.facts).join(" ");
+      return lost === "" ? [] : `${line}: lost ${lost}; got ${result.facts[0]} ${result.stderr}`;
     });
     assert.deepEqual(broken, []);
   });

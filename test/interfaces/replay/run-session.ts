@@ -13,7 +13,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { pathToFileURL } from "node:url";
-import type { Host, Io } from "@kvorum/ctl";
+import type { Io } from "@kvorum/ctl";
 import { freePorts } from "../../harness/free-ports.ts";
 import type { Member } from "../../harness/member.ts";
 import { OperatorHost } from "../../harness/operator-host.ts";
@@ -25,11 +25,9 @@ export const SESSIONS = ["plain", "secure"] as const;
 export type Session = (typeof SESSIONS)[number];
 
 export interface Build {
-  readonly run: (io: Io & Host) => Promise<number>;
+  readonly run: (io: Io) => Promise<number>;
   /** The directory of the launchers. Undefined for the current build. */
   readonly bin?: string;
-  /** False before 0.3.0, which added `kvorum init` and continuous backup. */
-  readonly hasInitAndBackup: boolean;
 }
 
 export interface Result {
@@ -71,18 +69,15 @@ async function runCtl({ run }: Build, host: OperatorHost, line: string) {
     stdinIsTerminal: false,
     stdoutIsTerminal: false,
     stderrIsTTY: false,
-    stderrHasAudience: false,
     out: (data) => void (output.stdout += Buffer.from(data).toString()),
     err: (text) => void (output.stderr += text),
     flush: () => Promise.resolve(),
     loadStyle,
-    styleOf: loadStyle,
   });
   return { status, ...output, isUnknown: UNKNOWN.test(output.stderr + output.stdout) };
 }
 
 async function spawnMember(
-  build: Build,
   host: OperatorHost,
   session: Session,
   [client, peer]: readonly string[],
@@ -96,7 +91,7 @@ async function spawnMember(
     `--initial-advertise-peer-urls=${peer}`,
   ];
   if (session === "plain") {
-    if (build.hasInitAndBackup) flags.push(`--backup-to=${pathToFileURL(host.dir).href}/archive`);
+    flags.push(`--backup-to=${pathToFileURL(host.dir).href}/archive`);
     return host.spawnMember("m0", [...flags, `--initial-cluster=m0=${peer}`, "--bcrypt-cost=4"]);
   }
   const { code, stderr } = await host.run("kvorum", ["init", "--config-file=m0.yml", ...flags]);
@@ -107,7 +102,6 @@ async function spawnMember(
 /** Resolves to the results by command line, without the lines whose command or flags the build lacks. */
 export async function runSession(build: Build, session: Session): Promise<Map<string, Result>> {
   const results = new Map<string, Result>();
-  if (session === "secure" && !build.hasInitAndBackup) return results;
   const host = Object.assign(new OperatorHost(), { bin: build.bin });
   const scheme = session === "plain" ? "http" : "https";
   const urls = (await freePorts(3)).map((port) => `${scheme}://127.0.0.1:${port}`);
@@ -115,7 +109,7 @@ export async function runSession(build: Build, session: Session): Promise<Map<st
     ["$ENDPOINT", urls[0]],
     ["$PEER", urls[2]],
   ]);
-  const member = await spawnMember(build, host, session, urls);
+  const member = await spawnMember(host, session, urls);
   const previousDir = process.cwd();
   process.chdir(host.dir);
   try {
