@@ -20,29 +20,9 @@ const sources = [
 ].flatMap(listFiles);
 const pages = listFiles("docs").filter((path) => path.endsWith(".md"));
 
-/** Messages and deployment files of earlier releases send their readers here. */
-const RELEASED = [
-  "docs/auto-join.md#a-volume-returns",
-  "docs/helm.md",
-  "docs/install.md",
-  "docs/kubernetes.md",
-  "docs/monitoring.md",
-  "docs/recovery.md#data-corruption",
-  "docs/recovery.md#divergent-histories",
-  "docs/recovery.md#old-members-after-a-restore",
-  "docs/recovery.md#recover-from-quorum-loss",
-  "docs/recovery.md#split-brain",
-  "docs/reference/alerts.md",
-  "docs/reference/embedding.md",
-  "docs/secure-cluster.md#every-signer-is-lost",
-  "docs/secure-running-cluster.md",
-  "docs/tls.md",
-  "docs/troubleshooting.md#members-disagree",
-];
-
 test("every page and section that a message or a deployment file names exists", () => {
   const texts = sources.filter((path) => /\.(ts|ya?ml|json|service)$/.test(path)).map(read);
-  const references = [...RELEASED, ...texts].flatMap((text) => [
+  const references = texts.flatMap((text) => [
     ...text.matchAll(/(?:"([\w ]+)" in )?(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g),
   ]);
   const dead = references.filter(([, title, page = "", anchor]) => {
@@ -89,15 +69,12 @@ test("the architecture page links to a README for every layer of the server", ()
   assert.deepEqual(unlisted, []);
 });
 
-test("an index lists every page, except those that only keep a released path", () => {
+test("an index lists every page", () => {
   const listed = ["docs", "docs/reference"].flatMap((directory) =>
     [...read(`${directory}/README.md`).matchAll(/^- \[.+?\]\((.+?)\)/gm)].map(
       ([, link]) => `${directory}/${link}`,
     ),
   );
-  const pointers = RELEASED.map((path) => path.replace(/#.*/, "")).filter(
-    (path) => dirname(path) === "docs",
-  );
   const unlisted = pages.filter((page) => !listed.includes(page));
-  assert.deepEqual(new Set(unlisted), new Set(["docs/README.md", ...pointers]));
+  assert.deepEqual(unlisted, ["docs/README.md"]);
 });
