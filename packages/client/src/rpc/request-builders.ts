@@ -18,7 +18,8 @@ export function putOp(
   value: proto.Bytes,
   options?: Omit<proto.PutInput, "key" | "value">,
 ): proto.RequestOp {
-  if (typeof options === "bigint") throw argumentError("options", "{ lease }", options);
+  if (options !== undefined && !hasFields(options))
+    throw argumentError("options", "{ lease }", options);
   checkRequest(proto.PutRequest, { ...options, key, value });
   return proto.putOp(key, value, options);
 }
@@ -44,5 +45,7 @@ export function checkTarget(target: unknown): void {
 
 /** An extra field such as `prefix` is harmless if the target already is a range. */
 function withTarget(options: object | undefined, target: unknown): object {
+  if (options !== undefined && !hasFields(options))
+    throw argumentError("options", "an object", options);
   return { ...options, ...(hasFields(target) ? target : { key: target }) };
 }

@@ -12,7 +12,7 @@ const OWN_OPTION =
 export function checkOptions(
   options: (TransportOptions & { readonly authToken?: unknown }) | undefined,
 ): void {
-  const { endpoints, tls, authToken } = options ?? {};
+  const { endpoints, tls, authToken, balancing } = options ?? {};
   if (!Array.isArray(endpoints) || endpoints.some((each) => typeof each !== "string")) {
     throw new TypeError('endpoints must be an array, such as ["127.0.0.1:2379"]');
   }
@@ -25,6 +25,9 @@ export function checkOptions(
   }
   if (tls !== undefined && !hasFields(tls as unknown)) {
     throw new TypeError('tls must be an object, such as { caFile: "ca.pem" }');
+  }
+  if (balancing !== undefined && !["roundRobin", "pinned", "ordered"].includes(balancing)) {
+    throw new TypeError('balancing must be "roundRobin", "pinned" or "ordered"');
   }
   if (authToken !== undefined) checkFunction("authToken", authToken);
   if (tls?.getCertificates !== undefined) checkFunction("getCertificates", tls.getCertificates);

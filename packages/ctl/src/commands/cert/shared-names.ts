@@ -24,7 +24,7 @@ import { ExitCode } from "../../exit-codes.ts";
 import { pause, POLL_MS } from "../../io/pause.ts";
 import type { Report } from "../../report.ts";
 import { checkOutputFormat, resultReport } from "../shared/result.ts";
-import { callSigner, findSigners, noSignerError, toMemberPki } from "../shared/signers.ts";
+import { callSigner, noSignerError, toMemberPki } from "../shared/signers.ts";
 
 export const certNameAdd: Command = (context) => changeNames(context, "add");
 export const certNameRemove: Command = (context) => changeNames(context, "remove");
@@ -33,7 +33,7 @@ export const certNameList: Command = async ({ args, io, session, print }) => {
   if (args.length > 0) throw badArguments("cert name list takes no arguments");
   const state = await (await openCollector(await session())).collect();
   const names = readSharedNames(state);
-  if (names === undefined) throw noCurrentSignerError(state);
+  if (names === undefined) throw noSignerError(state.members.map(toMemberPki));
   const pending = compareNames(state, names).filter((served) => !isCurrent(served));
   await print(resultReport(names, { names, pending: pending.map(({ member }) => member.name) }));
   const problems = listProblems(state, pending);
@@ -106,13 +106,6 @@ function chooseSigner(state: ClusterState): string {
     ({ about }) => about?.pki?.isSigner === true && about.pki.sharedNames !== undefined,
   );
   const signer = signers.find(({ status }) => valueOf(status)?.leader !== 0n) ?? signers[0];
-  if (signer === undefined) throw noCurrentSignerError(state);
+  if (signer === undefined) throw noSignerError(state.members.map(toMemberPki));
   return signer.endpoint;
-}
-
-function noCurrentSignerError(state: ClusterState): CtlError {
-  const members = state.members.map(toMemberPki);
-  const older = findSigners(members).map(({ name }) => sanitize(name));
-  if (older.length === 0) return noSignerError(members);
-  return badFeature(`${UNSUPPORTED}: upgrade ${older.join(" or ")}`);
 }

@@ -11,15 +11,13 @@ import type { CertificateRow, StatusSummary } from "./status-summary.ts";
 const HEADER = ["member", "signer", "port", "expires", "renewal", "ca"];
 
 function certificateCells(row: CertificateRow, now: number): readonly string[] {
-  const { side, daysLeft, notAfterMs, renewAtMs, ca = "", state } = row;
-  const days = daysLeft < 0 ? `${-daysLeft}d ago` : `in ${daysLeft}d`;
+  const { side, notAfterMs, renewAtMs, ca = "", state } = row;
   const renewal = (): string => {
     if (renewAtMs === undefined) return "manual";
     if (state !== "valid") return "overdue";
     return renewAtMs > now ? formatRelative(renewAtMs, now) : "due";
   };
-  const expires = notAfterMs === undefined ? days : formatRelative(notAfterMs, now);
-  return [side, expires, renewal(), shortFingerprint(ca) || "-"];
+  return [side, formatRelative(notAfterMs, now), renewal(), shortFingerprint(ca) || "-"];
 }
 
 function memberRows({ members, now }: StatusSummary): readonly (readonly string[])[] {

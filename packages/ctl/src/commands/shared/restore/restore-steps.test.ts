@@ -96,15 +96,6 @@ test("the upload resends one chunk at a time after a full window has timed out",
   assert.deepEqual([sentBytes, resent.count, resent.peak], [500, 100, 1]);
 });
 
-test("preparing stops waiting for a member that may not support restores, but for no other", async () => {
-  const prepared = [{ memberId: 1n, error: "" }];
-  const state = { phase: Phase.PREPARING, prepared, unprovenMemberIds: [3n] };
-  let polls = 0;
-  const steps = scripted(() => ({ ...state, pendingMemberIds: ++polls <= 2 ? [2n, 3n] : [3n] }));
-  await steps.prepare(String, () => undefined, 0);
-  assert.ok(polls > 2);
-});
-
 test("a restore that a member aborts fails with that member's reason", async () => {
   const steps = inOrder({ phase: Phase.NONE, abortReason: "member m2 needs 9 bytes" });
   await assert.rejects(
