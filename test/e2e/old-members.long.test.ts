@@ -11,13 +11,10 @@ import { startLinkRelay } from "../harness/link-relay.ts";
 import { minimalEnv, runCommand } from "../harness/run-command.ts";
 import { launcher, serverCommand } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { releasedBuild } from "../upgrade/released-build.ts";
-import { RELEASES } from "../upgrade/releases.ts";
 import { type Finding, SAME_CA, Site } from "./old-members-site.ts";
 
 const [PROD, NEW] = ["--context=prod", "--context=new"];
 const RESTORE = "--restore=b.db";
-const released = await releasedBuild(RELEASES.find(({ version }) => version === "0.6.0")!);
 
 async function startProduction(site: Site): Promise<void> {
   await site.init("prod", 0);
@@ -139,26 +136,6 @@ test("two restores: only the later one reports the other, and a staging copy not
   await site.init("new", 0, [RESTORE, ...SAME_CA]);
   await site.waitForFinding(NEW, /: first2 at 127\.0\.0\.1$/);
   assert.ok(!site.members.get("first2")!.hasLogged("from before the restore is still running"));
-});
-
-test("0.6.0: its old members and its restores", { skip: released.skip }, async (t) => {
-  assert.ok(released.skip === false);
-  const site = await Site.create(t, "https");
-  site.bin = join(released.dir, "bin");
-  await startProduction(site);
-  await site.kill("prod");
-  await site.init("first", 0, [RESTORE, ...SAME_CA]);
-  await site.kill("first");
-  site.bin = undefined;
-  site.members.set("first", site.spawnMember("first", ["--config-file=first.yml"]));
-  await site.waitForFinding("--context=first", /old1 at https:/);
-  await site.kill("first");
-  await site.init("new", 0, [RESTORE]);
-  await site.waitForFinding(NEW, /old1 at https:/);
-  await site.kill("new");
-  site.scheme = "http";
-  await site.restore("plain", 0);
-  await site.members.get("plain")!.waitForLog("from before the restore is still running");
 });
 
 test("etcd: old members beside a plaintext and a secured restore", {

@@ -36,7 +36,6 @@ export interface CommandFlags {
   "check perf": "load" | "prefix" | "auto-compact" | "auto-defrag";
   "client kill": "block" | "yes";
   "client list": "watches" | "limit";
-  "client unblock": never;
   "cluster exec": "dry-run";
   "cluster rescue": "yes" | "dry-run" | "bump-revision" | "drop-from" | "wal-dir" | "from" | "identity" | "skip-archive";
   "cluster roll": "dry-run" | "all-at-once" | "allow-downtime" | "start-over" | "settle" | "timeout" | "skip";
@@ -118,10 +117,8 @@ export interface CommandFlags {
   "mv": "prefix" | "force" | "include-leased" | "dry-run" | "diff" | "decode" | "show-secrets" | "show-managed-fields" | "yes";
   "options": never;
   "protect list": never;
-  "protect remove": never;
   "protect set": "max-deletes";
   "protect unset": never;
-  "protect": "max-deletes";
   "put": "lease" | "prev-kv" | "ignore-value" | "ignore-lease" | "ttl";
   "queue add": "priority";
   "queue take": "no-wait" | "ttl" | "grace";
@@ -136,7 +133,7 @@ export interface CommandFlags {
   "semaphore": "ttl" | "grace";
   "shell": never;
   "snapshot restore": "data-dir" | "wal-dir" | "storage-engine" | "initial-cluster" | "initial-cluster-token" | "initial-advertise-peer-urls" | "name" | "allow-plaintext" | "initial-memory-map-size" | "skip-hash-check" | "bump-revision" | "mark-compacted" | "auto-bump" | "identity" | "quiet" | "live" | "keep-users" | "restore-users" | "save-previous" | "no-save-previous" | "prefix" | "only-deleted" | "include-leased" | "without-lease" | "dry-run" | "diff" | "decode" | "show-secrets" | "show-managed-fields" | "yes";
-  "snapshot save": "keep" | "directory" | "compress" | "require-quorum" | "quiet" | "skip-corrupt" | "skip-damaged" | "data-dir" | "wal-dir";
+  "snapshot save": "keep" | "directory" | "compress" | "require-quorum" | "quiet" | "skip-corrupt" | "data-dir" | "wal-dir";
   "snapshot status": "identity" | "quiet";
   "status": "watch" | "skip";
   "top": "sort" | "limit" | "once";

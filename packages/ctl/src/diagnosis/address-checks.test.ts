@@ -54,25 +54,15 @@ test("other advertised URLs matter only if the member is cut off", () => {
   );
 });
 
-test("a certificate for another host calls for a move to the listed address", () => {
-  const error = "Hostname/IP does not match certificate's altnames: IP: 10.0.0.3";
-  const peers = [{ id: "2", canSend: false, canReceive: false, error }];
-  assert.match(
-    advise(reporting(1, { peers }), down(2), managedMember(3)),
-    /member move m2=https:\/\/old2/,
-  );
-});
-
-test("a member that is dialed at its new address is not told to move back", () => {
-  const prefix = "Hostname/IP does not match certificate's altnames:";
-  for (const [error, expected] of [
-    [`${prefix} IP: 10.0.0.23 is not in the cert's list: 10.0.0.3`, /m2=https:..10\.0\.0\.23:/],
-    [`${prefix} Host: new2. is not in the cert's altnames: DNS:old2`, /m2=https:..new2:/],
-    [`${prefix} Host: old2. is not in the cert's altnames: DNS:older2`, /m2=https:..old2:/],
-    ["x509: certificate is valid for fd00::3, not fd00::23", /m2=https:..\[fd00::23\]:/],
-  ] as const) {
-    const peers = [{ id: "2", canSend: false, canReceive: true, error }];
-    assert.match(advise(reporting(1, { peers }), down(2), managedMember(3)), expected);
+test("a certificate for another host calls for a move to the dialed address", () => {
+  for (const host of ["old2", "new2"]) {
+    const peers = [
+      { id: "2", canSend: false, canReceive: true, error: "?", uncertifiedURL: url(host)[0]! },
+    ];
+    assert.match(
+      advise(reporting(1, { peers }), down(2), managedMember(3)),
+      new RegExp(`member move m2=https://${host}`),
+    );
   }
 });
 

@@ -137,15 +137,14 @@ test("a stale endpoint is no reason to wait, but one in another cluster is", () 
   assert.deepEqual(counts, [0, 1]);
 });
 
-test("behind a load balancer, its peers' word suffices only for an older member, and only for status", () => {
+test("behind a load balancer, its peers' word suffices only beside etcd, and only for status", () => {
   const hidden = { ...down(2), status: { missing: "shared URL", kind: "otherMember" } } as const;
-  const through = (clusterVersion: string) => {
-    const peers = [{ id: "2", canSend: true, canReceive: true }];
-    return quick({ ...kvorum(1, { clusterVersion, peers }), links: { value: peers } }, hidden);
-  };
-  assert.equal(isHealthy(through("0.3.0")), true);
-  assert.equal(listUnsafe(through("0.3.0")).length, 1);
-  assert.equal(isHealthy(through("0.4.0")), false);
+  const peers = [{ id: "2", canSend: true, canReceive: true }];
+  const through = (peer: MemberState) => quick({ ...peer, links: { value: peers } }, hidden);
+  const etcd = member(1, { about: undefined });
+  assert.equal(isHealthy(through(etcd)), true);
+  assert.equal(listUnsafe(through(etcd)).length, 1);
+  assert.equal(isHealthy(through(kvorum(1, { peers }))), false);
 });
 
 test("blocks are merged across members, and a long list is cut", () => {

@@ -7,6 +7,7 @@ import type { MemberState } from "./observations.ts";
 import { cluster, member, memberStatus, metrics, NOW } from "./testing/observations.ts";
 
 const HOUR_MS = 3_600_000;
+const PASSED = { passed: true, error: "" };
 
 function backedUp(
   progress: Partial<BackupProgress> = {},
@@ -15,6 +16,8 @@ function backedUp(
   const backup = BackupStatus.create({
     enabled: true,
     archiver: "m1",
+    state: BackupState.RESTORABLE,
+    member: BackupMember.create({ isArchiver: true, access: PASSED, snapshot: PASSED }),
     progress: BackupProgress.create({
       restorableRevision: 9,
       snapshotTime: NOW,
@@ -24,7 +27,7 @@ function backedUp(
     ...status,
   });
   return member(1, {
-    about: { version: "0.3.0", clusterVersion: "0.3.0", certificates: [], backup },
+    about: { version: "0.9.0", clusterVersion: "0.9.0", certificates: [], backup },
     metrics: metrics({ process_start_time_seconds: 0 }),
   });
 }
@@ -39,7 +42,8 @@ const gap = (hours: number) =>
   BackupGap.create({ afterRevision: 7, detectedTime: NOW - hours * HOUR_MS, reason: "an outage" });
 
 test("backup is not well before its first snapshot", () => {
-  assert.match(problems(backedUp({ restorableRevision: 0 })), /^warning: nothing can be restored/);
+  const state = backedUp({ restorableRevision: 0 }, { state: BackupState.NO_SNAPSHOT });
+  assert.match(problems(state), /^warning: nothing can be restored/);
 });
 
 test("working continuous backup satisfies both checks", () => {
@@ -50,9 +54,15 @@ test("working continuous backup satisfies both checks", () => {
 
 test("each problem of continuous backup has one finding", () => {
   for (const [state, expected] of [
-    [backedUp({}, { archiver: "", lagMs: HOUR_MS }), /^critical: .* has no archiver.*$/],
-    [backedUp({ error: "denied" }, { lagMs: HOUR_MS }), /^critical: .* failing on m1: denied$/],
-    [backedUp({}, { lagMs: 120_000 }), /^warning: .* last 2m cannot be restored yet$/],
+    [backedUp({}, { state: BackupState.NO_ARCHIVER }), /^critical: .* has no archiver.*$/],
+    [
+      backedUp({ error: "denied" }, { state: BackupState.FAILING }),
+      /^critical: .* failing on m1: denied$/,
+    ],
+    [
+      backedUp({}, { state: BackupState.LAGGING, lagMs: 120_000 }),
+      /^warning: .* last 2m cannot be restored yet$/,
+    ],
     [backedUp({ spoolOverflowed: true }), /^critical: the backup spool has overflowed.*$/],
     [backedUp({ lastGap: gap(23) }), /^warning: .* gap after revision 7: an outage$/],
     [backedUp({ verifyFailedTime: NOW }), /^critical: the last verification .* failed$/],
@@ -65,7 +75,13 @@ test("each problem of continuous backup has one finding", () => {
 
 test("the report of a member that lags is ignored", () => {
   const status = { value: memberStatus(2, { raftAppliedIndex: 5 }) };
-  assert.equal(problems({ ...backedUp({ error: "fixed since" }), status }, backedUp()), "");
+  assert.equal(
+    problems(
+      { ...backedUp({ error: "fixed since" }, { state: BackupState.FAILING }), status },
+      backedUp(),
+    ),
+    "",
+  );
 });
 
 test("continuous backup is recommended only to members that support it", () => {
@@ -79,7 +95,6 @@ test("continuous backup is recommended only to members that support it", () => {
   assert.doesNotMatch(advice({ ...disabled, about: undefined }), /--backup-to/);
 });
 
-const PASSED = { passed: true, error: "" };
 const failed = (error: string) => ({ passed: false, error });
 
 /** A member that reports its state and its own settings. m1 is the archiver. `null` gives it no location. */
@@ -96,7 +111,7 @@ function current(
     member: own === null ? undefined : BackupMember.create({ ...defaults, ...own }),
     ...status,
   });
-  const about = { version: "0.4.0", clusterVersion: "0.4.0", certificates: [], backup };
+  const about = { version: "0.9.0", clusterVersion: "0.9.0", certificates: [], backup };
   return member(id, { about });
 }
 
@@ -105,9 +120,8 @@ const gaps = (...members: MemberState[]): string[] =>
 
 test("only the restorable state passes, and the archiver's own view decides", () => {
   assert.deepEqual([problems(current(1), current(2)), gaps(current(1), current(2))], ["", []]);
-  const { RESTORABLE, UNREPORTED } = BackupState;
   for (const state of [...Object.values(BackupState), 99]) {
-    if (state === RESTORABLE || state === UNREPORTED) continue;
+    if (state === BackupState.RESTORABLE) continue;
     assert.notEqual(problems(current(1, {}, { state })), "", `state ${state}`);
   }
   const restarted = current(1, {}, { state: BackupState.UNCHECKED });
@@ -130,11 +144,11 @@ test("members that would back up differently are named", () => {
   }
 });
 
-test("a member that is down, old or not yet tested is unknown", () => {
+test("a member that is down, runs etcd or is not yet tested is unknown", () => {
   const down = { ...current(2), status: { missing: "connection refused" } };
   const untested = current(3, { access: { passed: false, error: "" } });
-  const old = { ...backedUp(), name: "m4" };
-  assert.deepEqual(gaps(current(1), down, untested, old), ["m2", "m3", "m4"]);
+  const etcd = member(4, { about: undefined });
+  assert.deepEqual(gaps(current(1), down, untested, etcd), ["m2", "m3", "m4"]);
 });
 
 test("a gap that a wrong clock dated in the future is not reported until then", () => {

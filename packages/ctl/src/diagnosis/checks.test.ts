@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { ClusterState, MemberState } from "./observations.ts";
 import { CHECKS } from "./diagnose.ts";
 import { diagnose } from "./testing/diagnose.ts";
-import { cluster, down, member, NOW, memberStatus } from "./testing/observations.ts";
+import { cluster, down, HEALTHY, member, NOW, memberStatus } from "./testing/observations.ts";
 import { Metrics } from "./metrics.ts";
 
 /** Formats each finding as "where, check: problem". */
@@ -83,7 +83,7 @@ test("an alarm that every member reports produces one finding", () => {
     const { findings } = diagnose(cluster(members), CHECKS);
     return findings.map(({ where, next }) => [where, next.at(-1)]);
   };
-  assert.deepEqual(lastStep({}), [["m2", "kvorumctl defrag --cluster"]]);
+  assert.match(String(lastStep({})), /config set quota-backend-bytes/);
   assert.deepEqual(lastStep({ about: undefined }), [["m2", "kvorumctl alarm disarm"]]);
   assert.match(String(lastStep({}, 1)), /if it does not clear/);
 });
@@ -99,7 +99,7 @@ test("free space does not count toward the quota of a member that reclaims it", 
 });
 
 test("a nearly full database is detected from the status, or from the metrics of older members", () => {
-  const full = { dbSize: 900, dbSizeQuota: 1000 };
+  const full = { dbSize: 900, dbSizeInUse: 900, dbSizeQuota: 1000 };
   const newer = member(1, { status: { value: memberStatus(1, full) } });
   assert.match(listFindings(cluster([newer])).join(), /^m1, space: .*90% of its quota/);
   const status = { value: memberStatus(1, { ...full, dbSizeQuota: 0 }) };
@@ -109,15 +109,15 @@ test("a nearly full database is detected from the status, or from the metrics of
 
 test("database usage above 75% of the quota is a warning, and above 90% is critical", () => {
   const severities = [74, 75, 89, 90].map((dbSize) => {
-    const status = { value: memberStatus(1, { dbSize, dbSizeQuota: 100 }) };
+    const status = { value: memberStatus(1, { dbSize, dbSizeInUse: dbSize, dbSizeQuota: 100 }) };
     return diagnose(cluster([member(1, { status })]), CHECKS).findings[0]?.severity;
   });
   assert.deepEqual(severities, [undefined, "warning", "warning", "critical"]);
 });
 
 test("only the member whose disk is nearly full is reported", () => {
-  const status = { value: memberStatus(2, { errors: ["disk nearly full: 12 MiB left"] }) };
-  assert.deepEqual(listFindings(cluster([member(1), member(2, { status }), member(3)])), [
+  const about = { ...member(2).about!, health: { ...HEALTHY, lowDiskBytes: 12 * 2 ** 20 } };
+  assert.deepEqual(listFindings(cluster([member(1), member(2, { about }), member(3)])), [
     "m2, disk-room: its disk is nearly full: 12 MiB left",
   ]);
 });

@@ -72,7 +72,7 @@ test("reports corrupt records that only a full read reveals", () => {
 
 test("known corrupt records are reported without a full read or metrics", () => {
   const corrupt = member(3, {
-    status: { value: memberStatus(3, { errors: ["damaged records: 2"] }) },
+    about: { ...member(3).about!, health: { faults: [], alarms: [], corruptRecords: 2 } },
     metrics: { missing: "HTTP 404" },
     deep: NO_DEEP_OBSERVATIONS,
   });
@@ -92,8 +92,8 @@ test("reports a growing database, unless it is months from full", () => {
 test("reports a quota that is mostly consumed by free space", () => {
   const status = { value: memberStatus(3, { dbSize: 1.4 * GIB, dbSizeInUse: GIB / 10 }) };
   assert.match(
-    findingsWith({ status }).join(),
-    /^m3, fragmentation: 1\.4 GB of its 1\.5 GB is free/,
+    findingsWith({ status, about: undefined }).join(),
+    /m3, fragmentation: 1\.4 GB of its 1\.5 GB is free/,
   );
 });
 
@@ -150,22 +150,21 @@ test("reports a week without a backup, unless a member may have served one", () 
 });
 
 test("a snapshot causes a note after two days, and a finding only after a week without a restart", () => {
-  const count = (version: string, days: number, uptimeDays: number): number[] => {
+  const count = (days: number, uptimeDays: number): number[] => {
     const only = member(1, {
       metrics: metrics({
         kvorum_last_backup_time_seconds: (NOW - days * DAY_MS) / 1000,
         process_start_time_seconds: (NOW - uptimeDays * DAY_MS) / 1000,
       }),
     });
-    const state = cluster([{ ...only, about: { ...only.about!, version } }]);
+    const state = cluster([only]);
     const { findings, notes = [] } = withNotes(diagnose(state, CHECKS), state);
     return [findings.length, notes.length];
   };
-  assert.deepEqual(count("0.7.0", 1.9, 30), [0, 0]);
-  assert.deepEqual(count("0.7.0", 6.9, 30), [0, 1]);
-  assert.deepEqual(count("0.7.0", 7.1, 30), [1, 1]);
-  assert.deepEqual(count("0.7.0", 7.1, 1), [0, 1]);
-  assert.deepEqual(count("0.6.0", 6.9, 30), [0, 0]);
+  assert.deepEqual(count(1.9, 30), [0, 0]);
+  assert.deepEqual(count(6.9, 30), [0, 1]);
+  assert.deepEqual(count(7.1, 30), [1, 1]);
+  assert.deepEqual(count(7.1, 1), [0, 1]);
 });
 
 test("reports operating system resource limits", () => {
@@ -274,7 +273,7 @@ test("reports mismatched settings and releases", () => {
   );
   assert.match(
     findingsWith({ about: undefined }).join(),
-    /^cluster, versions: .* kvorum 0\.1\.0 \(m3\), kvorum 0\.2\.0 \(m1, m2\)$/,
+    /^cluster, versions: .* etcd 3\.7\.1 \(m3\), kvorum 0\.9\.0 \(m1, m2\)$/,
   );
 });
 

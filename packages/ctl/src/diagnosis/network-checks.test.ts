@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type MemberDetails, OTHER_CLUSTER_ERROR, type PeerLink } from "@kvorum/proto";
+import { type MemberDetails, type PeerLink } from "@kvorum/proto";
 import { step } from "../advice/step.ts";
 import { kvorumctl } from "../advice/suggested-command.ts";
 import { unstyled } from "../io/style.ts";
@@ -77,19 +77,12 @@ test("a member that its peers hear is not called down", () => {
   assert.equal(memberRows(state, diagnose(state, QUICK_CHECKS))[2]?.health, "unknown");
 });
 
-test("a member of another cluster is not called down", () => {
-  assert.deepEqual(problems(withThird(down(3), broken(3, OTHER_CLUSTER_ERROR))), [
-    "m3: a member of another cluster is running at its address",
-  ]);
-});
-
-test("a link's error is classified by its kind, and by its text only if it has none", () => {
+test("a link's error is classified by its kind", () => {
   const advise = (link: PeerLink): string =>
     steps(withThird(reporting(3, { peers: [working(1), working(2)] }), link));
   const lookup = broken(3, "getaddrinfo ENOTFOUND tls-3.example");
   assert.match(advise({ ...lookup, errorKind: "network" }), /check the network/);
   assert.match(advise({ ...broken(3, "socket hang up"), errorKind: "tls" }), /peer certificates/);
-  assert.match(advise(broken(3, "certificate has expired")), /peer certificates/);
   assert.deepEqual(problems(withThird(down(3), { ...broken(3, "?"), errorKind: "otherCluster" })), [
     "m3: a member of another cluster is running at its address",
   ]);
@@ -119,10 +112,6 @@ test("a member through which clients cannot read is reported with the reason", (
     problemOf(member(1, { rpcError: "no response" })),
     /authentication or gRPC requests fail/,
   );
-  assert.match(
-    problemOf(reporting(1, { unavailable: "disk stall" })),
-    /cannot serve clients: disk stall/,
-  );
 });
 
 test("a member at its connection limit is reported", () => {
@@ -133,8 +122,8 @@ test("a member at its connection limit is reported", () => {
 });
 
 test("a NOSPACE alarm from a member with a full disk blames the disk", () => {
-  const errors = ["memberID:1 alarm:NOSPACE", "disk nearly full: 0 MiB left"];
-  const state = cluster([member(1, { status: { value: memberStatus(1, { errors }) } })]);
+  const health = { ...HEALTHY, alarms: [{ member: "1", alarm: "NOSPACE" }], lowDiskBytes: 0 };
+  const state = cluster([reporting(1, { health })]);
   assert.deepEqual(problems(state), [
     "m1: alarm NOSPACE: its disk is full, so the cluster rejects writes",
     "m1: its disk is full: 0 MiB left",

@@ -99,10 +99,10 @@ test("an endpoint on the old side is not also called a mistake in --endpoints", 
 });
 
 test("two processes with one member ID are split brain, but two URLs or a restart of one are not", async () => {
-  const examine = async (before: readonly string[], after = before, field = "instanceId") => {
+  const examine = async (before: readonly string[], after = before) => {
     const view = (ids: readonly string[], i: number) => {
       const { status, about } = member(1);
-      return { endpoint: String(i), status, about: { ...about!, [field]: ids[i] } };
+      return { endpoint: String(i), status, about: { ...about!, instanceId: ids[i]! } };
     };
     const responders = await observeSides(
       before.map((_, i) => view(before, i)),
@@ -113,7 +113,6 @@ test("two processes with one member ID are split brain, but two URLs or a restar
   };
   const split = /^critical split brain: 2 processes respond as member m1, .*: 0, 2$/;
   assert.match(await examine(["a", "a", "b"]), split);
-  assert.match(await examine(["a", "a", "b"], undefined, "originId"), split);
   assert.equal(await examine(["a", "a"]), "");
   assert.equal(await examine(["a", "b"], ["b", "b"]), "");
 });

@@ -30,8 +30,8 @@ test("an unreachable signer is not mistaken for a lost key", () => {
   );
 });
 
-test("a cluster of an older release cannot rotate", () => {
-  assert.throws(() => chooseCoordinator([toMemberPki(member(1))]), /requires Kvorum 0\.3\.0/);
+test("a cluster without a CA of its own cannot rotate", () => {
+  assert.throws(() => chooseCoordinator([toMemberPki(member(1))]), /requires Kvorum with TLS/);
 });
 
 test("no rotation starts while one is being finished, unless its key is lost", () => {

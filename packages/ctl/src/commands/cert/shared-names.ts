@@ -1,13 +1,7 @@
 /** `cert name add`, `remove` and `list`. */
 import { canonicalHost, Certificates } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
-import {
-  badArguments,
-  badFeature,
-  commandError,
-  type CtlError,
-  SilentExit,
-} from "../../ctl-error.ts";
+import { badArguments, commandError, SilentExit } from "../../ctl-error.ts";
 import {
   compareNames,
   describeDifference,

@@ -35,8 +35,8 @@ test("a report passes members that ignore it or are down, and only warns if all 
   );
 });
 
-test("unconfirmed and partial files, and files of older servers, are not reported", async () => {
-  const releases = ["etcd 3.7.1", "Kvorum 0.6.0"].map((release) => ({ release }));
+test("unconfirmed and partial files, and files of etcd, are not reported", async () => {
+  const releases = [{ release: "etcd 3.7.1" }];
   for (const overrides of [{ isConfirmed: false }, { isPartial: true }, ...releases]) {
     assert.deepEqual(await report([], overrides), { asked: [], stderr: "" });
   }

@@ -71,7 +71,7 @@ export function deepObservations(overrides: Partial<DeepObservations> = {}): Dee
   };
 }
 
-/** Members are named m1, m2 and so on. One whose status has errors reports them only as text, as older releases do. */
+/** Members are named m1, m2 and so on. One whose status has errors reports them only as text, as etcd does. */
 export function member(id: number, overrides: Partial<MemberState> = {}): MemberState {
   const hasErrorText = Boolean(overrides.status && valueOf(overrides.status)?.errors.length);
   return {
