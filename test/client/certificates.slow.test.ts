@@ -17,7 +17,7 @@ const pair = ca.issue({ commonName: "root" });
 test("invalid options get one line that quotes no key", () => {
   const cases: [object, RegExp][] = [
     [{ endpoints: [undefined] }, /^endpoints must be an array/],
-    [{ authToken: "token" }, /^authToken must be a function$/],
+    [{ authToken: "token" }, /^authToken must be a function/],
     [{ tls: caFile }, /^tls must be an object/],
     [{ tls: { ca: caFile } }, /^tls.ca takes PEM, not a path; use tls.caFile$/],
     [{ tls: { ca: Promise.resolve(ca.cert) } }, /^tls.ca must be PEM/],

@@ -67,7 +67,7 @@ export class QueueLock {
    * cluster is unavailable for the client's timeout.
    */
   tryLock(options: WaitOptions = {}): Promise<boolean> {
-    const requestMs = options.timeoutMs ?? this.#session.client.commandTimeoutMs ?? 0;
+    const requestMs = options?.timeoutMs ?? this.#session.client.commandTimeoutMs ?? 0;
     const tryOnce = async (scope: CallScope): Promise<boolean> => {
       const entry = await this.#waiter.enterOnce(new Uint8Array(), scope);
       if (!entry.isHead) {

@@ -45,7 +45,7 @@ export function findBackupView(state: ClusterState): BackupView | undefined {
       const status = member.about?.backup;
       if (status?.enabled !== true) return [];
       // A leader that has lost its quorum takes a while to notice.
-      const isCut = member.readError !== undefined && status.lagLimitMs > 0;
+      const isCut = member.readError !== undefined;
       return { member, status: isCut ? { ...status, state: BackupState.NO_QUORUM } : status };
     })
     .toSorted((a, b) => isStale(a) - isStale(b));

@@ -19,7 +19,7 @@ export function formatLag(lagMs: number): string {
   return lagMs < 1000 ? `${lagMs}ms` : formatAge(0, lagMs);
 }
 
-/** Such as "restorable" or "no-quorum". Undefined if the member's release does not report it. */
+/** Such as "restorable" or "no-quorum". Undefined if there is no state. */
 function formatState({ state }: BackupStatus): string | undefined {
   const [name] = Object.entries(BackupState).find(([, value]) => value === state) ?? [];
   return state ? name?.toLowerCase().replace("_", "-") : undefined;
