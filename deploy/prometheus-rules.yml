@@ -301,7 +301,7 @@ groups:
           summary: "The backup has not been verified for over two days"
           description: Run `kvorumctl backup verify`, and check the archiver's log.
 
-      # The long ranges bridge outages, and restarts of members before 0.7.0, which forget the time.
+      # The long ranges bridge outages.
       - alert: KvorumBackupStopped
         expr: >-
           time() - max by (job, cluster) (last_over_time(kvorum_last_backup_time_seconds{job="kvorum"}[15d])) > 172800

@@ -279,17 +279,14 @@
           changed_when: false
           failed_when: false
 
-        # A member that does not serve has nothing to lose, and fewer than three can never spare one. After a rollback
-        # to 0.4.0, kvorumctl lacks the command.
+        # A member that does not serve has nothing to lose, and fewer than three can never spare one.
         - name: Wait until the cluster can spare the member
           ansible.builtin.command: "{{ kvorumctl }} member ok-to-stop {{ inventory_hostname | quote }} --wait"
           delegate_to: "{{ kvorum_admin }}"
           when:
             - health.rc == 0
             - groups.kvorum | map('extract', hostvars, 'has_member') | select | list | length >= 3
-          register: spare
           changed_when: false
-          failed_when: spare.rc != 0 and 'unknown flag' not in spare.stderr
 
         - name: Restart the member
           ansible.builtin.systemd_service:

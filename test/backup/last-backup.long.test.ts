@@ -7,14 +7,10 @@ import { Ctl, kvorumctl } from "../harness/ctl.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { goTools } from "../harness/go-tools.ts";
 import { startCommand } from "../harness/run-command.ts";
-import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { releasedBuild } from "../upgrade/released-build.ts";
-import { RELEASES } from "../upgrade/releases.ts";
 import { readLastBackup } from "./last-backup.ts";
 
 const tools = await goTools("etcd");
-const released = await releasedBuild(RELEASES.find(({ version }) => version === "0.6.0")!);
 
 async function saveSilently(ctl: Ctl, { dir }: Cluster): Promise<void> {
   const { code, stderr } = await ctl.run(["snapshot", "save", join(dir, "a.db"), "--quiet"]);
@@ -49,20 +45,6 @@ test("only a stored snapshot counts behind etcd's gRPC proxy", { skip: tools.ski
   assert.equal(await readLastBackup(cluster.member(0)), 0);
   await saveSilently(ctl, cluster);
   assert.notEqual(await readLastBackup(cluster.member(0)), 0);
-});
-
-test("saves from and by release 0.6.0 count", { skip: released.skip }, async (t) => {
-  assert.ok(released.skip === false);
-  const cluster = await Cluster.create({ size: 2 });
-  t.after(() => cluster.dispose());
-  const [older, newer] = [cluster.member(0), cluster.member(1)];
-  older.command = released.command;
-  await cluster.startAll();
-  await saveSilently(kvorumctl(older.endpoint), cluster);
-  assert.notEqual(await readLastBackup(older), 0);
-  const command = launcher("kvorumctl", join(released.dir, "bin"));
-  await saveSilently(new Ctl("kvorumctl", command, newer.endpoint), cluster);
-  assert.notEqual(await readLastBackup(newer), 0);
 });
 
 test("only root reports a backup, and only of the member's own cluster", async (t) => {

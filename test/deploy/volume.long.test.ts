@@ -34,7 +34,7 @@ test("data, WAL and CA key are usable after fsGroup or chmod -R 755", async (t) 
   }
 
   await first.kill();
-  chmodSync(first.flags["authority-key-file"]!, 0o644);
+  chmodSync(first.flags["ca-key-file"]!, 0o644);
   await assert.rejects(first.start(), /set defaultMode: 0400/);
 });
 

@@ -17,9 +17,6 @@ import { InitHost } from "../harness/init-host.ts";
 import { minimalEnv, runCommand, type RunResult, startCommand } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { releasedBuild } from "../upgrade/released-build.ts";
-import { RELEASES } from "../upgrade/releases.ts";
-import { ManagedCluster } from "./managed-cluster.ts";
 
 const LONG_TIMEOUT = { timeoutMs: 60_000 };
 const host = await InitHost.create();
@@ -221,50 +218,4 @@ test("a passphrase is asked for on a terminal, and explained in a script", { ski
   await host.out("cert", "save-ca", CA, "--force", "-R", key.recipientsFile);
   const restore = ["cert", "restore-ca", "-", `--data-dir=${host.dataDir}`];
   succeeds(await host.run("kvorumctl", restore, key.decrypt(read("ca.age"))));
-});
-
-test("members of 0.6.0 get only the recipients that they can parse", { skip }, async (t) => {
-  const build = await releasedBuild(RELEASES.find(({ version }) => version === "0.6.0")!);
-  if (build.skip !== false) return t.skip(build.skip);
-  const cluster = await ManagedCluster.start({ bin: join(build.dir, "bin") });
-  t.after(() => cluster.stop());
-  cluster.bin = undefined;
-  await cluster.stopMember("m3");
-  await cluster.startMember("m3");
-  const set = (name: string, value: string) =>
-    cluster.ctl(
-      "config",
-      "set",
-      "backup-recipients",
-      value,
-      "--context=kvorum",
-      `--endpoints=${cluster.urls.get(name)}`,
-    );
-  const file = `# Ops, on call\r\n${spare.recipient}\r\n`;
-  for (const name of ["m1", "m3"]) succeeds(await set(name, file));
-  const { recipients } = createKeyFiles(cluster.dir, {
-    name: "ssh",
-    keygen: "ssh-keygen -t ed25519",
-  });
-  assert.match((await set("m1", recipients)).stderr, /need Kvorum 0\.7\.0/);
-  assert.match((await set("m3", recipients)).stderr, /0\.6\.0, which does not support SSH/);
-  assert.match(
-    (await cluster.ctl("cert", "save-ca", "ca.age", "--recipients", recipients)).stderr,
-    /need Kvorum 0\.7\.0/,
-  );
-
-  await cluster.out("cert", "save-ca", "ca.age", "--recipients", file);
-  await cluster.stopMember("m1");
-  await cluster.out(
-    "cert",
-    "restore-ca",
-    "ca.age",
-    `--identity=${at("spare.key")}`,
-    "--data-dir=m2",
-  );
-  await waitFor(
-    async () => (await cluster.ctl("cert", "issue", "root")).code === 0,
-    "a signer",
-    LONG_TIMEOUT,
-  );
 });

@@ -11,13 +11,9 @@ import { makeTempDir } from "../harness/cleanup.ts";
 import { goTools } from "../harness/go-tools.ts";
 import { InitHost } from "../harness/init-host.ts";
 import { runCommand, type RunResult } from "../harness/run-command.ts";
-import { waitFor } from "../harness/wait-for.ts";
-import { releasedBuild } from "../upgrade/released-build.ts";
-import { RELEASES } from "../upgrade/releases.ts";
 import { ManagedCluster } from "./managed-cluster.ts";
 
 const tools = await goTools("etcdctl");
-const old = await releasedBuild(RELEASES.find(({ version }) => version === "0.3.0")!);
 const LOCAL: TestConstraints = {
   permitted: [{ dNSName: "localhost" }, { iPAddress: "127.0.0.0/8" }],
 };
@@ -74,52 +70,6 @@ for (const [title, constraints, holder] of CASES) {
     });
   });
 }
-
-test("a cluster of 0.3.0 works throughout its upgrade, after which Go accepts it", {
-  skip: tools.skip || old.skip,
-}, async (t) => {
-  assert.ok(old.skip === false);
-  const bin = join(old.dir, "bin");
-  const cluster = await ManagedCluster.start({ initFlags: caFlags(LOCAL, "self"), bin });
-  t.after(() => cluster.stop());
-  const dir = join(cluster.dir, "kvorum");
-  const doctor = (): Promise<string> => cluster.advice("doctor");
-  const upgrade = async (name: string): Promise<void> => {
-    await cluster.stopMember(name);
-    await cluster.startMember(name);
-    await cluster.waitUntilHealthy();
-  };
-  cluster.bin = undefined;
-  for (const name of ["m1", "m2"]) await upgrade(name);
-  assert.match((await etcdctl(dir, cluster.urls.get("m1")!)).stderr, /x509/);
-  assert.match(
-    await doctor(),
-    /Go clients.*has name constraints[^]*0\.4\.0 or newer on all members/,
-  );
-  // A member of 0.3.0 must still recognize a new member certificate, or it would accept this one as root.
-  await cluster.out("cert", "issue-member", "root", "--hosts=127.0.0.1", "--output-dir=tls");
-  const as = ["--cacert=tls/ca.pem", "--cert=tls/root.pem", "--key=tls/root-key.pem"];
-  const denied = await cluster.ctl(...as, `--endpoints=${cluster.urls.get("m3")}`, "get", "a");
-  assert.match(denied.stderr, /user name is empty/);
-
-  await upgrade("m3");
-  await waitFor(async () => !(await doctor()).includes("Go clients"), "new certificates", {
-    timeoutMs: 60_000,
-  });
-  for (const url of cluster.urls.values()) assert.equal((await etcdctl(dir, url)).code, 0);
-  await cluster.waitUntilHealthy();
-  const refused = await cluster.ctl("member", "move", "m2=10.0.0.2", "--data-dir=m2");
-  assert.match(refused.stderr, /name constraints .* do not permit 10\.0\.0\.2/);
-
-  await cluster.stopMember("m3");
-  cluster.bin = bin;
-  cluster.spawn("m3", ["--data-dir=m3"]);
-  cluster.bin = undefined;
-  const isRejected = async (): Promise<boolean> =>
-    /install Kvorum 0\.4\.0/.test(await cluster.advice("status"));
-  await waitFor(isRejected, "the rejection of a downgraded member", { timeoutMs: 60_000 });
-  await upgrade("m3");
-});
 
 test("members join under a constrained intermediate CA", { skip: tools.skip }, async (t) => {
   const cluster = await ManagedCluster.start({ initFlags: caFlags(LOCAL) });

@@ -61,7 +61,7 @@ describe("invitations with TLS and auth", { skip }, () => {
   let cluster: Cluster;
   let ctl: Ctl;
   before(async () => {
-    cluster = await startSecureCluster({ "authority-key-file": keyFile });
+    cluster = await startSecureCluster({ "ca-key-file": keyFile });
     const first = await operatorCtl(cluster.member(0).endpoint);
     await first.out("user", "add", "root:secret");
     await first.out("user", "grant-role", "root", "root");
@@ -178,7 +178,7 @@ test("a CA key that is readable by others, or matches no CA, is rejected", {
   chmodSync(worldReadableKey, 0o644);
   const otherCaKey = join(dir, "another-key.pem");
   writeFileSync(otherCaKey, new TestCa("another").key, { mode: 0o600 });
-  const line = `kvorum --data-dir=unused --peer-trusted-ca-file=${ca} --authority-key-file=`;
+  const line = `kvorum --data-dir=unused --peer-trusted-ca-file=${ca} --ca-key-file=`;
   assert.match(
     await joinError(line + worldReadableKey),
     /other users can read the CA key .*chmod 600/,

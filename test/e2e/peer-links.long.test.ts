@@ -13,8 +13,6 @@ import { startLinkRelay } from "../harness/link-relay.ts";
 import { skipWithoutNginx, spawnNginx } from "../harness/nginx.ts";
 import { Writer } from "../harness/writer.ts";
 import { findSkipReason, withCluster } from "../migration/mixed-cluster.ts";
-import { releasedBuild } from "../upgrade/released-build.ts";
-import { RELEASES } from "../upgrade/releases.ts";
 
 const nginxSkip = skipWithoutNginx();
 const haproxySkip = spawnSync("haproxy", ["-v"]).status !== 0 && "HAProxy is not installed";
@@ -193,30 +191,4 @@ test("entries that take longer than an election timeout to send depose no leader
   for (const key of ["a", "b"]) await client.kv.put({ key, value: Buffer.alloc(1_500_000) });
   const { header: after } = await client.kv.put({ key: "small", value: "" });
   assert.equal(after!.raftTerm, before!.raftTerm);
-});
-
-test("this release and 0.4.0 forward lease requests to each other over a distant link", async (t) => {
-  const old = await releasedBuild(RELEASES.find(({ version }) => version === "0.4.0")!);
-  if (old.skip !== false) return t.skip(old.skip);
-  // The relays run in this process, which a thousand calls at once can stall for more than a second on a busy host.
-  const cluster = await Cluster.create({ size: 2, flags: { "election-timeout": "5000" } });
-  t.after(() => cluster.dispose());
-  cluster.member(0).command = old.command;
-  await startRelays(t, cluster, 150);
-  await cluster.startAll();
-  for (let turn = 0; turn < 2; turn++) {
-    const leader = await cluster.leader();
-    const follower = cluster.members.find((member) => member !== leader)!;
-    const client = createClient({ endpoints: [follower.endpoint], commandTimeoutMs: 60_000 });
-    t.after(() => client.close());
-    const { ID } = await client.lease.grant({ TTL: 600 });
-    const count = follower === cluster.member(0) ? 10 : 1_000;
-    const responses = await Promise.all(
-      Array.from({ length: count }, () => client.lease.keepAliveOnce(ID)),
-    );
-    assert.ok(responses.every(({ TTL }) => TTL === 600));
-    assert.equal((await client.lease.timeToLive({ ID })).grantedTTL, 600);
-    const { id } = await cluster.statusOf(follower);
-    await client.maintenance.moveLeader(leader.endpoint, BigInt(id));
-  }
 });

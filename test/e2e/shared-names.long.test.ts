@@ -39,29 +39,21 @@ test("names reach a member that was down, and survive a rotation, a restore and 
   assert.ok(await restored.serves((await restored.invite("m2")).client, "store.test"));
 });
 
-test("the --san of a 0.6.0 cluster is shared once its first member is upgraded", async (t) => {
+test("the --san of a 0.6.0 cluster is shared once it is upgraded", async (t) => {
   const build = await releasedBuild(RELEASES.find(({ version }) => version === "0.6.0")!);
   if (build.skip !== false) return t.skip(build.skip);
   const cluster = await InitCluster.start(t, ["--san=store.test"], join(build.dir, "bin"));
   const { host } = cluster;
-  const old = await cluster.invite("m2");
   host.bin = undefined;
-  assert.match(
-    (await host.run("kvorumctl", ["cert", "name", "add", "a.test"])).stderr,
-    /upgrade m1/,
-  );
   await cluster.restart("m1");
-  await waitFor(() => cluster.serves(old.client, "store.test"), "the name on the old member");
+  const second = await cluster.invite("m2");
+  await waitFor(() => cluster.serves(second.client, "store.test"), "the name on the new member");
   assert.deepEqual(await host.json("cert", "name", "add", "a.test"), {
     changed: true,
     names: ["a.test", "store.test"],
   });
-  assert.ok(await cluster.serves(old.client, "a.test"));
+  assert.ok(await cluster.serves(second.client, "a.test"));
   await host.ctl("cert", "name", "remove", "store.test");
-  for (const port of [host.clientPort, old.client])
+  for (const port of [host.clientPort, second.client])
     assert.ok(!(await cluster.serves(port, "store.test")));
-  host.bin = join(build.dir, "bin");
-  await cluster.restart("m1");
-  await host.ctl("put", "rolled", "back");
-  assert.ok(await cluster.serves(host.clientPort, "a.test"));
 });

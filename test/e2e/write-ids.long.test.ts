@@ -13,8 +13,6 @@ import { connect, startCluster } from "../client/connect.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { releasedBuild } from "../upgrade/released-build.ts";
-import { RELEASES } from "../upgrade/releases.ts";
 import { restore } from "../upgrade/restored-cluster.ts";
 
 const EXPIRED = /the write ID has expired/;
@@ -136,27 +134,4 @@ test("a resend crosses no restore and no rescue", async (t) => {
     for (const id of ids) await assert.rejects(put(first, id), EXPIRED);
   }
   await putTwice(first);
-});
-
-test("a member is rolled back to 0.6.0 after a crash, and upgraded again", async (t) => {
-  const build = await releasedBuild(RELEASES.find(({ version }) => version === "0.6.0")!);
-  if (build.skip !== false) return t.skip(build.skip);
-  const cluster = await startCluster(t, { size: 3 });
-  const [first, second] = [cluster.member(0), cluster.member(1)];
-  const restartSecond = async (command: readonly string[]): Promise<void> => {
-    second.command = command;
-    await second.start();
-  };
-  const id = await putTwice(first, second);
-  await second.kill();
-  await putTwice(first);
-  await restartSecond(build.command);
-  await assert.rejects(put(second, id), /cluster ID mismatch/);
-  await assert.rejects(put(first, id), EXPIRED);
-  assert.equal(await readPosition(first), undefined);
-  assert.equal(new Set((await cluster.hashes()).values()).size, 1);
-  await second.stop();
-  await restartSecond(first.command);
-  await putTwice(second, first);
-  await assert.rejects(put(first, id), EXPIRED);
 });

@@ -10,8 +10,6 @@ import { goTools } from "../harness/go-tools.ts";
 import { startLinkRelay } from "../harness/link-relay.ts";
 import type { Member } from "../harness/member.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { releasedBuild } from "../upgrade/released-build.ts";
-import { RELEASES } from "../upgrade/releases.ts";
 import { failNext, startFaultProxy } from "./fault-proxy.ts";
 
 /** No timeout and no ping ends a write. */
@@ -115,39 +113,30 @@ for (const dropsMetadata of [false, true]) {
   });
 }
 
-for (const [name, oldMembers] of [
-  ["etcd", 0],
-  ["0.6.0", 3],
-  ["a mixed cluster", 1],
-] as const) {
-  test(`${name} gets no resend, and a write does not wait for a frozen member`, async (t) => {
-    const build = await releasedBuild(RELEASES.find(({ version }) => version === "0.6.0")!);
-    if (build.skip !== false) return t.skip(build.skip);
-    const skip = name === "etcd" && (await goTools("etcd")).skip;
-    if (skip !== false) return t.skip(skip);
-    const cluster = await Cluster.create({ size: 3, kind: name === "etcd" ? name : "kvorum" });
-    t.after(() => cluster.dispose());
-    for (const member of cluster.members.slice(0, oldMembers)) member.command = build.command;
-    await cluster.startAll();
-    const proxy = await startFaultProxy(
-      t,
-      cluster.member(2).clientUrl,
-      failNext("Put", "lose response"),
-    );
-    const proxied = await connectTo(t, cluster, proxy.endpoint);
-    await assert.rejects(proxied.kv.put({ key: "k" }), isOutcomeUnknown);
-    assert.equal((await proxied.kv.get("k"))?.version, 1);
+test("etcd gets no resend, and a write does not wait for a frozen member", async (t) => {
+  const { skip } = await goTools("etcd");
+  if (skip !== false) return t.skip(skip);
+  const cluster = await Cluster.create({ size: 3, kind: "etcd" });
+  t.after(() => cluster.dispose());
+  await cluster.startAll();
+  const proxy = await startFaultProxy(
+    t,
+    cluster.member(2).clientUrl,
+    failNext("Put", "lose response"),
+  );
+  const proxied = await connectTo(t, cluster, proxy.endpoint);
+  await assert.rejects(proxied.kv.put({ key: "k" }), isOutcomeUnknown);
+  assert.equal((await proxied.kv.get("k"))?.version, 1);
 
-    const follower = await findFollower(cluster);
-    const { kv } = await connectTo(t, cluster, follower.endpoint);
-    follower.pause();
-    await assert.rejects(kv.put({ key: "k" }), {
-      ...EtcdErrors.contextDeadlineExceeded,
-      isOutcomeUnknown: true,
-    });
-    assert.equal((await kv.put({ key: "k", prevKv: true })).prevKv?.version, 1);
+  const follower = await findFollower(cluster);
+  const { kv } = await connectTo(t, cluster, follower.endpoint);
+  follower.pause();
+  await assert.rejects(kv.put({ key: "k" }), {
+    ...EtcdErrors.contextDeadlineExceeded,
+    isOutcomeUnknown: true,
   });
-}
+  assert.equal((await kv.put({ key: "k", prevKv: true })).prevKv?.version, 1);
+});
 
 test("a write that may be applied does not fail with a status that denies it", async (t) => {
   const cluster = await startWithIds(t, 1);

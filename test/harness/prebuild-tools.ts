@@ -1,5 +1,5 @@
 import { releasedBuild } from "../upgrade/released-build.ts";
-import { testedReleases } from "../upgrade/releases.ts";
+import { RELEASES } from "../upgrade/releases.ts";
 import { goTools } from "./go-tools.ts";
 import type { Suite } from "./suite-process.ts";
 
@@ -9,6 +9,6 @@ export async function prebuildTools(suites: readonly Suite[], needsEtcd: boolean
     await goTools("etcd", "etcdctl", "everyday", "badrequests", "etcdutl").catch(console.error);
   }
   if (suites.some(({ name }) => name.startsWith("test/upgrade/"))) {
-    await Promise.all(testedReleases().map(releasedBuild)).catch(console.error);
+    await Promise.all(RELEASES.map(releasedBuild)).catch(console.error);
   }
 }

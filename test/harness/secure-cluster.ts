@@ -32,7 +32,7 @@ export async function createSecureCluster(options: ClusterOptions): Promise<Secu
   writeFileSync(caKey, ca.key, { mode: 0o600 });
   const { kind = "kvorum" } = options;
   const flags: Record<string, string> = {
-    ...(kind === "kvorum" ? { "authority-key-file": caKey } : {}),
+    ...(kind === "kvorum" ? { "ca-key-file": caKey } : {}),
     // One CA issues all certificates, so `status` would report the peer port without a limit.
     "peer-cert-allowed-hostname": "localhost",
     ...options.flags,

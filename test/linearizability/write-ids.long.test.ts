@@ -1,5 +1,5 @@
 /**
- * Upgrades a cluster of 0.6.0 under resends and late copies, and then draws evictions, rollbacks and live restores
+ * Upgrades a cluster of the last release under resends and late copies, and then draws evictions and live restores
  * together with failures of members. `SEED=7` draws another order.
  */
 import assert from "node:assert/strict";
@@ -10,9 +10,9 @@ import { connect } from "../client/connect.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
 import { launcher, testEngine } from "../harness/server-kind.ts";
-import { waitFor, waitForMore } from "../harness/wait-for.ts";
+import { waitForMore } from "../harness/wait-for.ts";
 import { releasedBuild } from "../upgrade/released-build.ts";
-import { RELEASES } from "../upgrade/releases.ts";
+import { LAST_RELEASE } from "../upgrade/releases.ts";
 import { ChangeLog, readRevision } from "./change-log.ts";
 import { findViolations } from "./find-violations.ts";
 import { checkWithPorcupine, skip } from "./porcupine.ts";
@@ -37,7 +37,6 @@ const CYCLES = 2;
 
 interface Run extends Scene {
   readonly direct: Client;
-  readonly olderCommand: readonly string[];
   /** A snapshot that has only the keys of rounds that have ended. */
   readonly file: string;
   /** A restore ends a watch, so there is one more log than restores. */
@@ -64,24 +63,6 @@ const STEPS: Record<string, (run: Run, sendCopies: () => Promise<void>) => Promi
     for (let count = 0; count < REJECTIONS; count += CONCURRENCY) {
       await Promise.allSettled(Array.from({ length: CONCURRENCY }, reject));
     }
-    await sendCopies();
-  },
-
-  async rollback(run, sendCopies) {
-    const { cluster, prng } = run;
-    const members = shuffle(prng, cluster.members).slice(1 + prng.nextInt(2));
-    for (const member of members) await restart(run, member, run.olderCommand);
-    await sendCopies();
-    const { id } = await cluster.statusOf(members[0]!);
-    await waitFor(async () => {
-      const leader = await cluster.leader();
-      if (members.includes(leader)) return true;
-      await cluster.clientOf(leader).maintenance.moveLeader({ targetID: id });
-      return false;
-    }, "a leader of 0.6.0");
-    await sendCopies();
-    await injectRandomFault(run);
-    for (const member of members) await restart(run, member, launcher("kvorum"));
     await sendCopies();
   },
 
@@ -131,7 +112,6 @@ async function check(run: Run): Promise<void> {
   assert.equal(await checkWithPorcupine([...workload.history, ...toDeletions(run)]), "Ok");
   for (const name of [
     ...Object.keys(STEPS).map((step) => `${step}: expired`),
-    "rollback: mismatch",
     "late copy: ok",
     "resend",
   ]) {
@@ -139,10 +119,10 @@ async function check(run: Run): Promise<void> {
   }
 }
 
-test(`writes apply once across evictions, rollbacks and restores, seed ${SEED}`, {
+test(`writes apply once across evictions and restores, seed ${SEED}`, {
   skip,
 }, async (t) => {
-  const build = await releasedBuild(RELEASES.find(({ version }) => version === "0.6.0")!);
+  const build = await releasedBuild(LAST_RELEASE);
   if (build.skip !== false) return t.skip(build.skip);
   const flags = { "quota-backend-bytes": String(QUOTA_BYTES) };
   const scene = await startScene(t, {
@@ -156,7 +136,6 @@ test(`writes apply once across evictions, rollbacks and restores, seed ${SEED}`,
     ...scene,
     direct,
     file,
-    olderCommand: build.command,
     logs: [new ChangeLog(direct)],
     restores: [],
   };

@@ -80,13 +80,6 @@ test("a learner that restarts with --read-replica does not promote itself", asyn
   assert.equal(a.sim!.member!.core.state.cluster.voters().length, 1);
 });
 
-test("a learner that was admitted without a record is promoted", async () => {
-  const [scenario, a, b] = create("a", "b");
-  a.omitsRecords = true;
-  await scenario.serve(a, b);
-  assert.equal(a.sim!.member!.core.state.cluster.voters().length, 2);
-});
-
 test("an abandoned join gives way to a successor, and its member rejoins when it returns", async () => {
   const [scenario, a, b, c] = create("a", "b", "c");
   await scenario.serve(a, b, c);

@@ -49,17 +49,8 @@ async function upgrade(): Promise<void> {
   log("members of both releases report the same hash for a restored store");
   await checkBackupUpgrade(from, to);
   log("both releases write and restore one backup archive, through a live restore");
-  // Only the first release lacks some request types, so only a cluster that includes it exercises the version gate,
-  // which rejects requests that some member does not support.
-  for (const release of [LAST_RELEASE, RELEASES[0]]) {
-    log(`rolling upgrade from ${release.version}`);
-    await rollingUpgrade({
-      from: await releaseCommand(release),
-      to,
-      puts: Number(values.puts),
-      log,
-    });
-  }
+  log(`rolling upgrade from ${LAST_RELEASE.version}`);
+  await rollingUpgrade({ from, to, puts: Number(values.puts), log });
 }
 
 if (values.plant) {

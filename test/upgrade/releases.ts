@@ -18,8 +18,3 @@ export const LAST_RELEASE: Release = RELEASES.at(-1)!;
 export function hasExtensions(version: string): boolean {
   return !isReleaseBefore(version, "0.2.0");
 }
-
-/** The releases that upgrade.slow.test.ts builds and starts from. */
-export function testedReleases(): readonly Release[] {
-  return process.env["KVORUM_TEST_LONG"] === undefined ? [RELEASES[0], LAST_RELEASE] : RELEASES;
-}

@@ -1,15 +1,12 @@
 /** Performs a rolling upgrade from one release to another under client load. */
 import assert from "node:assert/strict";
-import { readdirSync } from "node:fs";
 import { Auth } from "@kvorum/proto";
 import { type Client, createClient } from "@kvorum/client";
-import { FIRST_VERSION, isReleaseBefore } from "../../packages/server/src/base/lib/version.ts";
 import { Cluster } from "../harness/cluster.ts";
 import type { Member } from "../harness/member.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { Writer } from "../harness/writer.ts";
 import { readContent, setAlarm, USER, writeContent, type WrittenRevisions } from "./content.ts";
-import { hasExtensions } from "./releases.ts";
 
 const WRITERS = 4;
 
@@ -61,16 +58,12 @@ export async function rollingUpgrade(options: UpgradeOptions): Promise<void> {
     await restartUnderLoad(context, options, [first, to, "upgraded"]);
     await waitForLowestRelease(first, oldRelease);
     await checkAlarm(context);
-    if (isReleaseBefore(oldRelease, "0.3.0")) await checkErasure(context, first);
     await restartUnderLoad(context, options, [second, to, "upgraded"]);
     await putLargeValue(context);
     await restartUnderLoad(context, options, [second, from, "rolled back"]);
     await restartUnderLoad(context, options, [second, to, "upgraded again"]);
-    if (!hasExtensions(oldRelease)) await checkVersionGate(context, [first, last]);
     await restartUnderLoad(context, options, [last, to, "upgraded"]);
     await waitForLowestRelease(first, await fetchRelease(last));
-    await checkVersionGateOpen(context, [first, last]);
-    if (isReleaseBefore(oldRelease, "0.3.0")) await checkBlobFiles(context, options, first);
     await checkAuthentication(client);
   } catch (error) {
     log(cluster.logs(15));
@@ -118,7 +111,7 @@ async function restartUnderLoad(
 }
 
 interface Versions {
-  readonly kvorum?: string;
+  readonly kvorum: string;
   readonly kvorumcluster?: string;
 }
 
@@ -126,9 +119,8 @@ async function fetchVersions({ clientUrl }: Member): Promise<Versions> {
   return (await (await fetch(`${clientUrl}/version`)).json()) as Versions;
 }
 
-/** Returns the member's release. The first release does not report its version. */
 async function fetchRelease(member: Member): Promise<string> {
-  return (await fetchVersions(member)).kvorum ?? FIRST_VERSION;
+  return (await fetchVersions(member)).kvorum;
 }
 
 /** Waits until the member reports the cluster's lowest release, which it does once all peers are connected. */
@@ -172,76 +164,9 @@ async function checkAlarm({ cluster, client }: UpgradeContext): Promise<void> {
   }
 }
 
-/**
- * The upgraded member erases its own files and reports the others as too old. The next step verifies that all members
- * keep running.
- */
-async function checkErasure({ client }: UpgradeContext, upgraded: Member): Promise<void> {
-  const { endpoint } = upgraded;
-  let members = 0;
-  for await (const { name, error } of client.history.erase({ force: true }, { endpoint })) {
-    assert.match(error, name === upgraded.name ? /^$/ : /release older than 0\.3\.0/);
-    members++;
-  }
-  assert.equal(members, 3);
-}
-
-const SETTINGS_CHANGE = { set: { "max-txn-ops": "200" } };
-
-/**
- * A settings change must be rejected while the last member on the old release is down, because that member
- * would miss it. A restarted member can determine this from the log alone.
- */
-async function checkVersionGate(
-  { client }: UpgradeContext,
-  [upgraded, old]: readonly [Member, Member],
-): Promise<void> {
-  await old.stop();
-  await upgraded.stop();
-  await upgraded.start();
-  const change = client.cluster.changeSettings(SETTINGS_CHANGE, { endpoint: upgraded.endpoint });
-  await assert.rejects(change, new RegExp(`"${old.name}" .* is down .* remove it`));
-  await old.start();
-}
-
-/** Once the log records that all members are upgraded, a settings change succeeds even while a member is down. */
-async function checkVersionGateOpen(
-  { client }: UpgradeContext,
-  [down, last]: readonly [Member, Member],
-): Promise<void> {
-  const countKnownReleases = async (): Promise<number> =>
-    (await (await fetch(`${last.peerUrl}/members`)).text()).split('"release"').length - 1;
-  await waitFor(
-    async () => (await countKnownReleases()) === 3,
-    `${last.name} to learn the releases of all members`,
-  );
-  await down.stop();
-  await client.cluster.changeSettings(SETTINGS_CHANGE, { endpoint: last.endpoint });
-  await down.start();
-}
-
 /** The value is large enough for a blob file, which must not prevent a rollback during the upgrade. */
 async function putLargeValue({ client }: UpgradeContext): Promise<void> {
   await client.kv.put({ key: "load/large", value: Buffer.alloc(200_000, "large") });
-}
-
-/** After the upgrade a member writes blob files. The old release must refuse them and leave the data usable. */
-async function checkBlobFiles(
-  context: UpgradeContext,
-  { from, to }: UpgradeOptions,
-  member: Member,
-): Promise<void> {
-  await putLargeValue(context);
-  await waitFor(
-    () => readdirSync(member.dataDir, { recursive: true }).join().includes(".blob"),
-    "a blob file",
-  );
-  await member.stop();
-  member.command = from;
-  await assert.rejects(member.start(), /format cannot be read/);
-  member.command = to;
-  await member.start();
-  await verify(context);
 }
 
 /** Authenticates with a password that the other release stored. */

@@ -1,27 +1,28 @@
 /**
- * `pnpm test upgrade` adds the data and the invitations of the releases between the first and the last, more load, the
- * backup archive, and a rolling upgrade from the first release.
+ * `pnpm test upgrade` adds the invitations of the earlier releases, a clean stop of each, more load, and the backup
+ * archive.
  */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { isReleaseBefore } from "../../packages/server/src/base/lib/version.ts";
-import { skipWithoutRocks } from "../../packages/server/src/store/storage/testing/rocks-available.ts";
+import {
+  isReleaseBefore,
+  OLDEST_PEER_RELEASE,
+} from "../../packages/server/src/base/lib/version.ts";
 import { longTest } from "../../packages/server/src/testing/long-test.ts";
 import { launcher, serverKind } from "../harness/server-kind.ts";
 import { checkDataDirUpgrade } from "./data-directory.ts";
 import { checkInvitationUpgrade } from "./invitations.ts";
-import { addOldJoiner } from "./old-joiner.ts";
+import { checkOldJoiners, checkSkippedRelease } from "./skipped-release.ts";
 import { injectFormatChange } from "./inject-format-change.ts";
 import { releasedBuild } from "./released-build.ts";
-import { hasExtensions, LAST_RELEASE, RELEASES, testedReleases } from "./releases.ts";
+import { hasExtensions, LAST_RELEASE, RELEASES } from "./releases.ts";
 import { compareRestored } from "./restored-cluster.ts";
-import { checkRocksdbRefused } from "./rocksdb-refused.ts";
 import { rollingUpgrade } from "./rolling-upgrade.ts";
 import { checkRulesAndLogs } from "./rules-and-logs.ts";
 
 const to = launcher("kvorum");
 const builds = await Promise.all(
-  testedReleases().map(async (release) => ({
+  RELEASES.map(async (release) => ({
     release,
     build:
       serverKind() === "kvorum"
@@ -34,31 +35,32 @@ for (const { release, build } of builds) {
   const from = build.skip === false ? build.command : [];
 
   describe(`from release ${release.version}`, { skip: build.skip }, () => {
-    if (release === RELEASES[0] || release === LAST_RELEASE) {
-      test("the current build serves its data directory", async () => {
-        await checkDataDirUpgrade({ release, from, to, isKilled: true });
-      });
-    }
+    test("the current build serves its data directory", async () => {
+      await checkDataDirUpgrade({ release, from, to, isKilled: true });
+    });
 
-    if (isReleaseBefore(release.version, "0.3.0")) {
-      longTest(
-        "it refuses a RocksDB data directory without harming it",
-        { skip: skipWithoutRocks() },
-        () => checkRocksdbRefused(from),
-      );
-    }
+    // The first release reports no version, and the last that is refused has the same capabilities as its successor.
+    const quickTest = ["0.1.0", "0.8.0", LAST_RELEASE.version].includes(release.version)
+      ? test
+      : longTest;
 
-    if (!hasExtensions(release.version)) {
-      longTest(
-        "its members cannot join a cluster whose log has unsupported requests until they are upgraded",
+    if (isReleaseBefore(release.version, OLDEST_PEER_RELEASE)) {
+      quickTest(
+        "its members are refused without harm, and upgrade once all are stopped",
         async () => {
-          await addOldJoiner({ from, to });
+          await checkSkippedRelease(from, to);
         },
       );
+
+      if (hasExtensions(release.version)) {
+        quickTest("it neither joins by invitation nor admits this release", async () => {
+          await checkOldJoiners(from, to);
+        });
+      }
     }
 
     if (!isReleaseBefore(release.version, "0.4.0")) {
-      test("its traffic rules, audit log and log hash carry over", async () => {
+      quickTest("its traffic rules, audit log and log hash carry over", async () => {
         assert.ok(build.skip === false);
         await checkRulesAndLogs(build.dir, to, release === LAST_RELEASE);
       });

@@ -10,14 +10,13 @@ import { launcher } from "../../harness/server-kind.ts";
 import { waitFor } from "../../harness/wait-for.ts";
 import { findSkipReason, withCluster } from "../../migration/mixed-cluster.ts";
 import { releasedBuild } from "../../upgrade/released-build.ts";
-import { RELEASES } from "../../upgrade/releases.ts";
+import { LAST_RELEASE } from "../../upgrade/releases.ts";
 import { findCommand, unwrap, WAIT, waitForFinding, waitUntilCleared } from "./operator.ts";
 
 const skip = await findSkipReason("3.7");
 
 test("an unfinished upgrade is completed one member at a time", async (t) => {
-  // The last release may have the version of this build.
-  const old = await releasedBuild(RELEASES.at(-2)!);
+  const old = await releasedBuild(LAST_RELEASE);
   if (old.skip !== false) return t.skip(old.skip);
   const cluster = await startCluster(t, { size: 3, kind: "kvorum", command: old.command });
   const ctl = kvorumctl(cluster.endpoints);

@@ -1,9 +1,10 @@
-/** Upgrades a release of chart 0.4.0, and rolls it out and back while a member is down. */
+/** Upgrades a release of the last chart, and rolls it out and back while a member is down. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { makeTempDir } from "../../harness/cleanup.ts";
 import { waitFor } from "../../harness/wait-for.ts";
 import type { Writer } from "../../harness/writer.ts";
+import { LAST_RELEASE } from "../../upgrade/releases.ts";
 import type { EmulatedCluster } from "../kubelet/emulated-cluster.ts";
 import type { PodRunner } from "../kubelet/pod-runner.ts";
 import type { Pod } from "../kubelet/pod-spec.ts";
@@ -11,11 +12,9 @@ import { chartDir } from "./helm.ts";
 import { LONG_WAIT, Release } from "./release.ts";
 import { runSteps, startWriter, type Steps } from "./steps.ts";
 
-const RELEASE_0_4_0 = "5fecac35";
-
 function extractOldChart(): string {
   const directory = makeTempDir("chart");
-  const input = execFileSync("git", ["archive", RELEASE_0_4_0, "."], { cwd: chartDir });
+  const input = execFileSync("git", ["archive", LAST_RELEASE.commit, "."], { cwd: chartDir });
   execFileSync("tar", ["-x", "-C", directory], { input });
   return directory;
 }
@@ -37,13 +36,13 @@ async function assertHeld(release: Release, writer: Writer, held: PodRunner): Pr
 }
 
 const STEPS: Steps = {
-  "upgrade from chart 0.4.0 to repair a member": async (release) => {
+  "upgrade from the last chart to repair a member": async (release) => {
     const [broken, ...others] = release.pods;
     await breakPod(release, broken!);
     release.chart = chartDir;
     const refused = await release.tryUpgrade({});
     assert.match(refused.stderr, /would end the quorum while kvorum-0 is not ready/);
-    const flags = ["--reuse-values", "--set=updateStrategy=OnDelete", "--server-side=false"];
+    const flags = ["--reuse-values", "--set=updateStrategy=OnDelete"];
     await release.helm("upgrade", chartDir, ...flags);
     await release.deletePods([broken!]);
     await waitFor(

@@ -59,12 +59,6 @@ export const WRITE_ID_MUTATIONS: readonly Mutation[] = [
     ),
   ),
   inServer(
-    "stale-table-loaded",
-    5,
-    /keeps its epoch after the rollback|applied twice/,
-    table("stored?.index !== appliedIndex", "stored === undefined"),
-  ),
-  inServer(
     "table-not-stored",
     4,
     /lost its result table/,
@@ -139,25 +133,10 @@ export const WRITE_ID_MUTATIONS: readonly Mutation[] = [
     inFile("member/routines/publisher.ts")("this.#options.isForced === true", "false"),
   ),
   inServer(
-    "rollback-keeps-epoch",
-    5,
-    /crosses the rollback/,
-    inFile("store/state/write-results/epochs.ts")("writeResults.endEpoch();", "return;"),
-  ),
-  inServer(
     "epoch-never-proposed",
     1,
     /has no epoch/,
     inFile("member/routines/write-epoch.ts")("startsWriteEpoch: true"),
-  ),
-  inServer(
-    "rollback-refused",
-    1,
-    /cannot be rolled back/,
-    applier(
-      "const isLocal =",
-      'if (hasWriteMark(entry.data)) state.cluster.requireCapability("write-ids"); const isLocal =',
-    ),
   ),
   inServer(
     "table-unbounded",

@@ -39,8 +39,6 @@ function stopMachines(world: World, victims: readonly Machine[] = pickVictims(wo
 }
 
 function revertDisks(world: World): void {
-  // Members of the previous release cannot detect a divergence.
-  if (world.production.some(({ isOutdated }) => isOutdated)) return;
   const age = 1 + world.prng.nextInt(4);
   const isSimultaneous = world.prng.chance(0.7);
   // Disks are usually reverted after an outage, from which the other machines return at their own pace.

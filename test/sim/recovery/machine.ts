@@ -21,7 +21,7 @@ import { type State, toState } from "./trace.ts";
 import type { World } from "./world.ts";
 import type { KvorumMember, KvorumDeps } from "../../../packages/server/src/features/features.ts";
 
-export const PREVIOUS_RELEASE = "0.3.0";
+export const PREVIOUS_RELEASE = "0.9.0";
 
 export type Membership = Pick<
   BootstrapOptions,

@@ -69,7 +69,6 @@ export class ResentWrites {
 
 /** Checks that all members of a repaired cluster respond to attempts of one new write. */
 export async function checkDeduplication(world: World): Promise<void> {
-  if (world.production.some(({ isOutdated }) => isOutdated)) return;
   for (
     const endMs = world.time.nowMs + RECOVERY_MS;
     world.time.nowMs < endMs;

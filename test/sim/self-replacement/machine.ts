@@ -68,7 +68,7 @@ export class Machine {
   auditLog: string | undefined;
   /** True if the machine is switched off as soon as it is admitted. */
   abandonsJoin = false;
-  /** True if it admits others like release 0.4.0, without a record. */
+  /** True if it admits others without a record, which keeps them learners. */
   omitsRecords = false;
   readonly #world: World;
   #files: MemoryFileSystem;

@@ -1,6 +1,6 @@
 {{/*
 Rejects a rollout whose first step would end the quorum. The controller starts with the last pod, whatever the state of
-the others. The preStop hook guards every step, but pods of chart 0.4.0 have none, and an error is clearer than a pod
+the others. The preStop hook guards every step, but an error is clearer than a pod
 that stays Terminating. Takes the root context and the hash of the voters' new pod template.
 */}}
 {{- define "kvorum.validateRollout" -}}
@@ -25,8 +25,7 @@ that stays Terminating. Takes the root context and the hash of the voters' new p
 {{- end -}}
 {{- $first := printf "%s-%d" $name (sub $count 1) -}}
 {{- if and $down (not (has $first $down)) (eq (sub $count (len $down)) (add1 (div $count 2))) -}}
-{{- $flags := ternary "" " (in Helm 4, with --server-side=false)" (hasKey ($set.metadata.annotations | default dict) "kvorum/template") -}}
-{{- fail (printf "restarting %s would end the quorum while %s is not ready: wait for it or, if this upgrade repairs it, add updateStrategy=OnDelete%s and then delete that pod" $first (join " or " $down) $flags) -}}
+{{- fail (printf "restarting %s would end the quorum while %s is not ready: wait for it or, if this upgrade repairs it, add updateStrategy=OnDelete and then delete that pod" $first (join " or " $down)) -}}
 {{- end -}}
 {{- end -}}
 {{- end }}

@@ -16,9 +16,7 @@ spec:
   # No member becomes ready without a quorum, so they must start together.
   podManagementPolicy: Parallel
   {{- if eq ($.Values.updateStrategy | default "") "OnDelete" }}
-  {{- $set := lookup "apps/v1" "StatefulSet" $.Release.Namespace (printf "%s%s" (include "kvorum.name" $) .suffix) }}
-  {{- /* Chart 0.4.0 left rollingUpdate to its default, which only a client-side patch with null removes. */}}
-  updateStrategy: {type: OnDelete{{ if and $set (not (dig "metadata" "annotations" "kvorum/template" "" $set)) }}, rollingUpdate: null{{ end }}}
+  updateStrategy: {type: OnDelete}
   {{- else }}
   # Helm removes only the fields that it has set, and OnDelete forbids this default.
   updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 0}}

@@ -109,7 +109,6 @@ function effectiveValues(given: FlagSet, fromFile: boolean): FlagValues {
     "snapshot-catchup-entries": defaultIfZero("snapshot-catchup-entries"),
     // etcd accepts a validity of 0 only in a file.
     ...(fromFile && { "self-signed-cert-validity": defaultIfZero("self-signed-cert-validity") }),
-    "ca-key-file": flags["ca-key-file"] || flags["authority-key-file"],
     "bcrypt-cost": cost >= BCRYPT_COST_MIN && cost <= BCRYPT_COST_MAX ? cost : BCRYPT_COST_DEFAULT,
     "log-level": LOG_LEVEL_ALIASES[level] ?? level,
     "log-format": flags["log-format"] || "json",

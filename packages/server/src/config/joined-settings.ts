@@ -14,7 +14,7 @@ export interface JoinedSettings {
   readonly flags: Readonly<Record<string, string>>;
   /** Flags whose value is a file in the same directory, named after the flag. */
   readonly files: readonly string[];
-  /** Flags that release 0.2.0 would reject in `flags`. Unknown ones are skipped, so that a member can be rolled back. */
+  /** The flags that not every release knows. Unknown ones are skipped, so that a member can be rolled back. */
   readonly newerFlags?: Readonly<Record<string, string>>;
   /** The unedited sample values that the configuration file had at the join. Each is ignored until it is edited. */
   readonly sampleValues?: Readonly<Record<string, string>>;
@@ -31,6 +31,9 @@ export const INIT_INVITATION = "init";
 /** Relative to the data directory. */
 export const JOINED_DIR = "joined";
 export const JOINED_FILE = "settings.json";
+
+/** The name under which members save `--ca-key-file`, and send its contents to a joining member. */
+export const CA_KEY_FLAG = "authority-key-file";
 
 /** Returns the file name for a flag in `JoinedSettings.files`. */
 export function savedFileName(flag: string): string {
@@ -55,7 +58,9 @@ export function applySavedFlags(flags: FlagSet, joined: JoinedSettings, dataDir:
   const directory = `${dataDir}/${JOINED_DIR}`;
   const files = joined.files.map((name) => [name, `${directory}/${savedFileName(name)}`] as const);
   const newer = Object.entries(joined.newerFlags ?? {}).filter(([name]) => FLAGS.has(name));
-  for (const [name, value] of [...Object.entries(joined.flags), ...newer, ...files]) {
+  const saved = [...Object.entries(joined.flags), ...newer, ...files];
+  const caKeyFile = saved.find(([name]) => name === CA_KEY_FLAG)?.[1];
+  for (const [name, value] of saved.filter(([name]) => name !== CA_KEY_FLAG)) {
     if (!FLAGS.has(name)) {
       throw corruptFileError(joinedFilePath(dataDir), ` (unknown flag ${quote(name)})`);
     }
@@ -67,6 +72,7 @@ export function applySavedFlags(flags: FlagSet, joined: JoinedSettings, dataDir:
       throw corruptFileError(joinedFilePath(dataDir), ` (${name}: ${error.message})`);
     }
   }
+  if (caKeyFile && !flags.getRaw("ca-key-file")) flags.set("ca-key-file", caKeyFile);
 }
 
 export function joinedFilePath(dataDir: string): string {

@@ -190,11 +190,6 @@ test("command line: accepts one or two dashes, and values after = or as the next
   assert.equal(config.flags["snapshot-count"], 16);
 });
 
-test("--authority-key-file is an alias of --ca-key-file, which takes precedence", () => {
-  assert.equal(run(["--authority-key-file=a"]).flags["ca-key-file"], "a");
-  assert.equal(run(["--ca-key-file=b", "--authority-key-file=a"]).flags["ca-key-file"], "b");
-});
-
 test("command line: accepts booleans bare or after =, never as the next argument", () => {
   assert.equal(run(["--pre-vote=false"]).flags["pre-vote"], false);
   assert.equal(run(["--unsafe-no-fsync"]).flags["unsafe-no-fsync"], true);

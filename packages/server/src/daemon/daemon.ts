@@ -6,7 +6,7 @@ import { resolve } from "node:path";
 import type { ConnectionOptions } from "node:tls";
 import { DiskSpaceMonitor } from "../base/env/disk-space-monitor.ts";
 import type { Env } from "../base/env/env.ts";
-import { FIRST_VERSION, isReleaseBefore } from "../base/lib/version.ts";
+import { findReleaseRefusal } from "../base/lib/version.ts";
 import type { Config } from "../config/config.ts";
 import type { Audit } from "../features/audit/audit.ts";
 import type { AutoJoin } from "../features/auto-join/auto-join.ts";
@@ -33,7 +33,6 @@ import { getMemberName } from "../store/state/member-names.ts";
 import { requiresPeerTls, requiresTls } from "../store/state/requires-tls.ts";
 import { TlsRequirement } from "./tls-requirement.ts";
 import { Dialer } from "../member/peer/dialer.ts";
-import { withNeededRelease } from "../member/peer/peer-builds.ts";
 import { ReachedUrls } from "../store/membership/reached-urls.ts";
 import { fetchRemoteCluster } from "../member/peer/remote-cluster.ts";
 import { DIAL_TIMEOUT_MS, peerTimeoutMs } from "../member/peer/protocol.ts";
@@ -145,9 +144,6 @@ function memberDisks(
   };
 }
 
-/** Older releases would show the records as settings. */
-const HIDDEN_SINCE = "0.5.0";
-
 /** Gives `features/pki/` access to the replicated settings that hold the members' trust records. */
 function createTrustStore(member: KvorumMember): TrustStore {
   const { core } = member;
@@ -160,14 +156,7 @@ function createTrustStore(member: KvorumMember): TrustStore {
     clusterId: formatId(member.identity.clusterId),
     settings: () => core.state.settings.rawValues,
     isWritable() {
-      const { cluster } = core.state;
-      const hasOlderMember = cluster
-        .members()
-        .some(
-          ({ name, release = FIRST_VERSION }) =>
-            name !== "" && isReleaseBefore(release, HIDDEN_SINCE),
-        );
-      return isReady && member.leaderId !== 0n && !cluster.isMigrating && !hasOlderMember;
+      return isReady && member.leaderId !== 0n && !core.state.cluster.isMigrating;
     },
     change: async (request) =>
       void (await core.proposals.submit("settingsChange", request, MEMBER)),
@@ -192,7 +181,7 @@ export class Daemon {
   #tracing: Tracing | undefined;
   #audit: Audit | undefined;
   #autoJoin: AutoJoin | undefined;
-  readonly #getWaitReason: WaitReason = () => this.#autoJoin?.waitReason;
+  readonly #getWaitReason: WaitReason = () => this.releaseRefusal ?? this.#autoJoin?.waitReason;
   #transport: PeerTransport | undefined;
   #peerHost: PeerHandler | undefined;
   #mover: Mover | undefined;
@@ -316,6 +305,14 @@ export class Daemon {
   /** True if the member has known a leader at any time since it started. */
   get hasHadLeader(): boolean {
     return this.#member?.core.driver.leaderKnownMs !== undefined;
+  }
+
+  /** Set while the member has not found a leader since its start, and has rejected a peer as too old to work with. */
+  get releaseRefusal(): string | undefined {
+    if (this.hasHadLeader) return undefined;
+    return this.#transport?.rejectedMembers
+      .map(({ id, release }) => findReleaseRefusal(`member ${id}`, release))
+      .find((refusal) => refusal !== undefined);
   }
 
   /** Returns the member's role and revision as one human-readable line. */
@@ -538,7 +535,6 @@ export class Daemon {
     const identity = { ...local, originId: () => host.originId };
     const { log } = env;
     const pki = this.#tls?.pki;
-    const requirements = withNeededRelease(host, () => pki?.neededRelease);
     const silenceMs = peerTimeoutMs(electionTimeoutMs(settings));
     const transport = new PeerTransport({
       dialer: this.#dialer,
@@ -551,7 +547,6 @@ export class Daemon {
       dialTimeoutMs: Math.max(DIAL_TIMEOUT_MS, silenceMs),
       streamIdleTimeoutMs: Math.max(config.flags["raft-write-timeout"], silenceMs),
       receiver: host,
-      requirements,
       onRemoved: (by) => host.removedFromCluster(by),
       onClusterMismatch: (id, clusterId) => host.reportClusterMismatch(id, clusterId),
     });
@@ -563,7 +558,6 @@ export class Daemon {
     this.#peers.serve({
       identity,
       host,
-      requirements,
       transport,
       log,
       certificates,

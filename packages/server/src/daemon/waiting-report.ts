@@ -1,4 +1,4 @@
-/** The health endpoints of a member that `--auto-join` keeps from serving: it is live, and says why it is not ready. */
+/** The health endpoints of a member that `--auto-join` or an outdated peer keeps from serving: it is live, and says why it is not ready. */
 import type { RequestListener } from "node:http";
 import { DIAGNOSIS_PATH, type WaitingReport } from "@kvorum/proto";
 import { sendResponse } from "../transport/rpc/http1-response.ts";
@@ -19,7 +19,7 @@ export function reportWaiting(getReason: WaitReason, next?: RequestListener): Re
     request.resume();
     if (path === "/livez") return respond(200, text, "ok\n");
     if (path === "/health") return respond(503, text, JSON.stringify({ health: "false", reason }));
-    if (path !== DIAGNOSIS_PATH) return respond(503, text, `[-]auto_join failed: ${reason}\n`);
+    if (path !== DIAGNOSIS_PATH) return respond(503, text, `[-]startup failed: ${reason}\n`);
     const report: WaitingReport = { waiting: reason };
     respond(503, "application/json", JSON.stringify(report));
   };

@@ -248,11 +248,8 @@ export interface MemberInterface
     MaintenanceInterface,
     WatchInterface {
   readonly isAuthEnabled: boolean;
-  /**
-   * Returns the other members' releases, after catching up with what they have published. If they are needed to check
-   * the support for a `feature`, rejects during a migration from etcd.
-   */
-  releases(feature?: string): Promise<readonly MemberRelease[]>;
+  /** Catches up with the cluster, and rejects during a migration from etcd, which lacks `feature`. */
+  requireExtension(feature: string): Promise<void>;
   /** Returns the member scoped to these credentials. Requests are rejected if they are invalid or expired. */
   withCredentials(credentials: Credentials, client?: ClientConnection): MemberInterface;
   /** Returns the connection's reusable scope, which has no meter. Without credentials, the client need not authenticate. */
@@ -363,7 +360,7 @@ export interface LogReport {
 export interface DiskBudget {
   readonly neededBytes: number;
   readonly freeBytes: number;
-  /** The size of the history, if it is on this disk. Absent before 0.9.0. */
+  /** The size of the history, if it is on this disk. */
   readonly historyBytes?: number;
 }
 
@@ -374,7 +371,7 @@ export interface MemoryReport {
   readonly level: "ok" | "low" | "exhausted";
   /** The message with which to reject writes, if memory is exhausted. */
   readonly error?: string;
-  /** True if an exhausted member still has room for updates of existing keys. This and the fields below are new in 0.7.0. */
+  /** True if an exhausted member still has room for updates of existing keys. */
   readonly acceptsUpdates?: boolean;
   /** The memory that a voter's replicated data needs, and its tighter budget. */
   readonly data?: MemorySizes;
@@ -390,36 +387,31 @@ export interface MemoryReport {
 
 /** Requests between members other than Raft messages, sent over the peer port. */
 export interface PeerRequests {
-  /** True if each lease request in flight occupies a connection, as with etcd and with members up to 0.4.0. */
+  /** True if each lease request in flight occupies a connection, as with etcd. */
   needsConnectionPerLease?(): boolean;
   promoteMember(id: bigint): Promise<void>;
   leaseRenew(id: bigint): Promise<number>;
   leaseTimeToLive(request: LeaseTimeToLiveRequest): Promise<LeaseTimeToLiveResponse>;
   hashKV(request: HashKVRequest): Promise<HashKVResponse>;
-  /** Resolves to false if the member's disk is nearly full. Members before 0.2.0 reject this request. */
+  /** Resolves to false if the member's disk is nearly full. */
   hasFreeSpace(): Promise<boolean>;
-  /** Passes on the time of the last backup. Members before 0.7.0 reject this request. */
+  /** Passes on the time of the last backup. */
   announceBackup(timeMs: number): Promise<void>;
-  /** Members before 0.6.0 reject this request. */
   exchangeMemory(report: MemoryReport): Promise<MemoryReport>;
-  /**
-   * Returns the budget of each disk that can be measured, for a live restore of a file of this size. Members before 0.4.0
-   * reject this request.
-   */
+  /** Returns the budget of each disk that can be measured, for a live restore of a file of this size. */
   restoreSpace(totalBytes: number): Promise<DiskBudget[]>;
-  /** Returns the member's own view, for a client that cannot reach it. Members before 0.4.0 reject this request. */
+  /** Returns the member's own view, for a client that cannot reach it. */
   diagnose(): Promise<LocalReport>;
   /**
    * Starts the step unless it is already running. Resolves to false if the step does not finish within one request, in
-   * which case the caller should poll again. Members before 0.3.0 reject `erase`, `historySegments` and `historyChunk`
-   * with Unimplemented.
+   * which case the caller should poll again.
    */
   erase(step: EraseStep): Promise<boolean>;
   /** Returns the member's history segments with all purges up to `index` applied, or none if it is lagging. */
   historySegments(index: number): Promise<OfferedSegment[]>;
   /** Returns the next chunk of a segment file. Rejects if the segment was deleted or has changed. */
   historyChunk(request: SegmentChunkRequest): Promise<Uint8Array>;
-  /** Exchanges reports. Requires the capability `log-hash`. */
+  /** Exchanges reports. */
   compareLog(report: LogReport): Promise<LogReport>;
 }
 
@@ -499,7 +491,7 @@ export interface Transport {
   roundTripMs?(id: NodeId): number | undefined;
   /** The bytes of unfinished writes to this peer. The kernel may have accepted part of them. */
   queuedBytes?(id: NodeId): number;
-  /** The peer's `--leader-priority`, or 0 if it has not reported one (older releases do not). */
+  /** The peer's `--leader-priority`, or 0 if it has not reported one. */
   leaderPriority(id: NodeId): number;
   /** The build that a peer runs, or undefined if it is not connected. */
   build(id: NodeId): Build | undefined;

@@ -92,7 +92,7 @@ export class LastBackup {
     try {
       await this.#options.transport.peer(id)?.announceBackup(this.#savedMs);
     } catch {
-      // A new member refuses until it knows the sender, and an earlier release always does.
+      // A new member refuses until it knows the sender.
       const delayMs = Math.min(RETRY_MS_MAX, RETRY_MS_MIN + nowMs - announcement.startMs);
       announcement.dueMs = nowMs + delayMs;
     }

@@ -54,7 +54,6 @@ import type {
   Credentials,
   HeaderFields,
   MemberInterface,
-  MemberRelease,
   WatchSink,
   WatchId,
   WatchStreamInterface,
@@ -176,10 +175,9 @@ export class MemberApi implements MemberInterface {
     });
   }
 
-  async releases(feature?: string): Promise<readonly MemberRelease[]> {
+  async requireExtension(feature: string): Promise<void> {
     await this.#member.core.reads.wait();
-    if (feature !== undefined) this.#member.rules.checkExtension(feature);
-    return this.#member.releases.list();
+    this.#member.rules.checkExtension(feature);
   }
 
   checkRoot(): void {

@@ -4,7 +4,6 @@
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { formatDurationMs } from "@kvorum/proto/go";
-import { isNonUser } from "../store/auth/caller.ts";
 import type { Timer } from "../base/env/env.ts";
 import { toError } from "../base/lib/error-code.ts";
 import type { ClusterMember } from "../store/membership/member.ts";
@@ -18,7 +17,7 @@ import { Failover } from "./log/failover.ts";
 import { LogLookahead } from "./log/log-lookahead.ts";
 import { campaignTermMin } from "./bootstrap/repeated-restore.ts";
 import { CannotApplyError } from "../store/state/cannot-apply-error.ts";
-import { authorize, getRequiredCapability } from "../store/state/entry-kinds.ts";
+import { authorize } from "../store/state/entry-kinds.ts";
 import { LinearizableReads } from "./log/linearizable-reads.ts";
 import { LostProposals } from "./log/lost-proposals.ts";
 import { Proposals } from "./log/proposals.ts";
@@ -190,11 +189,6 @@ export class MemberCore {
   #authorize(request: RaftRequest): number {
     const { state } = this;
     if (state.auth.isEnabled) authorize(state, request);
-    const capability = isNonUser(request.caller) ? getRequiredCapability(request) : undefined;
-    if (capability !== undefined && !state.cluster.allSupport(capability)) {
-      // A member of an earlier release would deny the entry that the others apply.
-      throw EtcdError.from(EtcdErrors.permissionDenied);
-    }
     return request.kind === "leaseRevoke" ? state.lessor.keysOf(request.message.ID).size : 0;
   }
 

@@ -61,7 +61,7 @@ function writeIdMetrics({ core }: MetricSources): MetricFamily[] {
   return [
     gauge(
       "kvorum_write_ids_enabled",
-      "1 if clients can resend writes, which needs 0.7.0 on all members.",
+      "1 if clients can resend writes.",
       Number(epoch !== undefined),
     ),
     gauge(

@@ -138,7 +138,7 @@ export class WaitQueue {
   /**
    * Deletes the key of a failed call. This member may be late, and the client may have repeated its call on another
    * one and acquired the lock with the same key. The head of the queue is therefore deleted only if this call created
-   * it and no other has shared it. Members of 0.7.0 share a key without rewriting it, so a deletion that has to wait
+   * it and no other has shared it. etcd members share a key without rewriting it, so a deletion that has to wait
    * for a leader always spares the head.
    */
   async #leave({ prefix, key }: Waiter, { createRevision, existing }: QueueEntry): Promise<void> {

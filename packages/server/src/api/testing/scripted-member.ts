@@ -72,11 +72,6 @@ export class ScriptedWatchStream implements WatchStreamInterface {
   }
 }
 
-/** Returns a `releases` stub for a cluster where another member, m3, runs the given release. */
-export function stubPeerRelease(release: string, isConnected = true): MemberInterface["releases"] {
-  return () => Promise.resolve([{ id: 0xabn, name: "m3", release, isConnected }]);
-}
-
 export function createScriptedMember(script: Partial<ScriptedMember> = {}): ScriptedMember {
   const leaderLostListeners = new Set<() => void>();
   const watchStreams: ScriptedWatchStream[] = [];
@@ -115,7 +110,7 @@ export function createScriptedMember(script: Partial<ScriptedMember> = {}): Scri
     withCall: () => member,
     withLogin: () => member,
     withFixedUser: () => member,
-    releases: notScripted,
+    requireExtension: notScripted,
     checkLinearizable: () => Promise.resolve(),
     verifyCredentials: () => undefined,
     getCaller: () => ANONYMOUS,

@@ -63,11 +63,6 @@ export function parseArchiveRecipients(
 
 const isHardwareKey = (recipient: string): boolean => /^age1tag(?:pq)?1/.test(recipient);
 
-/** Reports whether releases before 0.7.0 reject one of the keys. */
-export function hasNewerRecipientType(recipients: readonly string[]): boolean {
-  return recipients.some((recipient) => recipient.startsWith("ssh-") || isHardwareKey(recipient));
-}
-
 /** A comma within the comment of an SSH key separates only if another key follows. */
 function splitLine(line: string): string[] {
   const entries: string[] = [];

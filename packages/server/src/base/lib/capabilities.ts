@@ -2,9 +2,7 @@
  * Members advertise what they support, because a version string does not prove it: builds with different formats have
  * carried the same version.
  */
-import { quote } from "@kvorum/proto/go";
-import { failedPrecondition } from "./status-errors.ts";
-import { FIRST_VERSION, isReleaseBefore, KVORUM_VERSION } from "./version.ts";
+import { FIRST_VERSION, KVORUM_VERSION } from "./version.ts";
 
 /** The capabilities of this build, each with the first release that has it. Names are stored, so they never change. */
 export const CAPABILITY_SINCE = {
@@ -32,9 +30,9 @@ export type Capability = keyof typeof CAPABILITY_SINCE;
 
 /** The release and the capabilities that a member advertises. */
 export interface Build {
-  /** Absent for the first release. */
+  /** Absent from the records that the first release has stored. */
   readonly release?: string | undefined;
-  /** Absent before `ADVERTISED_SINCE`. May contain names that this build does not know. */
+  /** Absent from the records of releases before 0.4.0. May contain names that this build does not know. */
   readonly capabilities?: readonly string[] | undefined;
 }
 
@@ -44,50 +42,15 @@ export interface MemberRelease extends Build {
   readonly name: string;
   /** The Kvorum release that the member runs or last ran. `FIRST_VERSION` if it has never reported one. */
   readonly release: string;
-  readonly isConnected: boolean;
 }
-
-const ADVERTISED_SINCE = "0.4.0";
 
 export const LOCAL_BUILD: { readonly release: string; readonly capabilities: readonly string[] } = {
   release: KVORUM_VERSION,
   capabilities: Object.keys(CAPABILITY_SINCE),
 };
 
-/**
- * A build that advertises nothing is assumed to have the capabilities of its release, or adjacent releases could not
- * form one cluster. A step that would make such a member diverge needs other evidence.
- */
 export function supports(build: Build, capability: string): boolean {
-  if (build.capabilities !== undefined) return build.capabilities.includes(capability);
-  if (!Object.hasOwn(CAPABILITY_SINCE, capability)) return false;
-  const since = CAPABILITY_SINCE[capability as Capability];
-  return (
-    isReleaseBefore(since, ADVERTISED_SINCE) &&
-    !isReleaseBefore(build.release ?? FIRST_VERSION, since)
-  );
-}
-
-/** Throws an `EtcdError` if any member, connected or not, lacks the capability. `feature` names it in the error. */
-export function checkSupport(
-  members: readonly MemberRelease[],
-  capability: Capability,
-  feature: string,
-): void {
-  const member = members.find((build) => !supports(build, capability));
-  if (member === undefined) return;
-  const label = `member ${quote(member.name)} (${member.id.toString(16)})`;
-  const old = `Kvorum ${member.release}, which does not support ${feature}`;
-  if (member.isConnected) throw failedPrecondition(`${label} runs ${old}: upgrade it first`);
-  throw failedPrecondition(
-    `${label} is down and was last seen running ${old}: ` +
-      `start it with ${CAPABILITY_SINCE[capability]} or newer, or remove it`,
-  );
-}
-
-/** True if only the version string suggests the capability, and builds of that version exist without it. */
-export function isUnproven(build: Build, capability: Capability): boolean {
-  return build.capabilities === undefined && build.release === CAPABILITY_SINCE[capability];
+  return build.capabilities?.includes(capability) === true;
 }
 
 export function isSameBuild(a: Build, b: Build): boolean {

@@ -13,15 +13,6 @@ export type CertificatePurpose =
  */
 export type PurposeForm = "uri" | "directoryName";
 
-/** Older releases would take a certificate of this form for the operator's own, and accept it for every purpose. */
-export const DIRECTORY_NAME_SINCE = "0.4.0";
-
-/** Older releases would admit the members from before a restore, and sign certificates without its time. */
-export const RESTORE_TIME_SINCE = "0.6.0";
-
-/** Older releases would accept a certificate with `CLIENT_PORT_ONLY` on the peer port. */
-export const CLIENT_PORT_SINCE = "0.7.0";
-
 /** No member has this ID, so a certificate with it is not tied to one member's data. */
 export const ANY_MEMBER_ID = 0n;
 

@@ -36,6 +36,18 @@ export function isReleaseBefore(release: string, other: string): boolean {
   return lowestVersion([other, release]) !== other;
 }
 
+/** The oldest release that can run in one cluster with this one. The data of older releases still opens. */
+export const OLDEST_PEER_RELEASE = "0.9.0";
+
+/** Returns why this member cannot work with `peer`, or undefined if it can. Early releases report an empty `release`. */
+export function findReleaseRefusal(peer: string, release: string): string | undefined {
+  if (!isReleaseBefore(release || FIRST_VERSION, OLDEST_PEER_RELEASE)) return undefined;
+  return (
+    `${peer} runs a Kvorum release before ${OLDEST_PEER_RELEASE}, which cannot share a cluster with ${KVORUM_VERSION}: ` +
+    `upgrade every member to ${OLDEST_PEER_RELEASE} first, or stop all members and upgrade them together`
+  );
+}
+
 /** Builds the response body of `/version`. `release` is the lowest Kvorum release among the members, if known. */
 export function formatVersionResponse(
   clusterVersion: string | undefined,

@@ -7,9 +7,9 @@ export function flagsInScope(...scopes: FlagScope[]): string[] {
   return flags.map(({ name }) => name).sort();
 }
 
-/** The flags that release 0.2.0 receives or saves. This list is closed. */
+/** The flags that are stored in `JoinedSettings.flags`, where every release expects them. This list is closed. */
 export const FLAGS_OF_0_2: readonly string[] = `
-  advertise-client-urls auth-token auth-token-ttl authority-key-file auto-compaction-mode
+  advertise-client-urls auth-token auth-token-ttl auto-compaction-mode
   auto-compaction-retention auto-tls bcrypt-cost cert-file cipher-suites client-cert-allowed-cn
   client-cert-allowed-hostname client-cert-auth client-cert-file client-crl-file client-key-file
   compact-hash-check-time compaction-batch-limit compaction-sleep-interval corrupt-check-time cors
@@ -28,7 +28,7 @@ export const FLAGS_OF_0_2: readonly string[] = `
   .trim()
   .split(/\s+/);
 
-/** The saved flags that release 0.2.0 does not know. It refuses to start with one, so they are stored separately. */
+/** The other saved flags. They are stored separately, because a release refuses an unknown name in `flags`. */
 export const NEWER_FLAGS: readonly string[] = flagsInScope("shared", "host", "saved").filter(
   (name) => !FLAGS_OF_0_2.includes(name),
 );

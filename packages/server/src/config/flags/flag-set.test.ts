@@ -64,7 +64,7 @@ test("a Kvorum-only flag neither takes a flag as its value nor is taken as a val
   for (const args of [
     ["--join", "--data-dir=d"],
     ["--join", "-misspelled"],
-    ["--authority-key-file", "--"],
+    ["--ca-key-file", "--"],
     ["--name", "--join=token"],
     ["--data-dir", "-join", "token"],
   ]) {

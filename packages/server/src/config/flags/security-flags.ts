@@ -128,12 +128,6 @@ export const TLS_AND_AUTH = {
     extension: true,
     help: "Private key of the trusted CA, or a CA backup. Makes this member a signer, which issues and renews certificates (not in etcd).",
   },
-  "authority-key-file": {
-    kind: "string",
-    scope: "saved",
-    extension: true,
-    help: "Alias of --ca-key-file (not in etcd).",
-  },
   "peer-ca-key-file": {
     kind: "string",
     scope: "saved",

@@ -55,14 +55,6 @@ test("accepts the shipped file, its own file, and an operator's tuning", async (
   assert.equal(flags.getRaw("name"), "a");
 });
 
-test("ignores the local member that the sample file of 0.2.0 describes", async () => {
-  const text =
-    "data-dir: /d\nname: m1\ninitial-cluster: m1=http://127.0.0.1:2380\nauto-compaction-retention: 1h\n";
-  const { flags, sampleValues } = await load(text, "--name=a");
-  assert.equal(flags.getRaw("name"), "a");
-  assert.deepEqual(Object.keys(sampleValues), ["name", "initial-cluster"]);
-});
-
 test("rejects a file that contradicts the flags or would weaken the member", async () => {
   await assert.rejects(load("name: a\n"), /must set data-dir to an absolute path/);
   await assert.rejects(load("data-dir: /d\n", "--data-dir=/e"), /sets data-dir to \/d, not \/e/);

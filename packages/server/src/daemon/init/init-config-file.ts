@@ -21,13 +21,12 @@ export interface InitConfig {
   readonly dataDir: string;
   /** The settings of the file, plus the member flags on init's command line. */
   readonly flags: FlagSet;
-  /** The keys that still describe the local member of the 0.2.0 sample file. They are ignored, as in a join. */
+  /** The keys that still have the values of the sample file. They are ignored, as in a join. */
   readonly sampleValues: Readonly<Record<string, string>>;
 }
 
 /** Keys that init saves in the data directory. In the file, even a default value would override them. */
-const SAVED_KEYS =
-  /^(?:(?:peer-)?(?:cert|key|trusted-ca)-file|authority-key-file|initial-cluster(?:-state|-token)?)$/;
+const SAVED_KEYS = /^(?:(?:peer-)?(?:cert|key|trusted-ca)-file|initial-cluster(?:-state|-token)?)$/;
 /** As "existing", it keeps a host that has lost its data directory from starting an empty cluster without auth. */
 const STATE_KEY = "initial-cluster-state";
 /** Keys that select another cluster or other certificates, unless they have their default value. */

@@ -28,7 +28,7 @@ import type {
   ArchivedWrites,
 } from "../../features/rescue/offline/compare-archive.ts";
 import { createDeps, createGuardedDeps, openArchiveReader } from "./create-deps.ts";
-import { addDeprecatedFields, type RecoverableData } from "./deprecated.ts";
+import type { RecoverableData } from "../../features/rescue/offline/find-survivors.ts";
 import type { DataLocation } from "../../store/state/opened-directory.ts";
 import type { RestoreOptions } from "../../member/snapshot-restore/snapshot-source.ts";
 import type { SnapshotContents } from "../../store/snapshot-file/offline/snapshot-contents.ts";
@@ -54,7 +54,8 @@ export type { SnapshotDescription } from "../../store/snapshot-file/offline/desc
 export type { StoppedMemberState } from "./export-data-dir.ts";
 export type { FileHash } from "../../store/snapshot-file/offline/hash-kv.ts";
 export type { ArchiveComparison } from "../../features/rescue/offline/compare-archive.ts";
-export type { DataPlace, Defragmented, RecoverableData, Remains, Survivor } from "./deprecated.ts";
+export type { RecoverableData };
+export type { Survivor } from "../../features/rescue/offline/survivor.ts";
 export type { DataLocation } from "../../store/state/opened-directory.ts";
 export type { RestoreOptions } from "../../member/snapshot-restore/snapshot-source.ts";
 export type {
@@ -241,10 +242,6 @@ export interface Rescue {
    * Can be rerun after an interruption. Rejects if a member is running again or the directory has changed.
    */
   readonly execute: (options?: { readonly keepsRevision?: boolean }) => Promise<void>;
-  /** @deprecated Use `recoverable`. */
-  readonly remains: RecoverableData;
-  /** @deprecated Use `execute`. */
-  readonly carryOut: () => Promise<void>;
 }
 
 /**
@@ -265,7 +262,7 @@ export async function openRescue(
   const { rescueNewest } = await import("../../features/rescue/offline/rescue.ts");
   const deps = await createDeps("error");
   const probe = await createRescueProbe(deps.env.fs, locations, certificate, probeTimeoutMs);
-  const recoverable = addDeprecatedFields(await findSurvivors(deps, locations, probe, dropFrom));
+  const recoverable = await findSurvivors(deps, locations, probe, dropFrom);
   let archived: ArchivedWrites | undefined;
   const compareArchive: Rescue["compareArchive"] = async (url, options) => {
     const { compareWithArchiveAt } = await import("../../features/rescue/offline/open-archive.ts");
@@ -274,5 +271,5 @@ export async function openRescue(
   };
   const execute: Rescue["execute"] = (options) =>
     rescueNewest(deps, recoverable, probe, archived?.recovered, options?.keepsRevision);
-  return { recoverable, compareArchive, execute, remains: recoverable, carryOut: execute };
+  return { recoverable, compareArchive, execute };
 }

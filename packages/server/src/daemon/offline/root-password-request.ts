@@ -77,7 +77,7 @@ export async function requestRootPassword(
       await fs.remove(`${directory}/${REQUEST_FILE}`);
       throw new ValueError(
         `no member took the request in ${dataDir}, so nothing was changed: ` +
-          "the member must be serving clients, and run Kvorum 0.3.0 or newer",
+          "the member must be serving clients",
       );
     }
   }

@@ -16,6 +16,7 @@ import { findRefusal, type PreparedStart, prepareStart } from "./prepare.ts";
 
 /** A leader dials a new member at once, so a longer silence means a wrong address or a firewall. */
 const FIRST_CONTACT_TIMEOUT_MS = 30_000;
+const RELEASE_CHECK_MS = 500;
 
 export interface MemberRunnerOptions extends StartupOptions {
   /** Called when the member stops on its own: with the error if it failed, or with undefined if it was removed. */
@@ -132,7 +133,18 @@ export class MemberRunner {
       const problem = `no leader has connected to this member at ${urls.join(", ")}`;
       this.#onStopped(new StartError(`${problem}: ${remedy}`));
     });
+    this.#watchForOldPeers();
     return this.#launch();
+  }
+
+  /** An inviter does not report its release, so a joining member learns it from the first Raft stream. */
+  #watchForOldPeers(): void {
+    this.#options.env.clock.setTimer(RELEASE_CHECK_MS, () => {
+      if (!this.#isUnreached || this.#isStopping) return;
+      const refusal = this.#daemon?.releaseRefusal;
+      if (refusal === undefined) this.#watchForOldPeers();
+      else this.#onStopped(new StartError(`cannot join the cluster: ${refusal}`));
+    });
   }
 
   /** Parses the configuration again, because the member may have saved its cluster's settings. */

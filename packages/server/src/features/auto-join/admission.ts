@@ -4,9 +4,7 @@
  */
 import { EtcdError, EtcdErrors, GrpcCode, sharesUrl } from "@kvorum/proto";
 import type { Env } from "../../base/env/env.ts";
-import { CAPABILITY_SINCE, type Capability, checkSupport } from "../../base/lib/capabilities.ts";
 import type { PeerOrigin } from "../../base/lib/membership-audit.ts";
-import { isReleaseBefore } from "../../base/lib/version.ts";
 import { toError } from "../../base/lib/error-code.ts";
 import { isSocketUrl, parseUrl } from "../../base/lib/member-url.ts";
 import { failedPrecondition } from "../../base/lib/status-errors.ts";
@@ -41,7 +39,7 @@ export interface AdmissionOptions {
   readonly member: JoinableMember;
   readonly settings: Pick<AutoJoinSettings, "token" | "isOpen">;
   readonly local: Pick<LocalSettings, "share">;
-  readonly peers: Pick<AutoJoinPeers, "probe">;
+  readonly peers: Pick<AutoJoinPeers, "probe" | "checkRelease">;
   readonly env: Pick<Env, "clock" | "log">;
 }
 
@@ -143,8 +141,8 @@ export class Admission {
     // Selected before the applicant is asked, so that a delayed request cannot remove an identity that it got since.
     const replaces = core.members.filter((known) => isEarlierIdentity(known, request));
     for (const known of replaces) checkReplaceable(known, sender.credential);
-    checkBuilds(member, request, replaces);
     await this.#checkApplicant(request);
+    checkCapabilities(member, request);
     const peerURLs = [...request.peerUrls];
     // Unlike an ID from the clock, this one cannot repeat.
     const id = computeMemberId(peerURLs, request.requestId);
@@ -165,8 +163,10 @@ export class Admission {
       const response = await this.#options.peers.probe(url).catch((error: unknown) => {
         throw failedPrecondition(`the leader cannot reach ${url}: ${toError(error).message}`);
       });
-      if (response.requestId === requestId) continue;
-      throw failedPrecondition(`the leader reaches another process at ${url}`);
+      if (response.requestId !== requestId) {
+        throw failedPrecondition(`the leader reaches another process at ${url}`);
+      }
+      await this.#options.peers.checkRelease?.(url);
     }
   }
 }
@@ -180,17 +180,9 @@ function toOrigin({ address, credential }: Sender): PeerOrigin {
 }
 
 /** A member that lacks a capability which the log needs would be added, and then receive no entries. */
-function checkBuilds(
-  { core, releases }: JoinableMember,
-  { capabilities }: AdmitRequest,
-  replaces: readonly ClusterMember[],
-): void {
-  const staying = releases.list().filter(({ id }) => !replaces.some((known) => known.id === id));
-  checkSupport(staying, "invitations", "--auto-join");
-  const lacking = core.state.cluster.neededCapabilities.find((name) =>
-    capabilities === undefined
-      ? isReleaseBefore("0.4.0", CAPABILITY_SINCE[name as Capability])
-      : !capabilities.includes(name),
+function checkCapabilities({ core }: JoinableMember, { capabilities }: AdmitRequest): void {
+  const lacking = core.state.cluster.neededCapabilities.find(
+    (name) => !capabilities.includes(name),
   );
   if (lacking === undefined) return;
   throw failedPrecondition(

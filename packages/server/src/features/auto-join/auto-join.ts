@@ -327,25 +327,15 @@ export class AutoJoin {
     throw new EtcdError(GrpcCode.Unavailable, "the cluster is still being bootstrapped");
   }
 
-  /** A leader of release 0.4.0 admits a learner without the record that has it promoted. */
-  async #awaitPromotion({
-    core,
-    identity: { memberId },
-    features: { join },
-  }: JoinableMember): Promise<void> {
+  async #awaitPromotion({ core, identity: { memberId } }: JoinableMember): Promise<void> {
     const activity = "waiting for promotion to a voter";
     while (core.members.some((member) => member.id === memberId && isPlainLearner(member))) {
-      if (join.joining.findRecord(memberId) === undefined) {
-        await this.#retry(activity, () =>
-          join.service.admissions.recordAutoJoin(memberId, this.#options.settings.name),
-        );
-      }
       this.#trackLeader(this.#member!);
       await this.#pause(activity, PROMOTION_POLL_MS);
     }
   }
 
-  /** After a restore, or among members of release 0.4.0, a member first sees its record in its own store. */
+  /** After a restore, a member first sees its record in its own store. */
   async #adoptRecord(member: Member): Promise<void> {
     const { settings, local } = this.#options;
     const saved = readSettingsRecord(member, settings.name);
@@ -456,7 +446,7 @@ export class AutoJoin {
         if (first === undefined) {
           env.log.warn("inheriting no settings, because no member can provide them", {
             remedy:
-              "until the others run 0.5.0 or newer, set every flag on this member, including CRLs and --audit-log",
+              "start the others with --auto-join, or set every flag on this member, including CRLs and --audit-log",
           });
         } else if (await local.adopt([first, ...others])) await this.#startOver(removedFrom);
         this.#prepared = { clusterId: step.clusterId, timeMs: env.clock.monotonicMs() };

@@ -110,8 +110,7 @@ export function findReasonToKeep(
     return `waiting for a leader of cluster ${local.clusterId}, which removed this member${describeProblems(peers)}`;
   }
   const own = led.filter(({ clusterId }) => clusterId === local.clusterId);
-  // A follower may lag, so one confirmation is enough. Release 0.4.0 cannot compare, and its removal has to suffice.
-  const answers = own.flatMap(({ holdsHistory }) => holdsHistory ?? []);
-  const isHeld = own.length > 0 && (answers.length === 0 || answers.includes(true));
+  // A follower may lag, so one confirmation is enough.
+  const isHeld = own.some(({ holdsHistory }) => holdsHistory === true);
   return isHeld ? undefined : describeConflict(settings, local, peers);
 }

@@ -3,10 +3,11 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { TLSSocket } from "node:tls";
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import { getCommonName } from "@kvorum/proto/go";
-import { readBody } from "../../member/peer/protocol.ts";
+import { HEADERS, PATHS as PEER_PATHS, readBody } from "../../member/peer/protocol.ts";
 import { ANY_MEMBER_ID, getMemberName, getPurpose } from "../../base/lib/certificate-purpose.ts";
 import { joinHostPort, parseUrlList } from "../../base/lib/member-url.ts";
-import { invalidArgument } from "../../base/lib/status-errors.ts";
+import { failedPrecondition, invalidArgument } from "../../base/lib/status-errors.ts";
+import { findReleaseRefusal } from "../../base/lib/version.ts";
 import type { Dialer } from "../../member/peer/dialer.ts";
 import { callPeer } from "../../member/peer/peer-client.ts";
 import { bodyOrThrow, encodePeerError } from "../../member/peer/peer-error.ts";
@@ -45,11 +46,31 @@ export function connectToPeers(dialer: Dialer, electionTimeoutMs: number): AutoJ
     if (reply.status === 503) throw new Error("it is starting");
     return JSON.parse(bodyOrThrow(reply).toString()) as T;
   };
+  const checkRelease = async (url: string): Promise<void> => {
+    const timeoutMs = PROBE_MARGIN_MS + electionTimeoutMs;
+    const reply = await callPeer(url, {
+      dialer,
+      method: "GET",
+      path: PEER_PATHS.version,
+      timeoutMs,
+    });
+    // A member that is starting responds with status 503, and names its release in a header.
+    const release =
+      reply.status === 200
+        ? (JSON.parse(reply.body.toString()) as { kvorum?: string }).kvorum
+        : reply.headers[HEADERS.version];
+    const refusal = findReleaseRefusal(`the member at ${url}`, String(release ?? ""));
+    if (refusal !== undefined) throw failedPrecondition(refusal);
+  };
   return {
+    checkRelease,
     probe: (url, request = {}) => call(url, PROBE_PATH, PROBE_MARGIN_MS, request),
     getSettings: (url, request) =>
       call<SettingsResponse | undefined>(url, SETTINGS_PATH, ADMIT_MARGIN_MS, request),
-    admit: (url, request) => call(url, ADMIT_PATH, ADMIT_MARGIN_MS, request),
+    admit: async (url, request) => {
+      await checkRelease(url);
+      return call(url, ADMIT_PATH, ADMIT_MARGIN_MS, request);
+    },
   };
 }
 
@@ -113,6 +134,6 @@ function decodeAdmitRequest(body: Buffer): AdmitRequest {
     clusterId,
     peerUrls: urls,
     isReadReplica: isReadReplica === true,
-    capabilities: Array.isArray(capabilities) ? capabilities.filter(isText) : undefined,
+    capabilities: Array.isArray(capabilities) ? capabilities.filter(isText) : [],
   };
 }

@@ -43,7 +43,6 @@ export interface MemberState {
   readonly clusterId: string;
   /** Empty if the member knows no leader, or has been removed. */
   readonly leaderUrls: readonly string[];
-  /** Release 0.4.0 sends none of these. */
   readonly data?: DataSummary;
   /** True if the cluster has removed `ProbeRequest.removed`, other than by a rescue, which fences it instead. */
   readonly hasRemoved?: boolean;
@@ -98,8 +97,7 @@ export interface AdmitRequest {
   readonly peerUrls: readonly string[];
   readonly isReadReplica: boolean;
   readonly clusterId: string;
-  /** Release 0.4.0 sends none. */
-  readonly capabilities?: readonly string[] | undefined;
+  readonly capabilities: readonly string[];
 }
 
 export interface AdmitResponse {
@@ -109,8 +107,10 @@ export interface AdmitResponse {
 
 /** The methods reject with an error whose message says why there is no response, or why the request was refused. */
 export interface AutoJoinPeers {
+  /** Rejects if the member's release is too old to share a cluster with this one. */
+  checkRelease?(url: string): Promise<void>;
   probe(url: string, request?: ProbeRequest): Promise<ProbeResponse>;
-  /** Resolves to undefined if the member runs release 0.4.0, or without `--auto-join`. */
+  /** Resolves to undefined if the member runs without `--auto-join`. */
   getSettings(url: string, request: AdmitRequest): Promise<SettingsResponse | undefined>;
   admit(url: string, request: AdmitRequest): Promise<AdmitResponse>;
 }

@@ -91,7 +91,6 @@ function createLiveRestore(host: FeatureHost) {
     ...parts,
     space: restoreSpace,
     restorer,
-    unproven: () => releases.unproven("live-restore"),
     canRequeueWaiters: () => releases.lacking("requeue-waiters").length === 0,
     requestBytesMax: settings.requestBytesMax,
   });

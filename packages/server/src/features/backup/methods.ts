@@ -1,6 +1,5 @@
 import { Backup } from "@kvorum/proto";
 import { unaryWithHeader } from "../../api/caller-scope.ts";
-import { requireClusterSupport } from "../../api/cluster-support.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import type { MethodRegistration } from "../../transport/rpc/service.ts";
 import type { BackupService } from "./archiver/backup-service.ts";
@@ -24,12 +23,12 @@ export function backupMethods(
     }),
     handle(Backup.snapshot, async (scoped) => {
       // A shadow member archives without its peers' support.
-      if (!service.isShadow) await requireClusterSupport("backup", "continuous backup", scoped);
+      if (!service.isShadow) await scoped.requireExtension("continuous backup");
       scoped.checkRoot();
       return service.requestSnapshot(scoped.getCaller);
     }),
     handle(Backup.restore, async (scoped, request) => {
-      await requireClusterSupport("live-restore", "live restore", scoped);
+      await scoped.requireExtension("live restore");
       scoped.checkRoot();
       return restores.step(request, scoped.getCaller);
     }),

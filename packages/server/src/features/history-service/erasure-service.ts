@@ -1,6 +1,6 @@
 /**
  * Erases purged values from all members' files. The member that received the request coordinates the others over the
- * peer port. Only an ordinary compaction enters the log, so members on older releases are unaffected.
+ * peer port. Only an ordinary compaction enters the log.
  *
  * Erasure has two phases. First, all members apply the log and finish the compaction. Only then does any member release
  * its log, since doing so earlier would force a snapshot on a slightly lagging follower. No snapshot taken from that
@@ -176,9 +176,6 @@ export class ErasureService {
     try {
       for (;;) if (await poll()) return undefined;
     } catch (error) {
-      if (error instanceof EtcdError && error.code === GrpcCode.Unimplemented) {
-        return "it runs a release older than 0.3.0, which does not support erasure; upgrade it";
-      }
       const { message } = toError(error);
       if (error instanceof EtcdError && error.code === GrpcCode.FailedPrecondition) return message;
       if (isLocal || error instanceof EtcdError) return `it failed (${message}); see its log`;

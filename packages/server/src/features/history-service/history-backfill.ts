@@ -121,7 +121,7 @@ export class HistoryBackfill {
     const { applied, scheduler } = this.#options.state;
     const { index } = applied;
     const source: SegmentSource = {
-      // Treat a peer that is shutting down or runs an older release as having no segments.
+      // Treat a peer that is shutting down as having no segments.
       list: () => peer.historySegments(index).catch(() => []),
       read: (segment, offset) => peer.historyChunk({ index, segment, offset }),
     };

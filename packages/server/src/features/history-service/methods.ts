@@ -8,7 +8,6 @@ import {
   scopedServerStream,
   unaryWithHeader,
 } from "../../api/caller-scope.ts";
-import { requireClusterSupport } from "../../api/cluster-support.ts";
 import { waitForWritable } from "../../api/wait-for-writable.ts";
 import { completePurge } from "./complete-purge.ts";
 import type { ErasureService } from "./erasure-service.ts";
@@ -35,8 +34,7 @@ export function historyMethods(
     ),
     handle(History.revisionAt, (scoped, request) => service.revisionAt(request, scoped.getCaller)),
     handle(History.purge, async (scoped, request) => {
-      // A member on an older release would skip the purge and, once upgraded, retain the purged versions.
-      await requireClusterSupport("history", "history", scoped);
+      await scoped.requireExtension("history");
       return completePurge(service, erasure, request, scoped.getCaller);
     }),
     scopedServerStream(member, History.erase, async (scoped, request, { call, sink }) => {

@@ -266,9 +266,7 @@ function checkRole(
   added: ClusterMember | undefined,
 ): void {
   if (invitation?.isReadReplica && !readReplica) {
-    throw failedPrecondition(
-      `${JoinRefusals.replicaOnly}: start Kvorum 0.4.0 or newer with --read-replica`,
-    );
+    throw failedPrecondition(`${JoinRefusals.replicaOnly}: start Kvorum with --read-replica`);
   }
   if (added === undefined || readReplica === (added.isReadReplica === true)) return;
   const [role, preposition] = readReplica ? ["learner", "without"] : ["read replica", "with"];

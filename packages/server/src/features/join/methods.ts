@@ -9,14 +9,14 @@ import {
   WithdrawResponse,
 } from "@kvorum/proto";
 import type { Clock } from "../../base/env/env.ts";
-import { FLAGS_OF_0_2 } from "../../config/flags/flag-scopes.ts";
+import { failedPrecondition } from "../../base/lib/status-errors.ts";
+import { findReleaseRefusal } from "../../base/lib/version.ts";
 import type { MemberInterface, ApiExtension } from "../../member/interfaces.ts";
 import type { IssueCredentials, InvitationService } from "./invitation-service.ts";
 import type { AdmissionConfig } from "./admission-service.ts";
 import { type MethodRegistration, unary } from "../../transport/rpc/service.ts";
 import { ResponseHeaders } from "../../api/response-headers.ts";
 import { unaryWithHeader } from "../../api/caller-scope.ts";
-import { requireClusterSupport } from "../../api/cluster-support.ts";
 
 /** The settings and certificates that the daemon provides to joining members. */
 export interface JoinConfig extends AdmissionConfig {
@@ -45,7 +45,7 @@ export function invitationMethods(
   const joinerMethods = createJoinerMethods(member, options);
   const methods = [
     handle(Invitations.create, async (scoped, request) => {
-      await requireSupport(member, request);
+      await member.requireExtension(request.readReplica ? "read replicas" : "invitations");
       const neededFlags = [...(await joinConfig.neededFlags())];
       scoped.checkRoot();
       return {
@@ -117,17 +117,13 @@ function createJoinerMethods(
   ];
 }
 
-function requireSupport(
-  member: MemberInterface,
-  request: { readonly readReplica: boolean },
-): Promise<void> {
-  return request.readReplica
-    ? requireClusterSupport("read-replicas", "read replicas", member)
-    : requireClusterSupport("invitations", "invitations", member);
+async function requireSupport(member: MemberInterface, request: JoinRequest): Promise<void> {
+  await member.requireExtension(request.readReplica ? "read replicas" : "invitations");
+  const refusal = findReleaseRefusal("the joining host", request.release);
+  if (refusal !== undefined) throw failedPrecondition(refusal);
 }
 
 /** A member refuses to start with a saved flag that its release does not know. */
 function settingsFor({ knownFlags }: JoinRequest, { settings }: JoinConfig): Setting[] {
-  const known = knownFlags.length > 0 ? knownFlags : FLAGS_OF_0_2;
-  return settings.filter(({ flag }) => known.includes(flag));
+  return settings.filter(({ flag }) => knownFlags.includes(flag));
 }

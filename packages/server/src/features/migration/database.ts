@@ -98,7 +98,6 @@ export async function importDatabase(
   for (const id of header.removed) {
     backend.put(buckets.membersRemoved, Buffer.from(id), Buffer.from("removed"));
   }
-  backend.mayUseBlobFiles = true;
   const flush = (): Promise<void> => backend.checkpoint(() => encodeApplied(position));
   const target = new StoreImport(toImportTarget(backend, flush));
   for await (const [bucket, entries] of readImage(source)) {

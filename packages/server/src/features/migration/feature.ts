@@ -10,7 +10,7 @@ import { ResponseHeaders } from "../../api/response-headers.ts";
 import { scopedUnary } from "../../api/caller-scope.ts";
 import { MEMBER } from "../../store/auth/caller.ts";
 import type { CallState } from "../../base/lib/call-state.ts";
-import { LOCAL_BUILD, supports } from "../../base/lib/capabilities.ts";
+import { LOCAL_BUILD } from "../../base/lib/capabilities.ts";
 import { toError } from "../../base/lib/error-code.ts";
 import { failedPrecondition } from "../../base/lib/status-errors.ts";
 import type { Feature, FeatureHost } from "../../member/feature.ts";
@@ -105,7 +105,7 @@ async function finalizeMigration(
   if (!state.cluster.isMigrating) return false;
   const members = state.cluster.members();
   for (const { id, name } of members) {
-    if (id === memberID || supports(core.transport.build(id) ?? {}, "etcd-migration")) continue;
+    if (id === memberID || core.transport.build(id) !== undefined) continue;
     throw failedPrecondition(
       `member ${quote(name)} (${formatId(id)}) runs etcd or is not connected: start it with Kvorum, or remove it`,
     );

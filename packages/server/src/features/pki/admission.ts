@@ -3,14 +3,8 @@ import { createPublicKey, type KeyObject } from "node:crypto";
 import { EtcdError, GrpcCode, isUnspecifiedHost, type JoinRequest } from "@kvorum/proto";
 import type { TlsSettings } from "../../config/tls-settings.ts";
 import type { Env } from "../../base/env/env.ts";
-import {
-  DIRECTORY_NAME_SINCE,
-  type PurposeForm,
-  RESTORE_TIME_SINCE,
-} from "../../base/lib/certificate-purpose.ts";
 import { toError } from "../../base/lib/error-code.ts";
 import { failedPrecondition } from "../../base/lib/status-errors.ts";
-import { FIRST_VERSION, isReleaseBefore } from "../../base/lib/version.ts";
 import { readConfiguredFile } from "../../transport/tls/certificate-files.ts";
 import { getFingerprint } from "../../transport/tls/fingerprint.ts";
 import { formatKeys } from "./certificates.ts";
@@ -26,7 +20,7 @@ import type { Keystore } from "./keystore.ts";
 import { CA_KEY_FLAG, type Side, sideFlag, SIDES } from "./managed-files.ts";
 import { getPeerHosts, withoutSharedNames, withSharedNames } from "./member-hosts.ts";
 import type { Applicant, JoinerDescription, PkiMember, SignerOperations } from "./peer-protocol.ts";
-import { choosePurposeForm, readsDirectoryName } from "./purpose-form.ts";
+import { choosePurposeForm } from "./purpose-form.ts";
 import type { RenewerOptions } from "./renewer.ts";
 import { memberLabel } from "./rotator.ts";
 
@@ -95,43 +89,29 @@ export class Admission implements SignerOperations {
   async prepareJoiner({
     name,
     hosts,
-    publicKey,
     csr,
     release,
-  }: Pick<JoinRequest, "name" | "hosts" | "publicKey" | "csr" | "release">): Promise<
+  }: Pick<JoinRequest, "name" | "hosts" | "csr" | "release">): Promise<
     ((id: bigint) => Promise<Record<string, string>>) | undefined
   > {
     // A joining member that has its own certificates sends no key.
-    if (publicKey.length === 0 && csr.length === 0) return undefined;
-    const canRenew = csr.length > 0;
-    const key = canRenew ? await readRequestedKey(csr) : decodePublicKey(publicKey);
+    if (csr.length === 0) return undefined;
+    const key = await readRequestedKey(csr);
     const signer = await this.findSigner();
     if (signer === undefined) return undefined;
     await signer.checkSigner({ joiner: { name, hosts, release } });
     const encoded = key.export({ type: "spki", format: "der" }).toString("base64");
     return async (id: bigint): Promise<Record<string, string>> => {
-      const joiner = { memberId: id.toString(16), name, hosts, publicKey: encoded, canRenew };
-      return (await signer.signJoiner(joiner)).files;
+      const joiner = { memberId: id.toString(16), name, hosts, publicKey: encoded };
+      return (await signer.signJoiner({ ...joiner, canRenew: true })).files;
     };
   }
 
   async checkSigner({ joiner }: { readonly joiner?: Applicant } = {}): Promise<null> {
     const keystore = await this.#readSigner();
     if (joiner === undefined) return null;
-    const isOlder = isReleaseBefore(joiner.release || FIRST_VERSION, RESTORE_TIME_SINCE);
-    if (isOlder && keystore.restoredMs !== undefined) {
-      throw failedPrecondition(
-        `the cluster was restored with its CA, so its members need Kvorum ${RESTORE_TIME_SINCE} or newer: upgrade this host`,
-      );
-    }
-    const form = this.#purposeForm(keystore);
-    if (form === "directoryName" && !readsDirectoryName(joiner.release)) {
-      throw failedPrecondition(
-        `the cluster's CA has name constraints, so its members need Kvorum ${DIRECTORY_NAME_SINCE} or newer: upgrade this host`,
-      );
-    }
     for (const side of SIDES) {
-      await checkNames(servingCa(keystore, side), this.#joinerNames(joiner), form);
+      await checkNames(servingCa(keystore, side), this.#joinerNames(joiner));
     }
     return null;
   }
@@ -147,7 +127,7 @@ export class Admission implements SignerOperations {
       certificate: await signInvitation(
         ca,
         { ...invitation, publicKey: key },
-        this.#purposeForm(keystore),
+        choosePurposeForm(keystore),
       ),
     };
   }
@@ -191,7 +171,7 @@ export class Admission implements SignerOperations {
     const { lists } = names;
     const ca = servingCa(keystore, side);
     const { commonName, hosts } = this.#joinerNames(joiner);
-    const isRenewed = joiner.canRenew && ttlMs > 0 && tls.peer.trustedCaFile !== "";
+    const isRenewed = ttlMs > 0 && tls.peer.trustedCaFile !== "";
     const subject = {
       memberId: member.id,
       commonName,
@@ -200,7 +180,7 @@ export class Admission implements SignerOperations {
           ? await withSharedNames(hosts, lists, { ca, advertised: hosts })
           : withoutSharedNames(hosts, lists.shared, getPeerHosts(member, cluster)),
       isClientPortOnly: side === "client" && lists.shared.length > 0,
-      form: this.#purposeForm(keystore),
+      form: choosePurposeForm(keystore),
       restoredMs: keystore.restoredMs,
       publicKey: decodePublicKey(Buffer.from(joiner.publicKey, "base64")),
       notAfterMs: isRenewed ? env.clock.wallMs() + ttlMs : undefined,
@@ -215,10 +195,6 @@ export class Admission implements SignerOperations {
       // The hosts include those of listeners, which may be 0.0.0.0.
       hosts: [...hosts.filter((host) => !isUnspecifiedHost(host)), ...allowedHostnames.slice(0, 1)],
     };
-  }
-
-  #purposeForm(keystore: Keystore): PurposeForm {
-    return choosePurposeForm(keystore, this.#options.cluster.members());
   }
 
   async #shareKeys({ memberId: id, name }: JoinerDescription, { cas }: Keystore): Promise<string> {

@@ -44,7 +44,7 @@ function quietInterval(observations: readonly Observation[], ttlMs: number): num
   return Math.min(...[ttlMs, ...lifetimes].map((ms) => checkInterval(ms, QUIET_INTERVAL_MS_MAX)));
 }
 
-/** A member that rejects the request, such as one of an older release, will do so again, unless it was starting. */
+/** A member that rejects the request will do so again, unless it was starting. */
 function hasResponded({ error }: Observation): boolean {
   return error === undefined || (error instanceof EtcdError && error.code !== GrpcCode.Unavailable);
 }
@@ -133,7 +133,7 @@ export class CertificateService {
   }
 
   async issue({ user, csr, ttl }: CertificateIssueRequest): Promise<IssuedClientCertificate> {
-    const { local, cluster, tls, env } = this.#options;
+    const { local, tls, env } = this.#options;
     const { allowedNames, allowedHostnames, trustedCaFile } = tls.client;
     if (trustedCaFile === "") {
       throw failedPrecondition(
@@ -147,7 +147,7 @@ export class CertificateService {
     }
     const keystore = await local.refresh();
     const subject = { user, csr, ttlSeconds: ttl, hosts: allowedHostnames.slice(0, 1) };
-    const form = choosePurposeForm(keystore, cluster.members());
+    const form = choosePurposeForm(keystore);
     const context = { clock: env.clock, trusted: keystore.clientTrust, form };
     const issued = await signClient(requireSigningCa(keystore, "client"), subject, context);
     env.log.info("issued a client certificate", {
@@ -163,13 +163,13 @@ export class CertificateService {
     csr,
     ttl,
   }: MemberCertificateRequest): Promise<IssuedClientCertificate> {
-    const { local, cluster, tls, env } = this.#options;
+    const { local, tls, env } = this.#options;
     const { allowedNames, allowedHostnames } = tls.peer;
     const keystore = await local.refresh();
     const required = hosts.length === 0 ? [] : allowedHostnames.slice(0, 1);
     const commonName = allowedNames.includes(name) ? name : allowedNames[0];
     const subject = { name, hosts: [...hosts, ...required], csr, ttlSeconds: ttl, commonName };
-    const form = choosePurposeForm(keystore, cluster.members());
+    const form = choosePurposeForm(keystore);
     const issued = await signHost(keystore, subject, { clock: env.clock, form });
     env.log.info("issued a member certificate", {
       name,

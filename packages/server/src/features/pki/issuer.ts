@@ -125,11 +125,7 @@ export function intermediates(ca: X509Certificate, rotation?: Keystore["rotation
 }
 
 /** Rejects with an `EtcdError` if the CA's name constraints forbid the certificate. */
-export async function checkNames(
-  ca: SigningCa,
-  names: Omit<ConstrainedNames, "hasUrn">,
-  form: PurposeForm,
-): Promise<void> {
+export async function checkNames(ca: SigningCa, names: ConstrainedNames): Promise<void> {
   const violation = await ca.findViolation(names);
   if (violation !== undefined) {
     const others = { ...names, hosts: names.hosts.filter((host) => !isLoopbackHost(host)) };
@@ -142,8 +138,6 @@ export async function checkNames(
         : `${violation}: use other names, or a CA that permits these`,
     );
   }
-  const urn = form === "uri" ? await ca.findViolation({ hosts: [], hasUrn: true }) : undefined;
-  if (urn !== undefined) throw failedPrecondition(`${urn}: upgrade all members first`);
 }
 
 async function sign(
@@ -152,7 +146,7 @@ async function sign(
   names: readonly string[],
   form: PurposeForm,
 ): Promise<string> {
-  await checkNames(ca, request, form);
+  await checkNames(ca, request);
   return ca.sign({ ...request, ...(form === "uri" ? { uris: names } : { directoryNames: names }) });
 }
 

@@ -4,7 +4,7 @@
  */
 import { resolve } from "node:path";
 import { pemToUtf8 } from "@kvorum/proto/text";
-import { JOINED_DIR, savedFileName } from "../../config/joined-settings.ts";
+import { JOINED_DIR, CA_KEY_FLAG, savedFileName } from "../../config/joined-settings.ts";
 import { readFile, replaceFile, tryStat } from "../../base/env/file-io.ts";
 import type { FileSystem } from "../../base/env/file-system.ts";
 import { createPrivateDirectory } from "../../base/env/private-directory.ts";
@@ -14,8 +14,8 @@ export type Side = "client" | "peer";
 export const SIDES: readonly Side[] = ["client", "peer"];
 
 export const STATE_FILE = "pki.json";
-/** Named after the flag of 0.2.0, which saves the CA key here. It holds two keys during a rotation. */
-export const CA_KEY_FLAG = "authority-key-file";
+export { CA_KEY_FLAG };
+/** The file holds two keys during a rotation. */
 export const CA_KEY_FILE: string = savedFileName(CA_KEY_FLAG);
 const JOURNAL_FILE = "pki-update.json";
 

@@ -18,14 +18,14 @@ export interface MemberReport {
   readonly certificates: Partial<Record<Side, string>>;
   /** The hosts in the member's URLs. */
   readonly hosts: readonly string[];
-  /** The hosts that the member has moved away from. Absent before 0.4.0. */
+  /** The hosts that the member has moved away from. */
   readonly formerHosts?: readonly string[];
 }
 
 export interface Applicant {
   readonly name: string;
   readonly hosts: readonly string[];
-  /** Empty before 0.4.0. */
+  /** Only signers of 0.9.0 read this. */
   readonly release: string;
 }
 
@@ -34,8 +34,8 @@ export interface JoinerDescription {
   readonly name: string;
   readonly hosts: readonly string[];
   readonly publicKey: string;
-  /** False for a release that cannot renew its certificate. */
-  readonly canRenew: boolean;
+  /** Without this, a signer of 0.9.0 would issue a certificate that is never renewed. */
+  readonly canRenew: true;
 }
 
 /** Every member serves these operations to signers. */
@@ -50,7 +50,7 @@ export interface MemberOperations {
 
 /** A signer serves these operations to members that invite and admit. Each rejects with the reason if it cannot sign. */
 export interface SignerOperations {
-  /** Given a joining member, also rejects if that member would get no certificate. Signers before 0.4.0 ignore it. */
+  /** Given a joining member, also rejects if that member would get no certificate. */
   checkSigner(request: { readonly joiner?: Applicant }): Promise<null>;
   signInvitation(request: {
     readonly id: string;

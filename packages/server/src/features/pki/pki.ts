@@ -17,11 +17,7 @@ import { readFile } from "../../base/env/file-io.ts";
 import { FilePoller } from "../../base/env/file-poller.ts";
 import { sharedPermissions } from "../../base/env/private-directory.ts";
 import { assert } from "../../base/lib/assert.ts";
-import {
-  DIRECTORY_NAME_SINCE,
-  getPurpose,
-  RESTORE_TIME_SINCE,
-} from "../../base/lib/certificate-purpose.ts";
+import { getPurpose } from "../../base/lib/certificate-purpose.ts";
 import { toError } from "../../base/lib/error-code.ts";
 import type { MetricFamily } from "../../base/metrics/metric-family.ts";
 import {
@@ -42,7 +38,6 @@ import { LocalMember } from "./local-member.ts";
 import { CA_KEY_FILE, ManagedFiles, type Side } from "./managed-files.ts";
 import { listHosts, LOCAL_HOSTS } from "./member-hosts.ts";
 import { OPERATIONS, type PkiCluster } from "./peer-protocol.ts";
-import { hasDirectoryName } from "./purpose-form.ts";
 import { SharedNames } from "./shared-names.ts";
 import { isSameRotation } from "./state.ts";
 import { TrustRecorder, type TrustStore } from "./trust-recorder.ts";
@@ -96,7 +91,6 @@ export class Pki {
   #timer: Timer | undefined;
   #poller: FilePoller | undefined;
   readonly #lastErrors = new Map<string, string | undefined>();
-  #hasDirectoryName = false;
   #isClosed = false;
 
   private constructor(config: Config, env: Env, files: ManagedFiles, keystore: Keystore) {
@@ -293,12 +287,6 @@ export class Pki {
     void this.#logFailure("record", this.#recorder.update());
   }
 
-  /** The oldest release that enforces the purposes of the cluster's certificates, if not all do. */
-  get neededRelease(): string | undefined {
-    if (this.#restoredMs !== undefined) return RESTORE_TIME_SINCE;
-    return this.#hasDirectoryName ? DIRECTORY_NAME_SINCE : undefined;
-  }
-
   /** True if the cluster has issued this member's peer certificate. */
   get isIssuedByCluster(): boolean {
     return getPurpose(this.#local.keystore.sides.peer.chain[0]) !== undefined;
@@ -366,7 +354,6 @@ export class Pki {
   }
 
   #onChange(keystore: Keystore): void {
-    this.#hasDirectoryName = hasDirectoryName(keystore);
     this.#restoredMs = keystore.restoredMs;
     this.#followRotation(keystore);
     this.recordTrust();

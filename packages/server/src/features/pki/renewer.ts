@@ -101,7 +101,7 @@ export class Renewer {
   async #renewMember(member: PkiMember, report: MemberReport, round: Round): Promise<void> {
     const { cluster, ttlMs, env } = this.#options;
     const { keystore } = round;
-    const form = choosePurposeForm(keystore, cluster.members());
+    const form = choosePurposeForm(keystore);
     const permitted = { ...report, hosts: await this.#permittedHosts(member, report, keystore) };
     this.#observeNames(member, report);
     const due = [];

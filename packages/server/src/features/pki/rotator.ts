@@ -200,9 +200,6 @@ export function memberLabel({ id, name }: PkiMember): string {
 
 /** Describes why a member cannot take part in a rotation, in words that follow its name. */
 export function describeFailure(error: Error): string {
-  if (error instanceof EtcdError && error.code === GrpcCode.Unimplemented) {
-    return "runs a release older than 0.3.0: upgrade it";
-  }
   if (error instanceof EtcdError) return `reports an error: ${error.message}`;
   const code = errorCode(error) ?? "";
   // Node.js closes the connection without an alert if it rejects a client's certificate.

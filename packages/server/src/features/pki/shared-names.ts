@@ -10,10 +10,8 @@ import {
   SettingsChangeRequest,
   type SharedNamesDetails,
 } from "@kvorum/proto";
-import { CLIENT_PORT_SINCE } from "../../base/lib/certificate-purpose.ts";
 import { failedPrecondition, invalidArgument } from "../../base/lib/status-errors.ts";
 import { quoteInput } from "../../base/lib/value-error.ts";
-import { FIRST_VERSION, isReleaseBefore } from "../../base/lib/version.ts";
 import { SHARED_NAME_PREFIX } from "../../store/state/cluster-settings.ts";
 import { isValidFor } from "../../transport/tls/certificate-names.ts";
 import { checkHost, servingCa } from "./issuer.ts";
@@ -110,7 +108,7 @@ export class SharedNames {
     if (set.length === 0) return false;
     if (!this.#store.isWritable()) {
       throw failedPrecondition(
-        "shared names need a leader, and Kvorum 0.5.0 or newer on every member: complete the upgrade or the migration",
+        "shared names need a leader, and Kvorum on every member: restore the quorum, or complete the migration",
       );
     }
     await this.#store.change(SettingsChangeRequest.create({ set }));
@@ -133,7 +131,7 @@ export class SharedNames {
     return names;
   }
 
-  /** A signer reports the certificates that it has seen, for members that are too old or out of a client's reach. */
+  /** A signer reports the certificates that it has seen, for members that are out of a client's reach. */
   observe(id: bigint, served: Served): void {
     this.#observed.set(id, served);
     for (const known of this.#observed.keys()) {
@@ -160,22 +158,12 @@ export class SharedNames {
   }
 
   #checkNoPeerHost(name: string): void {
-    const members = this.#cluster.members();
-    const hasOlder = members.some(
-      (member) =>
-        member.name !== "" && isReleaseBefore(member.release ?? FIRST_VERSION, CLIENT_PORT_SINCE),
-    );
-    for (const member of members) {
+    for (const member of this.#cluster.members()) {
       const hosts = getPeerHosts(member, this.#cluster);
       const label = `member ${member.name || member.id.toString(16)}`;
       if (hosts.includes(name)) {
         throw failedPrecondition(
           `${name} identifies ${label} on the peer port, so it cannot be shared: use a name of the whole cluster`,
-        );
-      }
-      if (hasOlder && name.startsWith("*.") && hosts.some((host) => host.endsWith(name.slice(1)))) {
-        throw failedPrecondition(
-          `${name} covers the peer URL of ${label}: first upgrade all members to Kvorum ${CLIENT_PORT_SINCE}`,
         );
       }
     }

@@ -87,16 +87,6 @@ test("only an operator makes a replica a voter, and a flag that contradicts the 
     assert.deepEqual(reported(), [true, false]);
   }));
 
-test("a replica is refused while a member runs an older release", () =>
-  SimWorld.run(async (world) => {
-    const cluster = await world.startCluster({}, {}, {});
-    cluster.network.releases.set(cluster.machines[2]!.api!.id, "0.3.0");
-    await assert.rejects(
-      cluster.machines[0]!.member!.membership.addReadReplica(["http://x:1"]),
-      /runs Kvorum 0.3.0, which does not support read replicas: upgrade it first/,
-    );
-  }));
-
 test("a join must agree with the role of its invitation and of the member that was added for it", () =>
   SimWorld.run(async (world) => {
     const { api } = await world.startCluster({});

@@ -90,7 +90,7 @@ export function rescueFeature(
 }
 
 /**
- * A fenced member leaves Raft, so it neither votes nor acknowledges entries for peers of an older release, and its
+ * A fenced member leaves Raft, so it neither votes nor acknowledges entries, and its
  * leases and compactions no longer change its data. If it already serves clients, it keeps serving its status and
  * serializable reads. Otherwise it could never become ready, so it stops.
  */

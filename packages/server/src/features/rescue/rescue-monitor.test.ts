@@ -40,7 +40,7 @@ class Network {
   readonly time = new SimTime();
   readonly clock = this.time.createClock();
   readonly fs = new MemoryFileSystem({ clock: immediateClock });
-  readonly servers = new Map<string, RescueMonitor | "unsupported">();
+  readonly servers = new Map<string, RescueMonitor>();
   /** The URLs of the members that have halted. */
   readonly halted: string[] = [];
   canDial = (_from: string, _to: string): boolean => true;
@@ -162,7 +162,6 @@ test("two rescues fence the remaining member, and not each other", async () => {
 const HARMLESS: Record<string, (network: Network) => NodeOptions | undefined> = {
   "the original starts a little later": (network) =>
     void network.clock.setTimer(3_000, () => network.start(1)),
-  "the original runs an older release": ({ servers }) => void servers.set("url1", "unsupported"),
   "the cluster has removed the rescued member": () => ({ members: [2, 3], removed: [1] }),
   "the cluster was restored or bootstrapped again": () => ({ originId: 8n }),
   "an operator has overruled the fence": () => ({ dismissed: ["a1"] }),

@@ -21,13 +21,7 @@ import { type RescueRecord, writeRescueRecord } from "./rescue-record.ts";
 import type { Transport } from "../../member/interfaces.ts";
 import { LinkHistory } from "./link-history.ts";
 
-import {
-  descendsFrom,
-  describeOriginal,
-  findObjection,
-  isLeftBehind,
-  mayBeRemoved,
-} from "./verdict.ts";
+import { descendsFrom, findObjection, isLeftBehind, mayBeRemoved } from "./verdict.ts";
 
 const POLL_MS = 1_000;
 /** After a start, the original of a rescued copy gets this long and an election timeout to appear, in case all members are starting. */
@@ -281,10 +275,7 @@ export class RescueMonitor {
     if (this.#isStopped) return;
     const reports = replies.filter((reply) => typeof reply === "object");
     const fromOriginal = replies[peers.findIndex(({ id }) => formatId(id) === rescue.memberId)];
-    const objection =
-      fromOriginal === "unsupported"
-        ? describeOriginal(rescue)
-        : findObjection(rescue, this.#report(), reports);
+    const objection = findObjection(rescue, this.#report(), reports);
     if (objection !== undefined) return this.#dismiss(rescue, objection);
     const voters = this.#members().flatMap(({ id, isLearner }) => (isLearner ? [] : formatId(id)));
     const replicas = this.#members().flatMap(({ id, isReadReplica }) =>

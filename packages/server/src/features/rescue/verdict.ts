@@ -82,6 +82,6 @@ export function mayBeRemoved(
   return !isUncommitted(voters.length, voters.filter((id) => ids.has(id)).length);
 }
 
-export function describeOriginal({ name }: Rescue): string {
+function describeOriginal({ name }: Rescue): string {
   return `${name} has run in this cluster since the rescue, so the rescue used a copy of its data`;
 }

@@ -13,7 +13,6 @@ import { TLS_REQUIRED_RECORD } from "../../store/state/cluster-settings.ts";
 import { invalidArgument } from "../../base/lib/status-errors.ts";
 import { ValueError, quoteInput } from "../../base/lib/value-error.ts";
 import { isKnownBackupSetting, normalizeBackupSetting } from "../../config/backup-values.ts";
-import { hasNewerRecipientType } from "../../base/age/recipients.ts";
 import {
   formatSettings,
   NUMERIC_SETTINGS,
@@ -102,13 +101,6 @@ function completeCompactionPair(requested: RawSettings, current: RawSettings): R
     );
   }
   return new Map([...requested, [MODE, mode], [RETENTION, retention]]);
-}
-
-/** Throws an `EtcdError` if the recipients are invalid. */
-export function needsSshRecipients({ flag, value }: Setting): boolean {
-  return (
-    flag === "backup-recipients" && hasNewerRecipientType(checkBackupValue(flag, value).split(","))
-  );
 }
 
 function checkBackupValue(name: BackupSetting, text: string): string {

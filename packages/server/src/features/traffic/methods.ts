@@ -8,7 +8,6 @@ import {
   protectionSetting,
 } from "../../store/state/traffic-rules.ts";
 import { unaryWithHeader } from "../../api/caller-scope.ts";
-import { requireClusterSupport } from "../../api/cluster-support.ts";
 import type { TrafficService } from "./traffic-service.ts";
 
 /** The `kvorumpb.Traffic` service. */
@@ -29,7 +28,7 @@ export function trafficMethods(
     handle(Traffic.limitSet, async (scoped, { limit }) => {
       scoped.checkRoot();
       const setting = limitSetting(limit);
-      await requireClusterSupport("traffic-rules", "limits", scoped);
+      await scoped.requireExtension("limits");
       return service.setRule(setting, scoped.getCaller);
     }),
     handle(Traffic.limitUnset, (scoped, { target }) => {
@@ -41,7 +40,7 @@ export function trafficMethods(
     handle(Traffic.protectionSet, async (scoped, { protection }) => {
       scoped.checkRoot();
       const setting = protectionSetting(protection);
-      await requireClusterSupport("traffic-rules", "protected prefixes", scoped);
+      await scoped.requireExtension("protected prefixes");
       return service.setRule(setting, scoped.getCaller);
     }),
     handle(Traffic.protectionUnset, (scoped, { prefix }) => {

@@ -14,7 +14,6 @@ import {
   quorumSize,
 } from "@kvorum/proto";
 import type { Clock, Log } from "../../base/env/env.ts";
-import { supports } from "../../base/lib/capabilities.ts";
 import { formatId } from "../../store/membership/member.ts";
 import { payloadsSize } from "../../consensus/raft/log/entry-size.ts";
 import type { Message, NodeId } from "../../consensus/raft/messages.ts";
@@ -184,8 +183,9 @@ export class DivergenceMonitor {
     return peer;
   }
 
+  /** False for a peer that runs etcd, or is not connected. */
   #canCompare(id: NodeId): boolean {
-    return supports(this.#options.transport.build(id) ?? {}, "log-hash");
+    return this.#options.transport.build(id) !== undefined;
   }
 
   #isReplaying(): boolean {

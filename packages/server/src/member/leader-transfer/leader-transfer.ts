@@ -156,7 +156,7 @@ export class LeaderTransfer {
     return candidates.find(({ id }) => this.#candidates.canLead(id))?.id;
   }
 
-  /** A member that is low on disk space would only hand leadership back. Older releases reject the question. */
+  /** A member that is low on disk space would only hand leadership back. etcd rejects the question. */
   async #transferByPriority(id: bigint): Promise<void> {
     const { transport, driver } = this.#options;
     const hasSpace = await transport

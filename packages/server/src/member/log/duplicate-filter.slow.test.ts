@@ -265,16 +265,6 @@ for (const removal of ["purge", "compaction"]) {
     }));
 }
 
-test("a follower does not forward a write with an ID to a leader of 0.6.0", () =>
-  SimWorld.run(async (world) => {
-    const { cluster, apis, newWrite, version } = await start(world);
-    const { leaderId } = cluster.api;
-    cluster.network.releases.set(leaderId, "0.6.0");
-    const follower = apis().find(({ id }) => id !== leaderId);
-    await assert.rejects(async () => newWrite()(follower).put(PUT), WRITE_ID_EXPIRED);
-    assert.equal(await version(), 0);
-  }));
-
 test("a rollback ends the epoch, also for a write in the same batch, and an upgrade starts another", () =>
   SimWorld.run(async (world) => {
     const { cluster, apis, newWrite, version } = await start(world);

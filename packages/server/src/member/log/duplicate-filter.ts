@@ -2,7 +2,6 @@
  * Keeps a second attempt of a write out of the log. Every proposal with a write mark passes through here, on the member
  * that forwards it and on the leader.
  */
-import { supports } from "../../base/lib/capabilities.ts";
 import { mix32 } from "../../base/lib/write-id.ts";
 import { assert } from "../../base/lib/assert.ts";
 import type { Amounts, SelfChecking } from "../../base/lib/invariants.ts";
@@ -66,8 +65,8 @@ function toShortKey(data: Uint8Array): number {
  * - It declines a position of another epoch, so a resend crosses no restore, rescue or rollback.
  * - It holds marked proposals until it has applied the entries of earlier terms, and any entry that can end the epoch,
  *   because its table is incomplete until then.
- * - A member forwards a marked proposal only to a leader that advertises `write-ids`, and only for that leader's term,
- *   because an older leader would append a duplicate.
+ * - A member forwards a marked proposal only to a leader that is known to run Kvorum, and only for that leader's term,
+ *   because etcd would append a duplicate.
  * - The table is checkpointed with the applied index, and discarded if that index is not the store's, because an older
  *   release has then applied entries without recording them.
  *
@@ -106,21 +105,14 @@ export class DuplicateFilter implements SelfChecking {
     return term < node.term || (this.#term === node.term && index < this.#barrierIndex);
   }
 
-  /** Undefined while the leader's build is unknown. */
-  get canLeaderFilter(): boolean | undefined {
-    const { node, transport } = this.#options;
-    const build = transport.build(node.raft.lead);
-    return build && supports(build, "write-ids");
-  }
-
   /**
    * Appends the proposals to the leader's log, or forwards them for the current term. Returns those that have to wait.
    * If Raft throws `ErrProposalDropped`, none was proposed.
    */
   propose<T extends Proposal>(proposals: readonly T[]): T[] {
-    const { node } = this.#options;
+    const { node, transport } = this.#options;
     if (node.raft.state === "StateLeader") return this.#append(proposals);
-    const canForwardAll = this.canLeaderFilter === true;
+    const canForwardAll = transport.build(node.raft.lead) !== undefined;
     const canForward = ({ data }: Proposal): boolean => canForwardAll || !hasWriteMark(data);
     const forwarded = proposals.filter(canForward).map(({ data }) => data);
     if (forwarded.length > 0) node.propose(forwarded, "this-term");

@@ -8,7 +8,6 @@
  *
  * Any write failure is fatal: `onFatal` is called and nothing more is acknowledged.
  */
-import { EtcdError, WRITE_ID_EXPIRED } from "@kvorum/proto";
 import { coalesceMessages } from "../../consensus/raft/coalesce-messages.ts";
 import { isRaftError } from "../../consensus/raft/errors.ts";
 import {
@@ -342,10 +341,7 @@ export class RaftDriver {
   #proposeFiltered(taken: PendingProposal[]): void {
     const { duplicates, proposals } = this.#options;
     const waiting = duplicates.propose(taken);
-    if (waiting.length === 0) return;
-    if (duplicates.canLeaderFilter !== false) return proposals.requeue(waiting);
-    const expired = EtcdError.from(WRITE_ID_EXPIRED);
-    for (const pending of waiting) proposals.settle(pending, undefined, expired);
+    if (waiting.length > 0) proposals.requeue(waiting);
   }
 
   #startReads(): void {

@@ -57,20 +57,6 @@ for (const [name, loss] of Object.entries(LOSSES)) {
   }
 }
 
-for (const old of ["leader", "followers"]) {
-  test(`a leader that cannot replicate is replaced, with 0.5.0 on the ${old}`, () =>
-    SimWorld.run(async (world) => {
-      const { network, leader, followers, lose, tryLargePuts } = await start(world);
-      for (const { api } of old === "leader" ? [leader] : followers) {
-        network.releases.set(api!.id, "0.5.0");
-      }
-      for (const follower of followers) lose(leader, follower);
-      await tryLargePuts(leader);
-      await put(followers[0].api!, "k", LARGE);
-      assert.equal(leader.member!.isLeader, false);
-    }));
-}
-
 test("a follower whose proposals vanish gives up its leader, until the quorum needs it", () =>
   SimWorld.run(async (world) => {
     const { leader, followers, lose, tryLargePuts } = await start(world);

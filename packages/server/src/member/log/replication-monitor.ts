@@ -123,7 +123,7 @@ export class ReplicationMonitor {
   send(messages: Message[]): Message[] {
     const { node, transport } = this.#options;
     for (const message of messages) {
-      // A heartbeat's `commit` is capped at what its recipient has. etcd and earlier releases ignore its `index`.
+      // A heartbeat's `commit` is capped at what its recipient has. etcd ignores its `index`.
       if (message.type === "MsgHeartbeat") message.index = node.raft.log.committed;
     }
     if (!this.#ignoresStalled) return transport.send(messages);

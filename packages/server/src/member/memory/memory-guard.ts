@@ -145,9 +145,7 @@ export class MemoryGuard implements MemoryPressure {
 
   get shortage(): MemoryPressure["shortage"] {
     if (this.#shortVoters.length === 0) return undefined;
-    // Release 0.6.0 reports no budget.
-    const assumed = this.#budget?.tightest.budgetBytes ?? 0;
-    const budgets = this.#shortVoters.map(({ budgetBytes }) => budgetBytes ?? assumed);
+    const budgets = this.#shortVoters.flatMap(({ budgetBytes }) => budgetBytes ?? []);
     return {
       budgetBytes: Math.min(...budgets),
       isHeapOnly: this.#shortVoters.every(({ budgetKind }) => budgetKind === "heap"),
@@ -370,7 +368,7 @@ export class MemoryGuard implements MemoryPressure {
       (expected?.ratio ?? 0) >= NON_VOTER_RATIO_MAX || budget.ratio >= LAGGING_RATIO_MAX;
     if (isTooSmall) this.#stopServing(larger.tightest);
     const nonVoter = this.fault ? "stopped" : larger.ratio >= 1 ? "full" : undefined;
-    // Neither its level nor its clients may restrict the voters, which in release 0.6.0 heed every level.
+    // Neither its level nor its clients may restrict the voters.
     const spare = budget.spare(NO_MEMORY);
     return { id: this.#own.id, level: "ok", spare, ...(nonVoter && { nonVoter }) };
   }

@@ -1,7 +1,7 @@
 /**
  * Tracks the memory of the peers, because each of them applies the writes that this member accepts. Two members exchange
  * reports when they connect, when a report changes, and every second while one of them is short of memory. An alarm in the
- * log would outlive its member, and etcd and earlier releases would not know it.
+ * log would outlive its member, and etcd would not know it.
  */
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import { formatId, type ClusterMember } from "../../store/membership/member.ts";

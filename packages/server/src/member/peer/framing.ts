@@ -13,7 +13,7 @@ const HEADER_BYTES = 4;
 
 export const LINK_HEARTBEAT: Uint8Array = new Uint8Array(HEADER_BYTES);
 
-/** Enough heartbeats to fill a packet of any size. Every release acknowledges them. */
+/** Enough heartbeats to fill a packet of any size. */
 export const LINK_PROBE: Uint8Array = new Uint8Array(64 * 1024);
 
 /** Acknowledges a link heartbeat. The reverse direction of a stream carries only heartbeats, acks and the results of calls. */

@@ -2,7 +2,7 @@
  * Sends Raft messages to one peer on two streams, so that heartbeats, votes and calls do not wait behind entries. Priorities
  * on one connection would not do, because the kernel's send buffer holds seconds of data for a thin link.
  *
- * Every release accepts a second stream. A bulk stream that has timed out beside a working control stream is probed, and the
+ * A bulk stream that has timed out beside a working control stream is probed, and the
  * link is reported as stalled until a probe gets through.
  */
 import type { ServerResponse } from "node:http";

@@ -26,7 +26,6 @@ import {
   PATHS,
   STATUS_MISMATCH,
   STATUS_NO_CALLBACK,
-  STATUS_NOT_FOUND,
   STATUS_REMOVED,
   STATUS_TOO_OLD,
   STREAM_BUFFERED_BYTES_MAX,
@@ -115,9 +114,6 @@ function toFailure(response: IncomingMessage): LinkFailure {
 }
 
 function rejectionReason({ statusCode, headers }: IncomingMessage): string {
-  if (statusCode === STATUS_NOT_FOUND && !(HEADERS.etcdVersion in headers)) {
-    return `a proxy does not pass "Upgrade: ${STREAM_PROTOCOL}", which the peer's release needs: upgrade the peer`;
-  }
   if (statusCode === STATUS_NO_CALLBACK) {
     return "a proxy does not pass the upgrade, and the peer cannot reach this member's peer URLs to call back";
   }
@@ -173,7 +169,7 @@ export class OutgoingStream {
       : networkFailure("no response");
   }
 
-  /** Undefined if there is no connection, or the peer's release serves no calls on it. */
+  /** Undefined if there is no connection. */
   get calls(): StreamCalls | undefined {
     return this.#isWritable ? this.#calls : undefined;
   }
@@ -281,9 +277,9 @@ export class OutgoingStream {
     this.#dialRequest = dial;
     this.#callback = { token };
     this.#isOriginSent = identity.originId?.() !== undefined;
-    dial.once("upgrade", (response: IncomingMessage, socket: Socket) => {
+    dial.once("upgrade", (_response, socket: Socket) => {
       socket.setNoDelay(true).setTimeout(0);
-      this.#attach(socket, response);
+      this.#attach(socket);
     });
     dial.once("response", (response) => this.#onResponse(response));
     dial.once("timeout", () => dial.destroy(new Error("dial timed out")));
@@ -298,7 +294,7 @@ export class OutgoingStream {
   #onResponse(response: IncomingMessage): void {
     const outgoing = this.#callback?.response;
     if (response.statusCode === 200 && outgoing !== undefined) {
-      return this.#attach(new ResponsePair(response, outgoing), response);
+      return this.#attach(new ResponsePair(response, outgoing));
     }
     response.destroy();
     if (isFromMember(response) || this.#omitsUpgrade || this.#isClosed) {
@@ -330,7 +326,7 @@ export class OutgoingStream {
     );
   }
 
-  #attach(socket: Duplex, { headers }: IncomingMessage): void {
+  #attach(socket: Duplex): void {
     this.#callback = this.#dialRequest = undefined;
     if (this.#isClosed) {
       socket.destroy();
@@ -338,8 +334,7 @@ export class OutgoingStream {
     }
     const { clock, idleTimeoutMs, requestTimeoutMs, traffic } = this.#options;
     this.#socket = socket;
-    this.#calls =
-      HEADERS.calls in headers ? new StreamCalls(socket, clock, requestTimeoutMs) : undefined;
+    this.#calls = new StreamCalls(socket, clock, requestTimeoutMs);
     this.#idle = new IdleDetector(clock, idleTimeoutMs);
     const connectedMs = clock.monotonicMs();
     this.#confirmedMs = connectedMs;

@@ -1,38 +1,26 @@
 /** Tracks the build of each peer, and whether it supports every request type in the Raft log. */
 import type { RejectedMember } from "@kvorum/proto";
 import type { Build } from "../../base/lib/capabilities.ts";
-import { FIRST_VERSION, isReleaseBefore } from "../../base/lib/version.ts";
+import { FIRST_VERSION, isReleaseBefore, OLDEST_PEER_RELEASE } from "../../base/lib/version.ts";
 import type { PeerHandler } from "../interfaces.ts";
 import { formatId } from "../../store/membership/member.ts";
 import type { NodeId } from "../../consensus/raft/messages.ts";
 
 export type LogRequirements = Pick<PeerHandler, "neededRelease" | "neededCapabilities">;
 
-/** Adds the release that something other than the log needs. */
-export function withNeededRelease(
-  log: LogRequirements,
-  other: () => string | undefined,
-): LogRequirements {
-  return {
-    get neededRelease() {
-      const release = other();
-      return release !== undefined && isReleaseBefore(log.neededRelease, release)
-        ? release
-        : log.neededRelease;
-    },
-    get neededCapabilities() {
-      return log.neededCapabilities;
-    },
-  };
+/** The oldest release that the member accepts as a peer. */
+export function getNeededRelease({
+  neededRelease,
+}: Pick<LogRequirements, "neededRelease">): string {
+  return isReleaseBefore(neededRelease, OLDEST_PEER_RELEASE) ? OLDEST_PEER_RELEASE : neededRelease;
 }
 
-/** Empty for a build that advertises nothing, which is judged by its release alone. */
 export function missingCapabilities({ capabilities }: Build, log: LogRequirements): string[] {
   return log.neededCapabilities.filter((name) => capabilities?.includes(name) === false);
 }
 
 export function canApplyLog(build: Build, log: LogRequirements): boolean {
-  const isTooOld = isReleaseBefore(build.release ?? FIRST_VERSION, log.neededRelease);
+  const isTooOld = isReleaseBefore(build.release ?? FIRST_VERSION, getNeededRelease(log));
   return !isTooOld && missingCapabilities(build, log).length === 0;
 }
 
@@ -67,10 +55,13 @@ export class PeerBuilds {
     return this.#reported.get(id);
   }
 
+  isRejected(id: NodeId): boolean {
+    return this.#rejected.has(id);
+  }
+
   /** An unknown build counts as too old, because the peer may have been downgraded. */
   supportsLog(build: Build | undefined): boolean {
     const { neededRelease, neededCapabilities } = this.#log;
-    if (neededRelease === FIRST_VERSION) return true;
     if (build === undefined) return false;
     // This runs for every message, and comparing releases takes a microsecond.
     const met = this.#met.get(build);
@@ -88,7 +79,7 @@ export class PeerBuilds {
       return {
         id: formatId(id),
         release: build.release ?? FIRST_VERSION,
-        needed: this.#log.neededRelease,
+        needed: getNeededRelease(this.#log),
         ...(missing.length > 0 && { missingCapabilities: missing }),
       };
     });

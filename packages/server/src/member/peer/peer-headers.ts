@@ -1,4 +1,4 @@
-/** Parses the headers with which a peer describes itself when it opens a stream. Older releases send fewer of them. */
+/** Parses the headers with which a peer describes itself when it opens a stream. */
 import type { IncomingMessage } from "node:http";
 import type { Build } from "../../base/lib/capabilities.ts";
 import { FIRST_VERSION } from "../../base/lib/version.ts";

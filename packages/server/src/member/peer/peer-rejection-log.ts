@@ -4,6 +4,7 @@
  */
 import type { IncomingMessage } from "node:http";
 import type { Clock, Log } from "../../base/env/env.ts";
+import { findReleaseRefusal } from "../../base/lib/version.ts";
 import type { PeerHandler } from "../interfaces.ts";
 import { formatId } from "../../store/membership/member.ts";
 import { isOtherCluster, parseHex, type PeerIdentity } from "./identity.ts";
@@ -55,10 +56,16 @@ export class PeerRejectionLog {
     } else if (status === STATUS_REMOVED) {
       log.warn("rejected a removed member", fields);
     } else if (status === STATUS_TOO_OLD) {
+      const release = parseRelease({ headers });
+      const peer = {
+        "remote-peer-urls": parsePeerUrls({ headers }),
+        "remote-peer-release": release,
+      };
+      const refusal = findReleaseRefusal("a peer", release);
+      if (refusal !== undefined) return log.error(refusal, { ...fields, ...peer });
       log.warn("rejected a member whose release does not support all entries in the log", {
         ...fields,
-        "remote-peer-urls": parsePeerUrls({ headers }),
-        "remote-peer-release": parseRelease({ headers }),
+        ...peer,
         "needed-release": host.neededRelease,
         remedy: `install Kvorum ${host.neededRelease} or newer on that member, and restart it`,
       });

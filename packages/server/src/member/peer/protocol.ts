@@ -39,25 +39,25 @@ export const HEADERS = {
   to: "x-raft-to",
   /** Sent only over etcd's protocol: the sender's etcd version. */
   etcdVersion: "x-server-version",
-  /** The sender's Kvorum release. Not sent by 0.1.0. */
+  /** The sender's Kvorum release. */
   version: "x-kvorum-version",
-  /** The sender's capabilities, comma-separated. Not sent before 0.4.0. */
+  /** The sender's capabilities, comma-separated. */
   capabilities: "x-kvorum-capabilities",
   /** Sent with a rejection: the needed capabilities that the sender lacks. */
   missingCapabilities: "x-kvorum-missing-capabilities",
   /** Sent with a rejection: the earliest release that the cluster accepts. */
   neededVersion: "x-kvorum-needed-version",
-  /** Sent with the member list if the cluster requires TLS. Not sent before 0.8.0. */
+  /** Sent with the member list if the cluster requires TLS. */
   tlsRequired: "x-kvorum-tls-required",
-  /** The sender's `--leader-priority`. Not sent by 0.1.0. */
+  /** The sender's `--leader-priority`. */
   leaderPriority: "x-leader-priority",
   /** The sender's peer URLs, comma-separated. */
   peerUrls: "x-peerurls",
   /** Present if the sender was moved to its `peerUrls`, which are then dialed beside those of a stale member list. */
   moved: "x-kvorum-moved",
-  /** Present if the member that accepts a stream serves calls on it. Not sent by 0.4.0 and earlier. */
+  /** Tells a member of 0.9.0 that the member that accepts its stream serves calls on it. */
   calls: "x-kvorum-calls",
-  /** Pairs a request for a stream with its callback. Not sent by 0.4.0 and earlier. */
+  /** Pairs a request for a stream with its callback. */
   callbackToken: "x-kvorum-callback-token",
 } as const;
 
@@ -68,7 +68,7 @@ export const STREAMING_HEADERS = {
   "x-accel-buffering": "no",
 } as const;
 
-/** The peer runs a release that does not have this path. */
+/** The peer does not serve this path. */
 export const STATUS_NOT_FOUND = 404;
 /** The receiver's callback has failed. Not a 5xx status, for which a proxy would count the receiver as unhealthy. */
 export const STATUS_NO_CALLBACK = 424;

@@ -12,13 +12,7 @@ import {
 } from "../../store/membership/rescue.ts";
 import { isOtherCluster, parseHex, type PeerIdentity } from "./identity.ts";
 import { callPeer, type PeerCall } from "./peer-client.ts";
-import {
-  HEADERS,
-  readBody,
-  STATUS_MISMATCH,
-  STATUS_NOT_FOUND,
-  STATUS_REMOVED,
-} from "./protocol.ts";
+import { HEADERS, readBody, STATUS_MISMATCH, STATUS_REMOVED } from "./protocol.ts";
 
 const PATH = "/members/rescue";
 
@@ -43,7 +37,6 @@ export async function exchangeRescueReports(
     const { status, headers, ...reply } = await callPeer(url, { ...call, body, onVerified });
     const hasClusterId = parseHex(headers[HEADERS.clusterId]) !== undefined;
     if (!hasClusterId || isOtherCluster(headers, identity)) return undefined;
-    if (status === STATUS_NOT_FOUND) return "unsupported";
     if (status === STATUS_REMOVED) return "removed";
     return status === 200 ? decodeRescueReport(reply.body.toString()) : undefined;
   } catch {

@@ -31,7 +31,7 @@ import {
   STATUS_TOO_OLD,
   STREAM_PROTOCOL,
 } from "./protocol.ts";
-import { canApplyLog, type LogRequirements, missingCapabilities } from "./peer-builds.ts";
+import { canApplyLog, getNeededRelease, missingCapabilities } from "./peer-builds.ts";
 import { PeerRejectionLog } from "./peer-rejection-log.ts";
 import { isRescueExchange, type RescueResponder, serveRescueExchange } from "./rescue-exchange.ts";
 import { beginResponse, type PeerStream, ResponsePair } from "./response-pair.ts";
@@ -49,8 +49,6 @@ const STARTING_HEADERS = { [HEADERS.version]: KVORUM_VERSION };
 export interface PeerServerOptions {
   readonly identity: PeerIdentity;
   readonly host: PeerHandler;
-  /** Default: those of `host`. */
-  readonly requirements?: LogRequirements;
   readonly transport: PeerTransport;
   readonly rescues?: () => RescueResponder | undefined;
   readonly requiresTls?: () => boolean;
@@ -92,7 +90,7 @@ function streamRejectionStatus(
   const isMember = hasClusterId && parseHex(request.headers[HEADERS.from]) !== undefined;
   const isStream = request.headers.upgrade === STREAM_PROTOCOL || isPlainStream(request);
   if (!isStream || !isMember) return STATUS_MISMATCH;
-  const isTooOld = !canApplyLog(parseBuild(request), options.requirements ?? options.host);
+  const isTooOld = !canApplyLog(parseBuild(request), options.host);
   return rejectionStatus(request, options) ?? (isTooOld ? STATUS_TOO_OLD : undefined);
 }
 
@@ -119,14 +117,14 @@ function checkStream(
   options.unlisted.record(request);
   const status = streamRejectionStatus(request, options);
   if (status === undefined) return undefined;
-  const { identity, host, rejections, requirements = host } = options;
+  const { identity, host, rejections } = options;
   const build = parseBuild(request);
   rejections.add(request, status);
   if (status === STATUS_TOO_OLD) options.transport.recordRejection(getSender(request), build);
   const fields = {
     ...clusterHeaders(identity),
-    [HEADERS.neededVersion]: requirements.neededRelease,
-    [HEADERS.missingCapabilities]: missingCapabilities(build, requirements).join(),
+    [HEADERS.neededVersion]: getNeededRelease(host),
+    [HEADERS.missingCapabilities]: missingCapabilities(build, host).join(),
   };
   return [status, fields];
 }
@@ -310,11 +308,7 @@ export class PeerServer {
       ...options,
       clock,
       unlisted: new UnlistedPeers({ ...options, clock }),
-      rejections: new PeerRejectionLog({
-        ...options,
-        host: options.requirements ?? options.host,
-        clock,
-      }),
+      rejections: new PeerRejectionLog({ ...options, clock }),
     };
   }
 

@@ -58,7 +58,7 @@ export class SilentStreamDetector {
   #forgetSilent(successor: Activity, nowMs: number): void {
     const others = [...this.#streams].filter(([, activity]) => activity !== successor);
     others.sort(([, a], [, b]) => b.lastMs - a.lastMs);
-    // A peer has two streams at most, and one up to release 0.4.0.
+    // A peer has two streams at most.
     for (const [position, [stream, { lastMs }]] of others.entries()) {
       if (position > 0 || nowMs - lastMs > GAP_MS) this.#streams.delete(stream);
     }

@@ -7,14 +7,15 @@ import { sendRaw, fastClock, startPeer, streamRequest } from "./testing/peer-fix
 
 const FUTURE_RELEASE = "999.0.0";
 
-test("a member that reports no release is rejected once the log has entries that 0.1.0 ignores", async () => {
-  const { port, host } = await startPeer({ id: 1n });
-  host.neededRelease = "0.2.0";
-  const response = await sendRaw(port, streamRequest());
-  assert.match(response, /^HTTP\/1\.1 426 [^]*\r\nx-kvorum-needed-version: 0\.2\.0\r\n/);
+test("a member before 0.9.0 is rejected whatever the log holds, and so is one without a valid release", async () => {
+  const { port } = await startPeer({ id: 1n });
+  for (const fields of [[], ["x-kvorum-version: 0.8.0"], ['x-kvorum-version: x"} 1']]) {
+    const response = await sendRaw(port, streamRequest(...fields));
+    assert.match(response, /^HTTP\/1\.1 426 [^]*\r\nx-kvorum-needed-version: 0\.9\.0\r\n/);
+  }
 });
 
-test("a member that is too old receives neither entries nor snapshots until it is upgraded", async () => {
+test("a member that is too old receives neither messages nor snapshots until it is upgraded", async () => {
   const leader = await startPeer({ id: 1n, clock: fastClock });
   const other = await startPeer({ id: 2n, clock: fastClock });
   leader.host.neededRelease = FUTURE_RELEASE;
@@ -33,9 +34,9 @@ test("a member that is too old receives neither entries nor snapshots until it i
     yield await Promise.resolve(Buffer.from("all of it"));
   }
 
-  await waitUntil(() => send("MsgHeartbeat"));
-  assert.equal(send("MsgApp"), false);
   await waitUntil(() => leader.transport.rejectedMembers.length > 0);
+  await waitUntil(() => leader.transport.links[0]!.canSend);
+  assert.deepEqual([send("MsgApp"), send("MsgHeartbeat")], [false, false]);
   assert.deepEqual(leader.transport.rejectedMembers, [
     { id: "2", release: KVORUM_VERSION, needed: FUTURE_RELEASE },
   ]);

@@ -4,7 +4,6 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { test } from "node:test";
 import { GrpcCode } from "@kvorum/proto";
 import { ManualClock } from "../../base/env/testing/manual-clock.ts";
-import { FIRST_VERSION } from "../../base/lib/version.ts";
 import { formatFamilies } from "../../base/metrics/text-format.ts";
 import { encodeMessage } from "../../consensus/raft/codec.ts";
 import { createMessage, type Message } from "../../consensus/raft/messages.ts";
@@ -191,7 +190,7 @@ test("a stream that is idle for too long is closed", async () => {
   const clock = new ManualClock();
   const open = async (streamIdleTimeoutMs: number) => {
     const { port, transport } = await startPeer({ id: 1n, clock, streamIdleTimeoutMs });
-    const response = sendRaw(port, streamRequest());
+    const response = sendRaw(port, streamRequest(`${HEADERS.version}: 0.9.0`));
     while (transport.activeSince(2n) === undefined) await new Promise(setImmediate);
     return { transport, response };
   };
@@ -401,7 +400,7 @@ test("a joining member gives its peers its diagnosis, but not its history", asyn
   await assert.rejects(peer.historySegments(1), /not a known member/);
 });
 
-test("a connected peer's release is tracked, and defaults to the first release", async () => {
+test("a connected peer's release is tracked", async () => {
   const one = await startPeer({ id: 1n });
   const connectWithRelease = async (...version: string[]): Promise<string | undefined> => {
     const socket = connect(one.port, "127.0.0.1");
@@ -413,7 +412,5 @@ test("a connected peer's release is tracked, and defaults to the first release",
     return release;
   };
   assert.equal(await connectWithRelease("999.0.0"), "999.0.0");
-  assert.equal(await connectWithRelease(), FIRST_VERSION);
-  assert.equal(await connectWithRelease('x"} 1'), FIRST_VERSION);
   await one.close();
 });

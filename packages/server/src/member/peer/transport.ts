@@ -46,8 +46,6 @@ export interface PeerTransportOptions {
   /** An outgoing stream is considered dead if nothing is received for this long. */
   readonly streamIdleTimeoutMs: number;
   readonly receiver: Pick<PeerHandler, "reportUnreachable" | "reportDown"> & LogRequirements;
-  /** Default: those of `receiver`. */
-  readonly requirements?: LogRequirements;
   /** Called when a peer reports that this member was removed from the cluster. */
   readonly onRemoved: (reporter: NodeId) => void;
   /** Called when a member of a different cluster responds at the URL of peer `id`. */
@@ -70,7 +68,7 @@ export class PeerTransport implements Transport {
 
   constructor(options: PeerTransportOptions) {
     this.#options = options;
-    this.#builds = new PeerBuilds(options.requirements ?? options.receiver);
+    this.#builds = new PeerBuilds(options.receiver);
     this.#incoming = new IncomingStreams(options.env.clock);
   }
 
@@ -78,6 +76,11 @@ export class PeerTransport implements Transport {
     const unsent: Message[] = [];
     for (const [to, batch] of groupByRecipient(messages)) {
       let sendable = batch;
+      // A rejected peer cannot respond, and a request for its vote could disturb the elections among its own peers.
+      if (this.#builds.isRejected(to)) {
+        unsent.push(...batch);
+        continue;
+      }
       if (batch.some(isAppend) && !this.#supportsLog(to)) {
         unsent.push(...batch.filter(isAppend));
         sendable = batch.filter((message) => !isAppend(message));

@@ -40,13 +40,6 @@ async function propose(options: BumpOptions): Promise<void> {
   await reads.wait();
   const due = findDue(state);
   if (due === undefined) return;
-  const older = releases.lacking("revision-bump").map(({ name }) => name);
-  if (older.length > 0) {
-    return log.warn(
-      "cannot raise the restored revision above those of other restores while members run a release before 0.7.0",
-      { members: older, remedy: "restart the clients that used another restore" },
-    );
-  }
   const warn = (message: string): void => log.warn(message);
   const revision =
     due.isFinal === true

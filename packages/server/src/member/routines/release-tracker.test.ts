@@ -50,11 +50,11 @@ test("a member that is down has its published release, or the first release by d
   ];
   const { releases } = createTracker(members, new Map([[4n, "0.1.7"]]));
   assert.deepEqual(
-    releases.list().map(({ name, release, isConnected }) => [name, release, isConnected]),
+    releases.list().map(({ name, release }) => [name, release]),
     [
-      ["m2", KVORUM_VERSION, false],
-      ["m3", "0.1.0", false],
-      ["m4", "0.1.7", true],
+      ["m2", KVORUM_VERSION],
+      ["m3", "0.1.0"],
+      ["m4", "0.1.7"],
     ],
   );
   assert.equal(releases.lowestRelease, "0.1.0");
@@ -89,22 +89,6 @@ test("a failed publication is retried after one second", async () => {
     counts.push(published.length);
   }
   assert.deepEqual(counts, [1, 1, 1, 2]);
-});
-
-test("advertised capabilities decide, and a version string counts only for releases that advertise none", () => {
-  const members = [
-    createMember(1n, ["http://m1"]),
-    { ...createMember(2n, ["http://m2"], KVORUM_VERSION), capabilities: ["backup"] },
-    createMember(3n, ["http://m3"], "0.3.0"),
-    createMember(4n, ["http://m4"], "999.0.0"),
-    createMember(5n, ["http://m5"], "0.2.0"),
-  ];
-  const { releases } = createTracker(members, new Map());
-  const names = (found: { name: string }[]): string => found.map(({ name }) => name).join();
-  assert.equal(names(releases.lacking("backup")), "m5");
-  assert.equal(names(releases.lacking("live-restore")), "m2,m5");
-  assert.equal(names(releases.unproven("live-restore")), "m3");
-  assert.equal(names(releases.lacking("backup-settings")), "m2,m3,m4,m5");
 });
 
 test("no peer's release is published during a migration, because etcd crashes on that entry", () => {

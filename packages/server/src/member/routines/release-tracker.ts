@@ -2,20 +2,14 @@
  * Tracks the build that every other member runs or last ran, so that the log never gets an entry that one of them
  * cannot apply.
  *
- * Each member publishes its build through the log at startup. Older releases do not record all of it, so that
- * information is missing even after they upgrade. Each member therefore also publishes the build that a peer reported on
+ * Each member publishes its build through the log at startup. A member that applied that entry under an early release
+ * did not record all of it. Each member therefore also publishes the build that a peer reported on
  * connecting, if it differs from the recorded one.
  */
 import { ClusterMemberAttrSetRequest } from "@kvorum/proto";
 import { MEMBER } from "../../store/auth/caller.ts";
 import type { Log } from "../../base/env/env.ts";
-import {
-  type Build,
-  type Capability,
-  isSameBuild,
-  isUnproven,
-  supports,
-} from "../../base/lib/capabilities.ts";
+import { type Build, type Capability, isSameBuild, supports } from "../../base/lib/capabilities.ts";
 import { FIRST_VERSION, KVORUM_VERSION, lowestVersion } from "../../base/lib/version.ts";
 import { formatId } from "../../store/membership/member.ts";
 import type { StateMachine } from "../../store/state/state-machine.ts";
@@ -54,20 +48,14 @@ export class ReleaseTracker {
     return state.cluster.members().flatMap((member) => {
       const { id, name, clientURLs } = member;
       const reported = transport.build(id);
-      const isConnected = reported !== undefined;
-      if (id === memberId || (clientURLs.length === 0 && !isConnected)) return [];
+      if (id === memberId || (clientURLs.length === 0 && reported === undefined)) return [];
       const { release = FIRST_VERSION, capabilities } = reported ?? member;
-      return [{ id, name, release, capabilities, isConnected }];
+      return [{ id, name, release, capabilities }];
     });
   }
 
   lacking(capability: Capability): MemberRelease[] {
     return this.list().filter((member) => !supports(member, capability));
-  }
-
-  /** Returns the members for which only a version string suggests the capability. */
-  unproven(capability: Capability): MemberRelease[] {
-    return this.list().filter((member) => isUnproven(member, capability));
   }
 
   /** The lowest release among the members. */

@@ -157,7 +157,7 @@ export class LeaseService {
     return this.#renewals.renew(id);
   }
 
-  /** Only members of earlier releases ask for the keys. */
+  /** Only etcd members ask for the keys. */
   async timeToLiveAsLeader({ ID, keys }: LeaseTimeToLiveRequest): Promise<LeaseTimeToLiveResponse> {
     await this.#confirmLeadership();
     const { lessor } = this.#options.state;

@@ -4,7 +4,6 @@ import { MEMBER } from "../../store/auth/caller.ts";
 import type { Clock } from "../../base/env/env.ts";
 import { RedirectError } from "../../base/lib/redirect-error.ts";
 import { type CallState, checkNotCanceled } from "../../base/lib/call-state.ts";
-import { checkSupport, supports } from "../../base/lib/capabilities.ts";
 import { failedPrecondition } from "../../base/lib/status-errors.ts";
 import type { Cluster } from "../../store/membership/cluster.ts";
 import {
@@ -27,7 +26,6 @@ import type { Proposals } from "../log/proposals.ts";
 import type { RaftDriver } from "../log/raft-driver.ts";
 import type { RequestIds } from "../log/request-ids.ts";
 import type { AddedMember, ClusterInterface, Transport } from "../interfaces.ts";
-import type { ReleaseTracker } from "../routines/release-tracker.ts";
 import type { MemoryGuard } from "../memory/memory-guard.ts";
 import { checkListedUrl, type PeerUrlFlags } from "./listed-url.ts";
 import type { ReconfigurationGuard } from "./reconfiguration-guard.ts";
@@ -63,7 +61,6 @@ export interface MembershipServiceOptions {
   readonly reads: LinearizableReads;
   readonly transport: Transport;
   readonly guard: ReconfigurationGuard;
-  readonly releases: Pick<ReleaseTracker, "list">;
   readonly learnersMax: number;
   readonly flags: PeerUrlFlags;
   readonly rules: ClusterRules;
@@ -102,13 +99,11 @@ export class MembershipService implements ClusterInterface {
     peerURLs: readonly string[],
     { isReadReplica, leaving = [] }: { isReadReplica: boolean; leaving?: readonly bigint[] },
   ): void {
-    const { cluster, guard, releases, learnersMax } = this.#options;
+    const { cluster, guard, learnersMax } = this.#options;
     if (isReadReplica) this.#options.rules.checkExtension("read replicas");
     const stays = (member: { readonly id: bigint }): boolean => !leaving.includes(member.id);
     // A read replica never changes the quorum, so it can be added while a voter is down.
-    if (isReadReplica) {
-      checkSupport(releases.list().filter(stays), "read-replicas", "read replicas");
-    } else guard.checkAdd("learner", leaving);
+    if (!isReadReplica) guard.checkAdd("learner", leaving);
     this.#checkUrlsUnused(id, peerURLs, leaving);
     this.#checkTls(peerURLs);
     this.#checkReachable(peerURLs);
@@ -170,11 +165,9 @@ export class MembershipService implements ClusterInterface {
 
   /** Records the name of a member that has not started. Does nothing if the cluster cannot store the name. */
   async recordName(id: bigint, name: string): Promise<void> {
-    const { rules, invitations, releases, proposals, clock } = this.#options;
-    const isSupported =
-      rules.allows("record-member-names") &&
-      releases.list().every((build) => supports(build, "invitations"));
-    if (!isSupported || name === "" || name.length > NAME_LENGTH_MAX) return;
+    const { rules, invitations, proposals, clock } = this.#options;
+    if (!rules.allows("record-member-names") || name === "" || name.length > NAME_LENGTH_MAX)
+      return;
     // A member's own proposals are not redirected, but a client waits for this one.
     if (proposals.refusal !== undefined) throw proposals.refusal;
     const record = createNameRecord(invitations(), { id, name }, clock.wallMs());

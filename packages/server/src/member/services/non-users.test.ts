@@ -33,16 +33,3 @@ test("every member applies its grants and revocations, unless the lease has keys
       assert.deepEqual(state.cluster.neededCapabilities, ["non-user-requests"]);
     }
   }));
-
-test("beside an older release, it can read the members, but propose nothing", () =>
-  SimWorld.run(async (world) => {
-    const cluster = await world.startCluster(FLAGS, FLAGS, FLAGS);
-    cluster.machines[2]!.crash();
-    cluster.machines[2]!.isRolledBack = true;
-    cluster.machines[2]!.start();
-    await world.whenReady(cluster.machines[2]!);
-    const { probe } = await enableAuth(cluster);
-    assert.equal((await probe.memberList(true)).length, 3);
-    await assert.rejects(async () => probe.leaseGrant(grant(1n)), DENIED);
-    assert.deepEqual(cluster.leader.core.state.cluster.neededCapabilities, []);
-  }));

@@ -29,16 +29,6 @@ async function* copy(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Arr
   for await (const chunk of chunks) yield Buffer.from(chunk);
 }
 
-for (const mayUse of [true, false]) {
-  test(`the receiver uses blob files ${mayUse ? "if" : "only if"} the sender may`, async () => {
-    const [from, to] = [await TestStore.open(), await TestStore.open()];
-    from.backend.mayUseBlobFiles = mayUse;
-    await transfer(from, to.backend);
-    assert.equal(to.backend.mayUseBlobFiles, mayUse);
-    await Promise.all([from.close(), to.close()]);
-  });
-}
-
 test("a checkpoint that fails while more data arrives fails the transfer", async () => {
   const from = await TestStore.open();
   for (let key = 0; key < 24; key++) from.put(`${key}`, "v".repeat(512 * 1024));

@@ -36,14 +36,6 @@ interface ReceivedSnapshot {
   readonly staged: StagedStore;
 }
 
-/** The sender passes these in the message's context, which Raft and older releases ignore. */
-interface SnapshotHints {
-  /** An estimate, or 0. */
-  readonly totalBytes: number;
-  /** The receiver cannot tell, because its own member list is outdated or empty. */
-  readonly mayUseBlobFiles: boolean;
-}
-
 /** Received records are flushed in batches of this size. Larger batches are slow to assemble. */
 const FLUSH_BYTES = 8 * 1024 * 1024;
 
@@ -77,7 +69,7 @@ export class SnapshotTransfer {
     const view = await state.freeze();
     const snapshot = { metadata: decodeApplied(view.applied), data: new Uint8Array(0) };
     const totalBytes = this.#options.storeBytes?.() ?? 0;
-    const context = encodeHints({ totalBytes, mayUseBlobFiles: state.backend.mayUseBlobFiles });
+    const context = encodeSizeHint(totalBytes);
     const chunks = encodeSnapshot(view, (version) => this.#onCorruptRecord(version, message.to));
     try {
       await this.#options.transport.sendSnapshot(
@@ -104,7 +96,7 @@ export class SnapshotTransfer {
     const metadata = message.snapshot?.metadata;
     if (metadata === undefined) throw new Error("message carries no snapshot");
     if (this.isReceiving) throw new Error("another snapshot is being received");
-    const { totalBytes, mayUseBlobFiles } = decodeHints(message.context);
+    const totalBytes = decodeSizeHint(message.context);
     const progress = { bytes: 0, totalBytes };
     const count = (bytes: number): void => void (progress.bytes += bytes);
     const input = typeof source === "function" ? source : counted(source, count);
@@ -115,7 +107,6 @@ export class SnapshotTransfer {
       await new Promise<void>((resolve) => this.#options.clock.defer(resolve));
       await this.#discardReceived();
       const staged = await this.#options.stageStore();
-      staged.backend.mayUseBlobFiles = mayUseBlobFiles;
       await writeStagedStore(staged, metadata, input);
       this.#received = { metadata, staged };
       if (this.#isClosed) await this.#discardReceived();
@@ -170,13 +161,14 @@ export class SnapshotTransfer {
   }
 }
 
-function encodeHints({ totalBytes, mayUseBlobFiles }: SnapshotHints): Uint8Array {
-  return Buffer.from(`${totalBytes}${mayUseBlobFiles ? " blob-files" : ""}`);
+/** The hint goes in the message's context, which Raft ignores. Without the suffix, 0.9.0 would write no blob files. */
+function encodeSizeHint(totalBytes: number): Uint8Array {
+  return Buffer.from(`${totalBytes} blob-files`);
 }
 
-function decodeHints(context: Uint8Array): SnapshotHints {
-  const [size, ...formats] = Buffer.from(context).toString().split(" ");
-  return { totalBytes: Number(size) || 0, mayUseBlobFiles: formats.includes("blob-files") };
+/** Returns an estimate of the snapshot's size, or 0. */
+function decodeSizeHint(context: Uint8Array): number {
+  return Number.parseInt(Buffer.from(context).toString(), 10) || 0;
 }
 
 async function* counted(

@@ -115,7 +115,7 @@ export class LowDiskMonitor {
     const others = state.cluster.voters().filter(({ id }) => id !== memberId);
     const responses = others.map(async ({ id }) => {
       if (transport.activeSince(id) === undefined) return [];
-      // Older releases do not support this request, so assume that the peer has space if it fails.
+      // etcd does not support this request, so assume that the peer has space if it fails.
       const hasSpace = await transport
         .peer(id)
         ?.hasFreeSpace()

@@ -137,14 +137,9 @@ export class Cluster {
     return this.#neededCapabilities;
   }
 
-  /** True if there are members, and each has published a build with the capability. */
-  allSupport(capability: Capability): boolean {
-    return this.size > 0 && this.members().every((member) => supports(member, capability));
-  }
-
   /**
-   * Like `allSupport`, but false during a migration. A member that has not published its build does not count, because it
-   * serves no client yet.
+   * True if each member has published a build with the capability, and false during a migration. A member that has not
+   * published its build does not count, because it serves no client yet.
    */
   allServingSupport(capability: Capability): boolean {
     const published = this.members().filter(
@@ -157,7 +152,7 @@ export class Cluster {
     );
   }
 
-  /** Call for each request that needs a capability. The release is recorded too, for members that advertise none. */
+  /** Call for each request that needs a capability. The release is recorded too, so that a rejection can name it. */
   requireCapability(capability: Capability): void {
     if (this.#neededCapabilities.includes(capability)) return;
     this.#neededCapabilities = [...this.#neededCapabilities, capability];

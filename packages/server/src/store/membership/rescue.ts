@@ -44,11 +44,10 @@ export interface RescueReport {
 }
 
 /**
- * The response to a report. `unsupported` and `removed` come from a member of the same cluster that exchanges no
- * reports; `removed` means that it has removed the sender. `untrusted` comes from a member
- * that rejects the sender's certificate. Undefined if no member of the cluster responded.
+ * The response to a report. `removed` comes from a member of the same cluster that exchanges no reports, and has removed
+ * the sender. `untrusted` comes from a member that rejects the sender's certificate. Undefined if no member of the cluster responded.
  */
-export type RescueReply = RescueReport | "unsupported" | "removed" | "untrusted" | undefined;
+export type RescueReply = RescueReport | "removed" | "untrusted" | undefined;
 
 export function excludes({ excluded }: Rescue, memberId: string): boolean {
   return excluded.some(({ id }) => id === memberId);

@@ -81,14 +81,6 @@ export class ReplaceableBackend implements Backend {
     return { resource: resource!, close: this.#own(resource!) };
   }
 
-  get mayUseBlobFiles(): boolean {
-    return this.#inner.mayUseBlobFiles;
-  }
-
-  set mayUseBlobFiles(mayUse: boolean) {
-    this.#inner.mayUseBlobFiles = mayUse;
-  }
-
   put(bucket: Bucket, key: Uint8Array, value: Uint8Array): void {
     this.#live.put(bucket, key, value);
   }

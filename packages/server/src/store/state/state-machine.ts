@@ -331,8 +331,6 @@ export class StateMachine {
     this.logHash.save(backend);
     this.writeResults.save(backend, applied.index);
     if (this.#backup.timeline !== undefined) writeCheckpointPosition(backend, this.position);
-    // A member can be rolled back for as long as another one runs an older release.
-    backend.mayUseBlobFiles = this.#cluster.isMigrating || this.#cluster.allSupport("blob-files");
     return encodeApplied(applied);
   }
 

@@ -76,8 +76,6 @@ export interface FrozenView {
  * affects no others, because the owner knows that it must exist and which key it belongs to.
  */
 export interface Backend {
-  /** Lets later checkpoints write blob files, after which older releases cannot open the store. Initially false. */
-  mayUseBlobFiles: boolean;
   /** Buffers a write. A later write to the same key replaces it. */
   put(bucket: Bucket, key: Uint8Array, value: Uint8Array): void;
   delete(bucket: Bucket, key: Uint8Array): void;

@@ -179,7 +179,7 @@ class Simulation {
       report: (event: string) => this.#report(event),
       onViolation: (error: Error) => this.#recordViolation(error),
     };
-    return new WriteIdLoad({ ...parts, prng, users: [""] }, this.#network);
+    return new WriteIdLoad({ ...parts, prng, users: [""] });
   }
 
   /** Follows etcd's advice: the heartbeat interval is about the longest round trip, and the election timeout ten of them. */

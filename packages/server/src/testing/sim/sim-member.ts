@@ -26,7 +26,6 @@ import { MemoryEngines } from "../../store/storage/testing/memory-engine.ts";
 import { openStoreDir } from "../../store/storage/store-dir.ts";
 import { type ClusterAge, writeOldDisk } from "./cluster-age.ts";
 import type { CommitRecorder } from "./commit-record.ts";
-import { startWithoutWriteIds } from "./older-release.ts";
 import type { SimClock, SimTime } from "./sim-clock.ts";
 import { NoWalSyncFileSystem, SimDisk } from "./sim-disk.ts";
 import { withReadDelay } from "./sim-engines.ts";
@@ -108,8 +107,6 @@ export class SimMember {
   wasDiskFull = false;
   /** Added to the time that applying each entry takes. */
   extraApplyMs = 0;
-  /** True if the member starts as the last release without write IDs. Change it only while the member is stopped. */
-  isRolledBack = false;
   readonly #options: SimMemberOptions;
   readonly #disk: MemoryFileSystem;
   #incarnation: Incarnation | undefined;
@@ -205,7 +202,7 @@ export class SimMember {
     report(`${this.name} starts`);
     const defaults = this.#createDeps(incarnation);
     const deps = { ...defaults, ...this.#options.deps?.(clock, defaults) };
-    const start = this.isRolledBack ? startWithoutWriteIds : (this.#options.start ?? startMember);
+    const start = this.#options.start ?? startMember;
     start(this.#options.settings, deps).then(
       (member) => {
         incarnation.member = member;

@@ -9,13 +9,13 @@ import type {
   HashKVRequest,
   HashKVResponse,
 } from "@kvorum/proto";
-import { type Build, LOCAL_BUILD } from "../../base/lib/capabilities.ts";
+import { type Build, CAPABILITY_SINCE, LOCAL_BUILD } from "../../base/lib/capabilities.ts";
+import { isReleaseBefore } from "../../base/lib/version.ts";
 import type { Prng } from "../../base/lib/testing/prng.ts";
 import type { LinkFault, PeerHandler, PeerRequests, Transport } from "../../member/interfaces.ts";
 import { isBulk } from "../../member/peer/message-lanes.ts";
 import { decodeMessage, encodeMessage } from "../../consensus/raft/codec.ts";
 import type { Message, NodeId } from "../../consensus/raft/messages.ts";
-import { toBuild } from "./older-release.ts";
 import type { SimClock } from "./sim-clock.ts";
 import { type Connection, type LinkProfile, SimLink } from "./sim-link.ts";
 import { StreamLosses } from "./stream-losses.ts";
@@ -391,4 +391,12 @@ export class SimTransport implements Transport {
       });
     });
   }
+}
+
+/** Returns the build that a release advertises. */
+function toBuild(release: string): Build {
+  const known = Object.entries(CAPABILITY_SINCE).filter(
+    ([, since]) => !isReleaseBefore(release, since),
+  );
+  return { release, capabilities: known.map(([name]) => name) };
 }

@@ -22,8 +22,6 @@ interface Constraints {
 export interface ConstrainedNames {
   readonly hosts: readonly string[];
   readonly commonName?: string;
-  /** True if the certificate has a URI without a host. */
-  readonly hasUrn?: boolean;
 }
 
 function readConstraints({ raw }: X509Certificate): Constraints | undefined {
@@ -76,18 +74,11 @@ function findHostViolation(
 }
 
 function findViolation(
-  { hosts, commonName = "", hasUrn }: ConstrainedNames,
+  { hosts, commonName = "" }: ConstrainedNames,
   constraints: Constraints,
 ): string | undefined {
-  const { permitted, excluded } = constraints;
-  if (permitted.some((name) => name.directoryName !== undefined)) {
+  if (constraints.permitted.some((name) => name.directoryName !== undefined)) {
     return "require a directory name, but the cluster's certificates have only a common name";
-  }
-  const limitsUris = [...permitted, ...excluded].some(
-    (name) => name.uniformResourceIdentifier !== undefined,
-  );
-  if (hasUrn === true && limitsUris) {
-    return "limit URIs, which members before 0.4.0 need in every certificate";
   }
   const isHostName = DOTTED_NAME.test(commonName) && hosts.every((host) => isIP(host) !== 0);
   const asName = isHostName && isIP(commonName) === 0 ? [commonName] : [];

@@ -134,7 +134,7 @@ export class SigningCa {
       notAfterMs = Infinity,
     } = request;
     this.checkValidity();
-    const violation = await this.findViolation({ hosts, commonName, hasUrn: uris.length > 0 });
+    const violation = await this.findViolation({ hosts, commonName });
     if (violation !== undefined) throw new CertificateError(violation);
     const subject = createIdentity(createName("CN", commonName), publicKey);
     return this.#issue({ subject, hosts, uris, directoryNames, usages, notAfterMs, isCa: false });

@@ -46,21 +46,6 @@ test("--force-new-cluster starts a new timeline of the same lineage", () =>
     assert.equal(lineage, before.lineage);
   }));
 
-test("a member of an older release blocks the archiver until it is upgraded", () =>
-  SimWorld.run(async (world) => {
-    const cluster = await world.startCluster({}, {});
-    const oldId = cluster.machines[1]!.member!.identity.memberId;
-    cluster.network.releases.set(oldId, "0.2.0");
-    await world.clock.sleep(1_000);
-    await cluster.restart(0, BACKUP);
-    await world.clock.sleep(10_000);
-    assert.match(cluster.status.progress!.error, /a member runs a release older than/);
-    assert.equal(cluster.status.timeline, "");
-    assert.equal(world.archive.objects.size, 0);
-    cluster.network.releases.delete(oldId);
-    await cluster.whenArchived();
-  }));
-
 test("the archiver resigns when it restarts without --backup-to, and its spool is removed", () =>
   SimWorld.run(async (world) => {
     const cluster = await world.startCluster({ backup: { spoolBytesMax: 16_384 } });

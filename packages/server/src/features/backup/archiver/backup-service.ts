@@ -16,7 +16,6 @@ import { failedPrecondition } from "../../../base/lib/status-errors.ts";
 import { type Caller, type GetCaller, MEMBER } from "../../../store/auth/caller.ts";
 import { deriveTimelineId } from "../../../store/archive/layout.ts";
 import { sleep } from "../../../base/env/sleep.ts";
-import { CAPABILITY_SINCE } from "../../../base/lib/capabilities.ts";
 import { formatId } from "../../../store/membership/member.ts";
 import { NONE } from "../../../consensus/raft/messages.ts";
 import type { BackupChangeResult, BackupStore } from "../../../store/state/backup-store.ts";
@@ -286,13 +285,7 @@ export class BackupService {
   }
 
   get #isSupported(): boolean {
-    const { opened, releases } = this.#options;
-    if (opened.state.cluster.isMigrating) return this.isShadow || this.isArchiver;
-    return releases.lacking("backup").length === 0;
-  }
-
-  get #hasOldMember(): boolean {
-    return this.#options.releases.lacking("backup-settings").length > 0;
+    return !this.#options.opened.state.cluster.isMigrating || this.isShadow || this.isArchiver;
   }
 
   get #hasQuorum(): boolean {
@@ -302,9 +295,7 @@ export class BackupService {
   /** Why this member must not claim the role, with a remedy. */
   get #objection(): string | undefined {
     if (!this.#standby.targets.isEnabled) return undefined;
-    if (this.#isSupported) return this.#standby.objection;
-    if (this.#options.opened.state.cluster.isMigrating) return ONLY_SHADOWS;
-    return `a member runs a release older than ${CAPABILITY_SINCE.backup}; upgrade it`;
+    return this.#isSupported ? this.#standby.objection : ONLY_SHADOWS;
   }
 
   get #hasSnapshot(): boolean {
@@ -405,8 +396,7 @@ export class BackupService {
         blocked && reported.snapshotIndex > 0 && this.#standby.unarchived!.hasLostEntries,
     };
     const { hash, maintenance } = archiver;
-    // A member of release 0.3.0 would take slower reports for silence.
-    const timing = this.#hasOldMember ? FIXED_TIMING : reportTiming(uploadIntervalMs);
+    const timing = reportTiming(uploadIntervalMs);
     const isIdleReport = nowMs >= this.#idleReportMs + timing.idleMs;
     const isBusyReport = nowMs >= this.#reports.workMs + timing.busyMs;
     // Before the first snapshot, the index follows the reports themselves.
@@ -442,7 +432,7 @@ export class BackupService {
     this.#proposing.run(async () => {
       const { sequence } = record;
       if (!isDue && !(await this.#canUseArchive(target, nowMs))) return;
-      // The member list must be current, or a member of an older release could be overlooked.
+      // The checks below need the current settings and backup record.
       await this.#catchUp();
       if (this.#standby.targets.isOutdated || target !== this.#standby.targets.target) return;
       const current = this.#backup;

@@ -9,7 +9,7 @@ export interface ReportTiming {
   readonly lagLimitMs: number;
 }
 
-/** The timing of release 0.3.0, which has no upload interval to report. */
+/** The shortest timing, which also applies to the archives of release 0.3.0. */
 export const FIXED_TIMING: ReportTiming = { busyMs: 1_000, idleMs: 30_000, lagLimitMs: 60_000 };
 
 export function reportTiming(uploadIntervalMs: number): ReportTiming {

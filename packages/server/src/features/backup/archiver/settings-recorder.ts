@@ -54,10 +54,10 @@ export class SettingsRecorder {
 
   /** Call only once the archive has accepted the target, so that a member without recipients cannot erase them. */
   record(target: BackupTarget): void {
-    const { opened, core, releases } = this.#host;
+    const { opened, core } = this.#host;
     const settings = getTargetSettings(target);
     if (isRecorded(opened.state.settings.rawValues, settings)) return;
-    if (opened.state.backup.isLocal || releases.lacking("backup-settings").length > 0) return;
+    if (opened.state.backup.isLocal) return;
     this.#task.run(async () => {
       await core.proposals.submit("settingsChange", toRecordChange(settings), MEMBER);
     });

@@ -246,7 +246,6 @@ export class LiveRestorer {
     const applied = encodeApplied(state.applied);
     const staged = await stageStore();
     try {
-      staged.backend.mayUseBlobFiles = state.backend.mayUseBlobFiles;
       const revision = await importContents(staged.backend, source, applied, async (bytes) => {
         // A committed restore cannot be aborted.
         if (!this.#isSwitching) await space.requireFree(bytes);

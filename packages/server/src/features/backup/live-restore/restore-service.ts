@@ -8,7 +8,6 @@ import {
   RestoreResponse,
   RestoreResponse_Phase,
 } from "@kvorum/proto";
-import { quote } from "@kvorum/proto/go";
 import { describeAccounts } from "../../../store/auth/account-digests.ts";
 import { ROOT } from "../../../store/auth/auth-store.ts";
 import { keyToBytes } from "../../../base/lib/bytes.ts";
@@ -16,7 +15,7 @@ import type { Caller, GetCaller } from "../../../store/auth/caller.ts";
 import { describeRevivedAccess } from "../../../store/auth/revived-access.ts";
 import { failedPrecondition, invalidArgument } from "../../../base/lib/status-errors.ts";
 import { hasDigest } from "../../../store/snapshot-file/digest.ts";
-import type { MemberRelease, Transport } from "../../../member/interfaces.ts";
+import type { Transport } from "../../../member/interfaces.ts";
 import type { StateMachine } from "../../../store/state/state-machine.ts";
 import type { LiveRestorer } from "./live-restorer.ts";
 import type { RestoreSpace } from "./restore-space.ts";
@@ -27,8 +26,6 @@ export interface RestoreServiceOptions extends ServiceOptions {
   readonly transport: Pick<Transport, "activeSince">;
   readonly space: Pick<RestoreSpace, "checkMembers">;
   readonly restorer: Pick<LiveRestorer, "abortReason" | "readAccounts">;
-  /** The members for which only a version string suggests that they can apply a restore. */
-  readonly unproven: () => readonly MemberRelease[];
   readonly canRequeueWaiters: () => boolean;
   readonly requestBytesMax: number;
 }
@@ -74,7 +71,6 @@ export class RestoreService {
     if (chunk !== undefined && abortReason !== undefined && id === state.restores.record.id) {
       throw failedPrecondition(abortReason);
     }
-    if (commit !== undefined) await this.#requireProof(id);
     const isUndecided = commit !== undefined && !commit.keepUsers && !commit.restoreUsers;
     const caller = isUndecided ? await this.#refuseRevivedAccess(id, getCaller) : getCaller();
     const response = await proposals.submit("liveRestore", step, caller);
@@ -133,31 +129,8 @@ export class RestoreService {
   }
 
   /**
-   * Some builds that call themselves 0.3.0 skip the entries of a restore, and would silently keep their contents. Only a
-   * member's own report proves that it is not one of them.
-   */
-  async #requireProof(id: string): Promise<void> {
-    const { state, reads, unproven } = this.#options;
-    await reads.wait();
-    const { id: activeId, prepared } = state.restores.record;
-    // A repeated commit must still learn the outcome of the first.
-    if (id !== activeId) return;
-    const silent = unproven().find(
-      (member) => !prepared.some(({ memberId }) => memberId === member.id),
-    );
-    if (silent === undefined) return;
-    const { name, release, isConnected } = silent;
-    const problem = isConnected ? "has not prepared the restore" : "is down";
-    const remedy = isConnected ? "upgrade it first" : "start it, preferably upgraded, or remove it";
-    throw failedPrecondition(
-      `member ${quote(name)} (${silent.id.toString(16)}) ${problem}, and may run a build of Kvorum ${release} ` +
-        `that would skip the restore and diverge: ${remedy}`,
-    );
-  }
-
-  /**
    * Returns the caller at the auth revision that was compared. Applying the commit therefore fails if access is revoked in
-   * the meantime, on members of every release.
+   * the meantime.
    */
   async #refuseRevivedAccess(id: string, getCaller: GetCaller): Promise<Caller> {
     const { state, restorer } = this.#options;
@@ -180,14 +153,13 @@ export class RestoreService {
   }
 
   #withPending(response: RestoreResponse): RestoreResponse {
-    const { state, memberId, transport, unproven } = this.#options;
+    const { state, memberId, transport } = this.#options;
     if (response.phase !== RestoreResponse_Phase.PREPARING) return response;
     const pendingMemberIds = state.cluster
       .members()
       .map(({ id }) => id)
       .filter((id) => id === memberId || transport.activeSince(id) !== undefined)
       .filter((id) => !response.prepared.some((report) => report.memberId === id));
-    const unprovenMemberIds = unproven().map(({ id }) => id);
-    return RestoreResponse.create({ ...response, pendingMemberIds, unprovenMemberIds });
+    return RestoreResponse.create({ ...response, pendingMemberIds });
   }
 }

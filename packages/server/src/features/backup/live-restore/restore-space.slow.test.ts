@@ -3,7 +3,6 @@ import { type TestContext, test } from "node:test";
 import {
   AlarmRequest_AlarmAction,
   AlarmType,
-  RestoreCommit,
   RestoreRequest,
   type RestoreResponse,
   RestoreResponse_Phase as Phase,
@@ -159,25 +158,4 @@ test("a NOSPACE alarm aborts a prepared restore, but an earlier one does not pre
     assert.match(await whenAborted(), /member m2 raised the NOSPACE alarm/);
     // The second restore has the generation of the aborted one, because a restored store counts from the start.
     for (let i = 0; i < 2; i++) assert.equal((await cluster.restore(file)).phase, Phase.COMMITTED);
-  }));
-
-test("the commit waits for proof from a member that only calls itself 0.3.0", (t) =>
-  run(t, async ({ world, cluster, upload, step }) => {
-    const id = initialMemberId("m3");
-    cluster.network.releases.set(id, "0.3.0");
-    const ignoring = t.mock.method(
-      cluster.machines[2]!.member!.features.backup.restorer,
-      "tick",
-      () => {},
-    );
-    await upload();
-    await step({ prepare: true });
-    await world.clock.sleep(2_000);
-    assert.deepEqual((await step({})).unprovenMemberIds, [id]);
-    const commit = RestoreCommit.create({ bump: 2 });
-    await assert.rejects(step({ commit }), /member "m3" .* has not prepared .*: upgrade it first/);
-    ignoring.mock.restore();
-    await world.clock.sleep(2_000);
-    assert.equal((await step({ commit })).phase, Phase.COMMITTED);
-    assert.equal((await step({ commit })).phase, Phase.COMMITTED);
   }));

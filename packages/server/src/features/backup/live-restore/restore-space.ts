@@ -3,7 +3,7 @@
  * chunks in its store, and as the second store.
  *
  * The member that receives `begin` asks all others for their budget. From then on each member checks its own disks, and
- * asks the others whether they are low, because a lagging member or one on release 0.3.0 cannot abort by itself.
+ * asks the others whether they are low, because a lagging member cannot abort by itself.
  */
 import {
   AlarmType,

@@ -22,13 +22,7 @@ function createToken(invitation: string): string {
 }
 
 const TOKEN = createToken("ab");
-const FILE_OF_0_2 = `name: m1
-data-dir: d
-listen-client-urls: http://127.0.0.1:2379
-advertise-client-urls: http://127.0.0.1:2379
-listen-peer-urls: http://127.0.0.1:2380
-initial-advertise-peer-urls: http://127.0.0.1:2380
-initial-cluster: m1=http://127.0.0.1:2380
+const SAMPLE_FILE = `data-dir: d
 initial-cluster-state: new
 auto-compaction-retention: "1h"
 quota-backend-bytes: 2GiB
@@ -143,16 +137,28 @@ test("a joined member warns about an invitation that it cannot compare", () => {
   assert.ok(!warns([], { ETCD_JOIN: TOKEN }) && !warns(["--join-file=deleted"]) && !warns([]));
 });
 
-test("the unedited values of the file shipped with 0.2.0 yield to the cluster's", () => {
-  const { join } = run(["--config-file=c", `--join=${TOKEN}`], { c: FILE_OF_0_2 });
+test("the unedited values of the shipped file yield to the cluster's", () => {
+  const { join } = run(["--config-file=c", `--join=${TOKEN}`], { c: SAMPLE_FILE });
   assert.deepEqual(Object.fromEntries(join?.explicitFlags ?? []), { "data-dir": "d", name: "m2" });
-  const c = FILE_OF_0_2.replace('"1h"', '"2h"');
+  const c = SAMPLE_FILE.replace('"1h"', '"2h"');
   const settings = saved({ sampleValues: join?.sampleValues });
-  const config = run(["--config-file=c"], { c, "d/joined/settings.json": settings });
+  const { flags } = run(["--config-file=c"], { c, "d/joined/settings.json": settings });
   assert.deepEqual(
-    [config.name, config.flags["initial-cluster-state"], config.flags["auto-compaction-retention"]],
-    ["m2", "existing", "2h"],
+    [flags["initial-cluster-state"], flags["auto-compaction-retention"]],
+    ["existing", "2h"],
   );
+});
+
+test("a saved authority-key-file is the default of --ca-key-file", () => {
+  const keyFile = (fields: Partial<JoinedSettings>, ...args: string[]): string =>
+    run(["--data-dir=d", ...args], { "d/joined/settings.json": saved(fields) }).flags[
+      "ca-key-file"
+    ];
+  const files = ["authority-key-file"];
+  assert.match(keyFile({ files }), /d\/joined\/authority-key-file\.pem$/);
+  assert.equal(keyFile({ flags: { "authority-key-file": "/a" } }), "/a");
+  assert.equal(keyFile({ files, newerFlags: { "ca-key-file": "/b" } }), "/b");
+  assert.equal(keyFile({ files }, "--ca-key-file=/c"), "/c");
 });
 
 test("errors about settings do not quote secrets", () => {

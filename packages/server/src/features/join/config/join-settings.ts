@@ -31,21 +31,11 @@ const SAMPLE_DEFAULTS = {
   "quota-backend-bytes": "2147483648",
 };
 
-/** The single local member that the file shipped with 0.2.0 describes. Its `initial-cluster` identifies that file. */
-const SAMPLE_MEMBER = {
-  name: "m1",
-  "listen-client-urls": "http://127.0.0.1:2379",
-  "advertise-client-urls": "http://127.0.0.1:2379",
-  "listen-peer-urls": "http://127.0.0.1:2380",
-  "initial-advertise-peer-urls": "http://127.0.0.1:2380",
-  "initial-cluster": "m1=http://127.0.0.1:2380",
-};
-
 /** Implements `JoinStep`. */
 export function resolveJoin(flags: FlagSet, input: JoinInput): ResolvedJoin {
   const { source, hasConfigFile, readSaved } = input;
   const sampleValues = hasConfigFile && source !== undefined ? findSampleValues(flags) : {};
-  const isNamed = flags.isSet("name") && !("name" in sampleValues);
+  const isNamed = flags.isSet("name");
   const isLocated = isNamed || flags.get("data-dir", "string") !== "";
   const read = (): JoinedSettings | undefined => {
     const saved = readJoined(getDataDir(flags), readSaved);
@@ -144,8 +134,7 @@ function ignoredNotices(dataDir: string): ConfigNotice[] {
 }
 
 export function findSampleValues(flags: FlagSet): Record<string, string> {
-  const hasMember = flags.getRaw("initial-cluster") === SAMPLE_MEMBER["initial-cluster"];
-  const sample = Object.entries({ ...SAMPLE_DEFAULTS, ...(hasMember && SAMPLE_MEMBER) });
+  const sample = Object.entries(SAMPLE_DEFAULTS);
   return Object.fromEntries(sample.filter(([name, value]) => flags.getRaw(name) === value));
 }
 

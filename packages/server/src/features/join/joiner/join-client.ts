@@ -26,16 +26,12 @@ const RETRY_DELAY_MS = 1_000;
 const UNAVAILABLE_MS_MAX = 60_000;
 
 const NO_INVITATIONS = new Error(
-  "its members run etcd or a Kvorum release older than 0.2.0: use kvorumctl member add",
-);
-
-const NO_REPLICAS = new Error(
-  "read replicas require Kvorum 0.4.0 or newer on all members: upgrade them first",
+  "its members run etcd, or a Kvorum release that must be upgraded first: for etcd, use kvorumctl member add",
 );
 
 /** The fields of the join request that describe the joining member. */
 export type Joiner = Pick<JoinRequest, "name" | "peerUrls" | "readReplica"> &
-  Partial<Pick<JoinRequest, "publicKey" | "hosts" | "csr">>;
+  Partial<Pick<JoinRequest, "hosts" | "csr">>;
 
 export interface JoinClientOptions {
   readonly env: Env;
@@ -55,17 +51,12 @@ export class JoinClient {
     this.#options = options;
   }
 
-  /** Resolves to undefined if the members run release 0.2.0, which lacks this method. */
-  async preflight(): Promise<PreflightResponse | undefined> {
-    const response = await this.#callWithRetries(Invitations.preflight, UNAVAILABLE_MS_MAX).catch(
-      (error: unknown) => {
-        if (hasCode(error, GrpcCode.Unimplemented)) return undefined;
-        throw joinError(error);
-      },
-    );
-    // An older member would add this one as a learner, and promote it.
-    if (this.#joiner.readReplica && response?.readReplica !== true) throw joinError(NO_REPLICAS);
-    return response;
+  async preflight(): Promise<PreflightResponse> {
+    try {
+      return await this.#callWithRetries(Invitations.preflight, UNAVAILABLE_MS_MAX);
+    } catch (error) {
+      throw joinError(error);
+    }
   }
 
   async join(): Promise<JoinResponse> {
@@ -137,9 +128,7 @@ export class JoinClient {
 export function isVerdict(error: unknown): boolean {
   if (!(error instanceof EtcdError)) return false;
   const refusal = findJoinRefusal(error.message);
-  // Early releases word these refusals differently.
-  if (refusal === undefined) return /^the invitation (?:has|was) /.test(error.message);
-  return ["revoked", "used", "expired", "clock"].includes(refusal);
+  return refusal !== undefined && ["revoked", "used", "expired", "clock"].includes(refusal);
 }
 
 /** A member's rejection says more than its release or its absence. */

@@ -70,10 +70,8 @@ export async function prepareJoin(
   const client = new JoinClient(token, joiner, { env, tls });
   const plan = { config, join, token, urls, key };
   const preflight = await client.preflight().catch(explain);
-  if (preflight !== undefined) {
-    checkNeededFlags(preflight.neededFlags, plan);
-    mergeSettings(plan, createJoinedSettings(plan, predictResponse(plan, preflight)), input);
-  }
+  checkNeededFlags(preflight.neededFlags, plan);
+  mergeSettings(plan, createJoinedSettings(plan, predictResponse(plan, preflight)), input);
   const commit = async (): Promise<Admission> => {
     const directories = await JoinerDirectories.prepare(config.flags, env.fs);
     try {

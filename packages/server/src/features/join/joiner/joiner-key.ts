@@ -8,7 +8,7 @@ import type { JoinerUrls } from "./joiner-urls.ts";
 export interface JoinerKey {
   /** In PEM. */
   readonly privateKey: string;
-  readonly request: Pick<JoinRequest, "publicKey" | "hosts" | "csr">;
+  readonly request: Pick<JoinRequest, "hosts" | "csr">;
 }
 
 /** Added to the certificate's hosts, for clients on the same machine. */
@@ -18,7 +18,7 @@ export async function createJoinerKey(
   name: string,
   { clients, peers }: JoinerUrls,
 ): Promise<JoinerKey> {
-  const { publicKey, privateKey, csr } = await createCertificateRequest(name);
+  const { privateKey, csr } = await createCertificateRequest(name);
   const urls = [clients, peers].flatMap(({ listen, advertise }) => [...listen, ...advertise]);
   const hosts = urls.map((url) => parseUrl(withScheme(url, "https")).hostname);
   const loopback = await findLoopbackAddress();
@@ -27,8 +27,6 @@ export async function createJoinerKey(
     privateKey,
     request: {
       csr,
-      // Members of release 0.2.0 read only this field.
-      publicKey: publicKey.export({ type: "spki", format: "der" }),
       hosts: [...uniqueHosts],
     },
   };

@@ -277,7 +277,6 @@ test("reads during a defragmentation do not pin the files that it replaces", asy
   const checkpoint = () => backend.checkpoint(() => ({ index: 1, term: 1, confState: key(0) }));
 
   // Each of four blob files gets three blocks, and loses one.
-  backend.mayUseBlobFiles = true;
   for (let number = 0; number < 12; number++) {
     backend.append(key(number), Buffer.alloc(5000, number));
     if (number % 3 === 2) await checkpoint();
@@ -419,7 +418,6 @@ test("deleting records reads only shared blocks, whose rest stays in a blob file
     backend.checkpoint(() => ({ index: 1, term: 1, confState: Buffer.alloc(0) }));
   const sizes = [3000, 3000, 500, 3000];
   const keys = sizes.map((_size, i) => blockKey(i).subarray(1));
-  backend.mayUseBlobFiles = true;
   for (const [i, key] of keys.entries()) backend.append(key, Buffer.alloc(sizes[i]!));
   await checkpoint();
   const reads = mock.method(engine as Required<Engine>, "getWarmBlobs");

@@ -63,7 +63,6 @@ interface CheckpointTrailer {
 }
 
 export class WriteBehindBackend implements Backend {
-  mayUseBlobFiles = false;
   readonly #engine: Engine;
   readonly #blocks: BlockStore;
   readonly #addBlock = (key: Uint8Array, startsPage: boolean): void =>
@@ -370,9 +369,8 @@ export class WriteBehindBackend implements Backend {
       const { blocks, others } = frozen.batches();
       const { deletedRecords, emptiedBlocks } = frozen;
       const deletes = await this.#blocks.buildDeleteBatch(deletedRecords, emptiedBlocks, arena);
-      const appendedCount = this.mayUseBlobFiles ? blocks.size : 0;
       const parts = [blocks, ...others, deletes, trailerBatch];
-      await this.#engine.write(new ConcatBatch(parts, appendedCount));
+      await this.#engine.write(new ConcatBatch(parts, blocks.size));
       await this.#blocks.markDurable(lastBlock);
     } catch (error) {
       throw this.#poison(toError(error));

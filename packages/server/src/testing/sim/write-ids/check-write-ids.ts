@@ -62,10 +62,10 @@ function checkEpochs({ ledger, log, findEnd }: Run): void {
       throw new Violation(`${name} keeps its epoch after the ${end.cause} at entry ${end.index}`);
     }
   }
-  for (const { name, epoch, index, isAfterRollback } of ledger.samples) {
+  for (const { name, epoch, index } of ledger.samples) {
     for (const [other, lastIndex] of lastIndexes) {
       const isLive = log.epochStarts.get(other)! <= index && index <= lastIndex;
-      if (isLive && other !== epoch && !isAfterRollback) {
+      if (isLive && other !== epoch) {
         throw new Violation(`${name} has lost its result table at entry ${index}`);
       }
     }
@@ -183,7 +183,6 @@ class WriteCheck {
         log.epochRequests.some((at) => start < at && at <= endIndex),
       "a position beyond the log": index > sentIndex,
       "another user": user !== (this.#application?.user ?? user),
-      "an eviction or an older member": ledger.rollbackIndex <= endIndex,
       "an eviction":
         (countWrites(endIndex) - countWrites(index)) * BYTES_PER_WRITE >= ledger.tableBytesMin,
       // One page of the sender's table can fill the receiver's, whose next write then evicts all of it.

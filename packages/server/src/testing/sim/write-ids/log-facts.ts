@@ -8,7 +8,6 @@ import { authorize } from "../../../store/state/entry-kinds.ts";
 import { decodeRaftRequest, type RaftRequest } from "../../../store/state/raft-request.ts";
 import type { StateMachine } from "../../../store/state/state-machine.ts";
 import { Violation } from "../commit-record.ts";
-import { RELEASE_WITHOUT_WRITE_IDS } from "../older-release.ts";
 import { findWriteNumber } from "./write-requests.ts";
 
 export interface Application {
@@ -20,7 +19,7 @@ export interface Application {
 /** An entry that no write ID may cross. */
 export interface Boundary {
   readonly index: number;
-  readonly cause: "restore" | "rescue" | "rollback";
+  readonly cause: "restore" | "rescue";
 }
 
 interface StateBefore {
@@ -63,12 +62,9 @@ export class LogFacts {
     const { id, request } = decodeRaftRequest(data);
     if (request === undefined) return;
     if (request.kind === "clusterMemberAttrSet") {
-      const { memberID, release, startsWriteEpoch } = request.message;
+      const { startsWriteEpoch } = request.message;
       this.epochStarts.set(id, index);
       if (startsWriteEpoch) this.epochRequests.push(index);
-      if (release === RELEASE_WITHOUT_WRITE_IDS && !this.#removed.has(memberID)) {
-        this.boundaries.push({ index, cause: "rollback" });
-      }
     }
     const number = findWriteNumber(data, request);
     if (number === undefined || hasOldCredentials(state, request)) return;

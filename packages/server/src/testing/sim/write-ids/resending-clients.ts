@@ -46,11 +46,7 @@ export class ResendingClients {
 
   /** Lists the members that accept a write with an ID. */
   get endpoints(): SimMember[] {
-    return this.#parts
-      .members()
-      .filter(
-        ({ isReady, isRolledBack, api }) => isReady && !isRolledBack && api?.isLearner === false,
-      );
+    return this.#parts.members().filter(({ isReady, api }) => isReady && api?.isLearner === false);
   }
 
   async run(writers: number): Promise<void> {
@@ -171,15 +167,14 @@ export class ResendingClients {
   async #sampleEpochs(): Promise<void> {
     const { clock, members, ledger } = this.#parts;
     for (; this.#running; await clock.sleep(SAMPLE_MS)) {
-      for (const { name, api, member, isRolledBack } of members()) {
-        if (member === undefined || isRolledBack) continue;
+      for (const { name, api, member } of members()) {
+        if (member === undefined) continue;
         const position = api!.getLogPosition();
         const epoch = position === undefined ? undefined : parsePosition(position).epoch;
         ledger.samples.push({
           name,
           epoch,
           index: member.core.state.applied.index,
-          isAfterRollback: ledger.rollbackIndex < Infinity,
         });
       }
     }

@@ -68,10 +68,7 @@ class WriteIdRun {
       usesCertificates: true,
     };
     this.#hasAuth = prng.chance(0.5);
-    this.#load = new WriteIdLoad(
-      { ...this.#parts, users: this.#hasAuth ? USERS : [""] },
-      this.#network,
-    );
+    this.#load = new WriteIdLoad({ ...this.#parts, users: this.#hasAuth ? USERS : [""] });
     if (prng.chance(0.25)) this.#backup = new ContinuousBackup(this.#parts);
     this.#size = pick(prng, [1, 3, 3, 3, 3, 3, 3, 5])!;
     this.#members = Array.from({ length: this.#size }, (_, i) =>

@@ -1,11 +1,8 @@
-/** Adds writes with IDs, small result tables and rollbacks to a run, and checks that deduplication recovers. */
+/** Adds writes with IDs and small result tables to a run, and checks that deduplication recovers. */
 import { AlarmRequest_AlarmAction, AlarmType, toRangeRequest } from "@kvorum/proto";
 import { Violation } from "../commit-record.ts";
-import { RELEASE_WITHOUT_WRITE_IDS } from "../older-release.ts";
 import type { SimMember } from "../sim-member.ts";
-import type { SimNetwork } from "../sim-network.ts";
 import { isSuccess } from "./check-write-ids.ts";
-import { ReleaseOperator } from "./release-operator.ts";
 import { pick, ResendingClients, type WriteIdParts } from "./resending-clients.ts";
 import { type Attempt, parsePosition, WriteLedger } from "./write-ledger.ts";
 import { createPlainPut } from "./write-requests.ts";
@@ -14,15 +11,6 @@ import { createPlainPut } from "./write-requests.ts";
 const TABLE_BYTES = [600, 2_000, 2 ** 20];
 const RECOVERY_MS = 30_000;
 const RETRY_MS = 500;
-
-/** A lost member cannot publish its upgrade, so an operator would have to remove it. */
-function isBlockedByLostMember({ member }: SimMember, healthy: readonly SimMember[]): boolean {
-  if (member?.isLeader !== true || !healthy.every(({ isReady }) => isReady)) return false;
-  return member.core.members.some(
-    ({ id, release }) =>
-      release === RELEASE_WITHOUT_WRITE_IDS && !healthy.some(({ api }) => api?.id === id),
-  );
-}
 
 /** An alarm stays if its member is lost. */
 async function disarm({ api, member }: SimMember, healthy: readonly SimMember[]): Promise<void> {
@@ -36,15 +24,13 @@ export class WriteIdLoad {
   readonly ledger: WriteLedger = new WriteLedger();
   readonly clients: ResendingClients;
   readonly #parts: WriteIdParts;
-  readonly #releases: ReleaseOperator | undefined;
   readonly #usualTableBytes: number;
   readonly #tableBytes = new Map<string, number>();
 
-  constructor(parts: Omit<WriteIdParts, "ledger">, network: SimNetwork) {
+  constructor(parts: Omit<WriteIdParts, "ledger">) {
     this.#parts = { ...parts, ledger: this.ledger };
     this.clients = new ResendingClients(this.#parts);
     this.#usualTableBytes = pick(parts.prng, TABLE_BYTES)!;
-    if (parts.prng.chance(0.5)) this.#releases = new ReleaseOperator(this.#parts, network);
   }
 
   /** Draws the size of a new member's result table. Members differ in it if their quotas do. */
@@ -64,12 +50,11 @@ export class WriteIdLoad {
   }
 
   async run(writers: number): Promise<void> {
-    await Promise.all([this.clients.run(writers), this.#releases?.run()]);
+    await this.clients.run(writers);
   }
 
   stop(): void {
     this.clients.stop();
-    this.#releases?.stop();
   }
 
   /** Call once the faults have ended. All members must agree on an epoch, and serve a new write and its resend. */
@@ -77,9 +62,6 @@ export class WriteIdLoad {
     const { clock } = this.#parts;
     const endMs = clock.monotonicMs() + RECOVERY_MS;
     for (;;) {
-      if (members().some((machine) => isBlockedByLostMember(machine, members()))) {
-        return this.ledger.count("recovery blocked by a lost member");
-      }
       const timeout = clock.sleep(RECOVERY_MS / 2).then(() => "a member does not respond");
       const problem = await Promise.race([this.#findProblem(members()).catch(String), timeout]);
       if (problem === undefined) return this.ledger.count("checked recovery");

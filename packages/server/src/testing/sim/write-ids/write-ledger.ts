@@ -33,7 +33,6 @@ export interface EpochSample {
   readonly name: string;
   readonly epoch: bigint | undefined;
   readonly index: number;
-  readonly isAfterRollback: boolean;
 }
 
 /** Takes a position or a whole ID. */
@@ -53,8 +52,6 @@ export class WriteLedger {
   tableBytesMin = Infinity;
   /** The length of the committed log whenever a member applied a snapshot that may hold a larger table than its own. */
   readonly largerTableIndexes: number[] = [];
-  /** The length of the committed log at the first rollback. From there on, members can lose their tables. */
-  rollbackIndex = Infinity;
   writesBeforeRescue = 0;
 
   count(name: string): void {
