@@ -374,9 +374,6 @@ auto-compaction-retention: "1h"
 # certificates (not in etcd).
 #ca-key-file: ""
 
-# Alias of --ca-key-file (not in etcd).
-#authority-key-file: ""
-
 # Private key of the peer CA, if it differs from the client CA (not in etcd).
 #peer-ca-key-file: ""
 

@@ -162,7 +162,6 @@ export const PROBES: Readonly<Record<string, Probe>> = {
   "A membership change would endanger the quorum": any(
     error("etcdserver: unhealthy cluster"),
     error("re-configuration failed due to not enough started members"),
-    error(", which does not support "),
   ),
   "A follower needs more log than the leader keeps": any(
     log("released the log that a lagging member needs"),

@@ -150,7 +150,7 @@ test("the unedited values of the shipped file yield to the cluster's", () => {
 });
 
 test("a saved authority-key-file is the default of --ca-key-file", () => {
-  const keyFile = (fields: Partial<JoinedSettings>, ...args: string[]): string =>
+  const keyFile = (fields: object, ...args: string[]): string =>
     run(["--data-dir=d", ...args], { "d/joined/settings.json": saved(fields) }).flags[
       "ca-key-file"
     ];
