@@ -63,7 +63,7 @@ test("a removed member discards its data only for its own cluster, which must no
     findReasonToKeep(settings, local, peers) === undefined;
   const [holds, lacks] = [running({ holdsHistory: true }), running({ holdsHistory: false })];
   assert.equal(discards(lacks, holds), true);
-  assert.equal(discards(running()), true);
+  assert.equal(discards(running()), false);
   assert.equal(discards(running(), lacks), false);
   assert.equal(discards(silent, empty()), false);
   assert.equal(discards(running({ clusterId: "2", holdsHistory: true })), false);

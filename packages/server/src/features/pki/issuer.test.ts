@@ -34,17 +34,16 @@ test("under name constraints, certificates name their purpose without a URI", as
   for (const certificate of all) assert.doesNotMatch(certificate!.subjectAltName!, /URI:/);
 });
 
-test("a forbidden host or an older release is refused before a member is added", async () => {
+test("a forbidden host is refused before a member is added", async () => {
   await assert.rejects(createConstrained("other"), /do not permit host1/);
   const cluster = await createConstrained("host1", "host2", "host3");
   await assert.rejects(cluster.join(4n, 2n), /do not permit host4/);
-  await assert.rejects(cluster.join(3n, 2n, ""), /need Kvorum 0\.4\.0 or newer/);
   await cluster.join(3n, 2n);
 });
 
-test("without name constraints, certificates keep the form that 0.3.0 reads", async () => {
+test("without name constraints, certificates record their purpose as a URI", async () => {
   const cluster = await PkiTestCluster.create(1);
-  await cluster.join(2n, 1n, "");
+  await cluster.join(2n, 1n);
   assert.equal(getPurposeForm(leaf(cluster, 2n)), "uri");
 });
 

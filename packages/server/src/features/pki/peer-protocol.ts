@@ -78,8 +78,6 @@ export interface PkiMember {
   /** Empty until the member has started. */
   readonly name: string;
   readonly peerURLs: readonly string[];
-  /** The release that the member last published. */
-  readonly release?: string;
 }
 
 /** The cluster as one member sees it. */

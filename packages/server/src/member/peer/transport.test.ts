@@ -62,6 +62,13 @@ async function startPair(): Promise<[PeerFixture, PeerFixture]> {
   return [one, two];
 }
 
+/** Opens a stream as member 2, because a peer receives no snapshot before it has reported its release. */
+async function reportRelease({ port }: PeerFixture): Promise<void> {
+  const socket = connect(port, "127.0.0.1").on("error", () => undefined);
+  socket.write(streamRequest(`${HEADERS.version}: 0.9.0`));
+  await once(socket, "data");
+}
+
 test("messages arrive in order, and an unknown member is reached at its advertised URLs", async () => {
   const [one, two] = await startPair();
   await sendWhenUp(one, heartbeat(1n, 2n));
@@ -239,16 +246,19 @@ test("snapshots are sent to any reachable URL, and only to the intended member",
   }
   const send = (): Promise<void> =>
     one.transport.sendSnapshot(createMessage("MsgSnap", 2n), chunks());
+  await reportRelease(one);
   await send();
   assert.equal(await two.host.snapshots.next(), "all of it");
   const three = await startPeer({ id: 3n });
   one.transport.removePeer(2n);
   one.transport.addPeer(2n, [three.url]);
+  await reportRelease(one);
   await assert.rejects(send(), /412/);
 });
 
 test("a snapshot chunk is fully sent before the next one is requested", async () => {
   const [one, two] = await startPair();
+  await reportRelease(one);
   const chunk = Buffer.alloc(256 * 1024);
   const letters = Array.from({ length: 78 }, (_none, i) => String.fromCharCode(65 + (i % 26)));
   async function* chunks(): AsyncGenerator<Uint8Array> {
@@ -261,6 +271,7 @@ test("a snapshot chunk is fully sent before the next one is requested", async ()
 
 test("a snapshot that fails at its source or is rejected is aborted on both sides", async () => {
   const [one, two] = await startPair();
+  await reportRelease(one);
   let cleanups = 0;
   async function* failing(): AsyncGenerator<Uint8Array> {
     yield await Promise.resolve(Buffer.from("some of it"));
@@ -307,7 +318,7 @@ test("malformed data closes only its own connection", async () => {
   await sendWhenUp(one, heartbeat(1n, 2n));
   const upgrade =
     `GET /raft/stream HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: ${STREAM_PROTOCOL}\r\n` +
-    `x-server-from: 1\r\nx-etcd-cluster-id: ${CLUSTER_ID.toString(16)}\r\n\r\n`;
+    `${HEADERS.version}: 0.9.0\r\nx-server-from: 1\r\nx-etcd-cluster-id: ${CLUSTER_ID.toString(16)}\r\n\r\n`;
   const frame = (bytes: string): string =>
     Buffer.from(frameHeader(bytes.length)).toString("latin1") + bytes;
   for (const garbage of ["\xff\xff\xff\xff", frame("\xff\xff\xff"), frame("\0\0")]) {

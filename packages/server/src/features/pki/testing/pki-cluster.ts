@@ -93,14 +93,14 @@ export class PkiTestCluster {
     return readKeystore({ paths, caKeyFiles: [path], files }, env);
   }
 
-  async join(id: bigint, through: bigint, release: string = KVORUM_VERSION): Promise<void> {
+  async join(id: bigint, through: bigint): Promise<void> {
     const { privateKey, csr } = await createCertificateRequest("joiner");
     const request = {
       name: `m${id}`,
       hosts: [`host${id}`],
       publicKey: new Uint8Array(),
       csr,
-      release,
+      release: KVORUM_VERSION,
     };
     const sign = await this.member(through).service.admission.prepareJoiner(request);
     this.#list.push({ id, name: "", peerURLs: [] });
@@ -189,7 +189,7 @@ export class PkiTestCluster {
     });
     this.#list = [
       ...this.#list.filter((member) => member.id !== id),
-      { id, name: `m${id}`, peerURLs: [`https://host${id}:2380`], release: KVORUM_VERSION },
+      { id, name: `m${id}`, peerURLs: [`https://host${id}:2380`] },
     ];
   }
 
