@@ -29,9 +29,13 @@ export async function checkSkippedRelease(from: Command, to: Command): Promise<v
     early.command = to;
     early.spawn();
     await waitForRefusal(early);
-    const health = await fetch(`${early.clientUrl}/health`);
-    assert.equal(health.status, 503);
-    assert.match(await health.text(), REFUSAL);
+    // A connection from before the refusal is held, like any other to a member that is starting.
+    await waitFor(async () => {
+      const health = await fetch(`${early.clientUrl}/health`, {
+        signal: AbortSignal.timeout(2000),
+      });
+      return health.status === 503 && REFUSAL.test(await health.text());
+    }, "the health check to give the reason");
     assert.equal((await put(leader, "during")).header.raft_term, header.raft_term);
     await early.stop();
     early.command = from;

@@ -121,12 +121,12 @@ export class CertificateService {
     });
   }
 
-  /** Changes whenever a peer joins, leaves, reconnects, changes its URLs or is upgraded, and with the shared names. Undefined while a peer is disconnected. */
+  /** Changes whenever a peer joins, leaves, reconnects or changes its URLs, and with the shared names. Undefined while a peer is disconnected. */
   #describeConnections(): string | undefined {
     const { cluster, names } = this.#options;
     const peers = cluster.members().filter(({ id }) => id !== cluster.localId);
     const times = peers.map(({ id }) => cluster.connectedSince(id));
-    const entries = cluster.members().map(({ release, peerURLs }) => [release, peerURLs]);
+    const entries = cluster.members().map(({ peerURLs }) => peerURLs);
     return times.includes(undefined)
       ? undefined
       : [...times, ...entries, names.lists.shared].join();
