@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Cluster } from "../harness/cluster.ts";
-import { Ctl, kvorumctl } from "../harness/ctl.ts";
+import { type Ctl, kvorumctl } from "../harness/ctl.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { goTools } from "../harness/go-tools.ts";
 import { startCommand } from "../harness/run-command.ts";

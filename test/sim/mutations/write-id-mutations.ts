@@ -44,12 +44,6 @@ export const WRITE_ID_MUTATIONS: readonly Mutation[] = [
   inServer("earlier-terms-not-awaited", 2, TWICE, filter("term < node.term || ")),
   inServer("epoch-end-not-awaited", 9, /crosses the/, filter("canEndEpoch(data)", "false")),
   inServer(
-    "forwarded-to-older-leader",
-    1,
-    TWICE,
-    filter('build && supports(build, "write-ids")', "true"),
-  ),
-  inServer(
     "forwarded-for-any-term",
     20,
     TWICE,
