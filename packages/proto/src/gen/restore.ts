@@ -554,8 +554,6 @@ export interface RestoreResponse {
   space: RestoreSpace | undefined;
   /** Set in response to a preview. */
   contents: RestoreContents | undefined;
-  /** The members that may be unable to apply a restore. The commit is refused until they have prepared it. */
-  unprovenMemberIds: bigint[];
 }
 
 export const RestoreResponse: MessageType<RestoreResponse> = {
@@ -576,7 +574,6 @@ export const RestoreResponse: MessageType<RestoreResponse> = {
     { name: "abort_reason", localName: "abortReason", number: 8, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "space", localName: "space", number: 9, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: RestoreSpace as MessageType<unknown>, enumType: undefined },
     { name: "contents", localName: "contents", number: 10, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: RestoreContents as MessageType<unknown>, enumType: undefined },
-    { name: "unproven_member_ids", localName: "unprovenMemberIds", number: 11, kind: "uint64", repeated: true, bigint: true, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -592,7 +589,6 @@ function emptyRestoreResponse(): RestoreResponse {
     abortReason: "",
     space: undefined,
     contents: undefined,
-    unprovenMemberIds: [],
   };
 }
 
@@ -611,7 +607,6 @@ function createRestoreResponse(init?: Partial<RestoreResponse>): RestoreResponse
     abortReason: init.abortReason ?? "",
     space: init.space,
     contents: init.contents,
-    unprovenMemberIds: init.unprovenMemberIds ?? [],
   };
 }
 
@@ -669,14 +664,6 @@ function writeRestoreResponse(m: RestoreResponse, w: BinaryWriter): void {
     writeRestoreContents(m.contents, w);
     w.join(mark);
   }
-  if (m.unprovenMemberIds.length !== 0) {
-    w.byte(90);
-    const mark = w.fork(m.unprovenMemberIds.length);
-    for (const value of m.unprovenMemberIds) {
-      w.bigint(value);
-    }
-    w.join(mark);
-  }
 }
 
 function readRestoreResponse(r: BinaryReader, end: number, target?: RestoreResponse): RestoreResponse {
@@ -726,17 +713,6 @@ function readRestoreResponse(r: BinaryReader, end: number, target?: RestoreRespo
         m.contents = readRestoreContents(r, r.enter(), m.contents);
         r.leave();
         break;
-      case 88:
-        m.unprovenMemberIds.push(r.uint64());
-        break;
-      case 90: {
-        const last = r.packedEnd();
-        while (r.pos < last) {
-          m.unprovenMemberIds.push(r.uint64());
-        }
-        r.expectEnd(last);
-        break;
-      }
       default:
         r.skip(tag);
     }

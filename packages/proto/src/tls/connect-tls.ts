@@ -1,5 +1,4 @@
 /** Opens every outgoing TLS connection, and trusts the servers that etcdctl would. */
-import type { X509Certificate } from "node:crypto";
 import tls, { type ConnectionOptions, type PeerCertificate, type TLSSocket } from "node:tls";
 import { toServerName, verifyHost } from "../net/server-name.ts";
 import { getTrustedCas } from "./trusted-cas.ts";
@@ -36,12 +35,14 @@ function listChain(leaf: Link | undefined): Buffer[] {
 export function overrideChainError(
   socket: TLSSocket,
   decide: (presented: Buffer[], error: Error | undefined) => Error | undefined,
-  getLeaf = (): X509Certificate | undefined => socket.getPeerX509Certificate(),
 ): void {
   socket.prependOnceListener("secure", () => {
     const { _handle: handle } = socket as { _handle?: { verifyError?: () => Error | null } };
     if (typeof handle?.verifyError !== "function") return;
-    const error = decide(listChain(getLeaf()), handle.verifyError() ?? undefined);
+    const error = decide(
+      listChain(socket.getPeerX509Certificate()),
+      handle.verifyError() ?? undefined,
+    );
     handle.verifyError = () => error ?? null;
   });
 }

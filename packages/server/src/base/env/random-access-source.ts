@@ -60,4 +60,8 @@ export class FileSource implements RandomAccessSource {
     await Promise.allSettled(this.#reads);
     await this.#file.close();
   }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
 }

@@ -5,10 +5,6 @@ const IDLE_INTERVAL_MS = 2 ** 30;
  * it starts serving would otherwise exit silently.
  */
 export async function stayAlive<T>(work: Promise<T>): Promise<T> {
-  const timer = setInterval(() => undefined, IDLE_INTERVAL_MS);
-  try {
-    return await work;
-  } finally {
-    clearInterval(timer);
-  }
+  using _timer = setInterval(() => undefined, IDLE_INTERVAL_MS);
+  return await work;
 }

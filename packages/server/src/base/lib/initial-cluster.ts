@@ -15,9 +15,7 @@ export function parseInitialCluster(text: string): InitialMember[] {
     if (item === "") continue;
     const equals = item.indexOf("=");
     const name = equals < 0 ? item : item.slice(0, equals);
-    const urls = listed.get(name) ?? [];
-    urls.push(equals < 0 ? "" : item.slice(equals + 1));
-    listed.set(name, urls);
+    listed.getOrInsert(name, []).push(equals < 0 ? "" : item.slice(equals + 1));
   }
   return [...listed].map(([name, urls]) => ({
     name,

@@ -5,6 +5,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { UnlistedPeer } from "@kvorum/proto";
+import { hasNoBody } from "../../transport/rpc/http1-upgrade.ts";
 import type { Clock, Log, Timer } from "../../base/env/env.ts";
 import { errorCode } from "../../base/lib/error-code.ts";
 import { KVORUM_VERSION } from "../../base/lib/version.ts";
@@ -92,11 +93,6 @@ function streamRejectionStatus(
   if (!isStream || !isMember) return STATUS_MISMATCH;
   const isTooOld = !canApplyLog(parseBuild(request), options.host);
   return rejectionStatus(request, options) ?? (isTooOld ? STATUS_TOO_OLD : undefined);
-}
-
-/** For an upgrade with an unread body, Node passes a stream that is not a socket. No peer sends such a request. */
-function hasNoBody({ headers }: IncomingMessage): boolean {
-  return Number(headers["content-length"] ?? 0) === 0 && headers["transfer-encoding"] === undefined;
 }
 
 function rejectUpgrade(socket: Socket, status: number, fields: Record<string, string> = {}): void {

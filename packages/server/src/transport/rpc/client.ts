@@ -79,12 +79,7 @@ const CLIENTS = new WeakMap<Duplex, Client>();
 
 /** Returns the client of an HTTP/1 request, given the request's socket. */
 export function getClient(socket: Duplex): Client {
-  let client = CLIENTS.get(socket);
-  if (client === undefined) {
-    client = new Client(socket as Socket);
-    CLIENTS.set(socket, client);
-  }
-  return client;
+  return CLIENTS.getOrInsertComputed(socket, () => new Client(socket as Socket));
 }
 
 /** Attributes the requests on `socket`, an in-process connection, to `client`. */

@@ -30,9 +30,7 @@ const USAGES = new WeakMap<Socket, ConnectionUsage>();
 /** `socket` may be plain or TLS. */
 export function getConnectionUsage(socket: Socket): ConnectionUsage {
   const raw = getRawSocket(socket);
-  const usage = USAGES.get(raw) ?? new ConnectionUsage();
-  USAGES.set(raw, usage);
-  return usage;
+  return USAGES.getOrInsertComputed(raw, () => new ConnectionUsage());
 }
 
 /** Records an HTTP/1 request in the usage of its connection. */
@@ -69,10 +67,8 @@ export function orderForEviction(sockets: readonly Socket[]): Socket[] {
   const hosts = new Map<string | undefined, Map<number, { size: number }>>();
   const candidates = sockets.map((socket, index) => {
     const usage = getConnectionUsage(socket);
-    const groups = hosts.get(usage.host) ?? new Map<number, { size: number }>();
-    hosts.set(usage.host, groups);
-    const group = groups.get(shapeOf(usage)) ?? { size: 0 };
-    groups.set(shapeOf(usage), group);
+    const groups = hosts.getOrInsert(usage.host, new Map());
+    const group = groups.getOrInsert(shapeOf(usage), { size: 0 });
     group.size++;
     return { socket, usage, group, rank: evictionRank(usage, index < protectedCount) };
   });

@@ -12,7 +12,7 @@ import type { Clock } from "../../base/env/env.ts";
 import { trackRequest } from "./connection-usage.ts";
 import { admitAfterBareLf } from "./http1-first-request.ts";
 import { chargeRequest, trackHeadBytes } from "./memory/http1-memory.ts";
-import { UpgradableRequest } from "./http1-upgrade.ts";
+import { shouldUpgrade } from "./http1-upgrade.ts";
 import {
   CLOSE_TIMEOUT_MS,
   HEADER_BLOCK_TIMEOUT_MS,
@@ -157,7 +157,7 @@ export function createHttp1Server(
   }: Http1ServerOptions,
 ): Server {
   const options = {
-    IncomingMessage: UpgradableRequest as typeof IncomingMessage,
+    shouldUpgradeCallback: shouldUpgrade,
     ...(acceptsLongHeads && { maxHeaderSize: LONG_HEAD_BYTES_MAX }),
     headersTimeout: headerTimeoutMs,
     // No limit: a stream of requests to the JSON gateway may stay open indefinitely.

@@ -1,6 +1,8 @@
 /** TCP and unix socket listeners, with errors that include the address. */
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { isUnspecifiedHost } from "@kvorum/proto";
+import { once } from "node:events";
+import { yieldToEventLoop } from "../../base/env/sleep.ts";
 import { findLoopbackAddress } from "../../base/env/free-ports.ts";
 import { nodeClock } from "../../base/env/node-env.ts";
 import { TCP_KEEP_ALIVE } from "../../base/lib/keep-alive.ts";
@@ -90,16 +92,12 @@ async function resolveBindHost(address: ListenAddress): Promise<string | undefin
 async function bind(server: Server, address: ListenAddress): Promise<void> {
   const host = await resolveBindHost(address);
   const tcp = { host, port: address.port };
-  return new Promise((resolve, reject) => {
-    const fail = (error: NodeJS.ErrnoException): void => reject(new ListenError(address, error));
-    server.once("error", fail);
-    const listening = (): void => {
-      server.off("error", fail);
-      resolve();
-    };
-    const target = address.socketPath === "" ? tcp : { path: address.socketPath };
-    server.listen({ ...target, backlog: LISTEN_BACKLOG }, listening);
-  });
+  const target = address.socketPath === "" ? tcp : { path: address.socketPath };
+  await once(server.listen({ ...target, backlog: LISTEN_BACKLOG }), "listening").catch(
+    (error: unknown) => {
+      throw new ListenError(address, error as NodeJS.ErrnoException);
+    },
+  );
 }
 
 export function hasLiveListener(socketPath: string): Promise<boolean> {
@@ -139,14 +137,13 @@ const STALENESS_STEP_MS = 0.1;
 
 /** Node may accept only one connection per event-loop iteration, so the queue is empty after an iteration without any. */
 async function drainServer(server: Server): Promise<void> {
-  const endOfIteration = (): Promise<void> => new Promise((resolve) => nodeClock.defer(resolve));
   let accepted = 0;
   server.on("connection", () => (accepted += 1));
-  await endOfIteration();
+  await yieldToEventLoop(nodeClock);
   const deadlineMs = nodeClock.monotonicMs() + CLOSE_TIMEOUT_MS;
   for (let iteration = 1; nodeClock.monotonicMs() < deadlineMs; iteration++) {
     const [before, startMs] = [accepted, nodeClock.monotonicMs()];
-    await endOfIteration();
+    await yieldToEventLoop(nodeClock);
     // More may have arrived during a long iteration, but a busy member may never have a short one.
     const isRecent = nodeClock.monotonicMs() - startMs <= iteration * STALENESS_STEP_MS;
     if (accepted === before && isRecent) break;

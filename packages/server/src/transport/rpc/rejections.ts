@@ -85,7 +85,6 @@ export class Rejections {
     this.totals.set(reason, this.totals.get(reason)! + 1);
     const previous = this.#unlogged.get(reason);
     const count = (previous?.count ?? 0) + 1;
-    // Captured once per log line, not per rejection.
     this.#unlogged.set(reason, { count, "remote-addr": address, ...(cause && { cause }) });
     if (previous === undefined) this.#flush(reason);
   };

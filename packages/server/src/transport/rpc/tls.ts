@@ -1,6 +1,7 @@
 import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { createServer, type Server, type TlsOptions, type TLSSocket } from "node:tls";
+import { overrideChainError } from "@kvorum/proto/tls";
 import { unpooled } from "@kvorum/proto";
 import type { Clock } from "../../base/env/env.ts";
 import { type CertificatePurpose, getPurpose } from "../../base/lib/certificate-purpose.ts";
@@ -8,7 +9,6 @@ import { toError } from "../../base/lib/error-code.ts";
 import { clientAddress, clientHost } from "./client-address.ts";
 import { HELLO_BYTES_MAX, pendingConnectionsMax, PREFACE_TIMEOUT_MS } from "./http2/limits.ts";
 import type { OnRejection } from "./rejections.ts";
-import { applyChainFallback, type ChainFallback } from "./chain-fallback.ts";
 
 const HANDSHAKE_RECORD = 22;
 /** A record header is the content type (1 byte), the version (2) and the length (2). */
@@ -37,6 +37,12 @@ export interface SecureClient {
   readonly host: string | undefined;
   /** The result of `options` that the handshake began with. */
   readonly options?: TlsOptions | undefined;
+}
+
+/** Gives a client's certificate chain that OpenSSL rejects a second verification. */
+export interface ChainFallback {
+  /** Must verify the whole chain, because OpenSSL reports only its last error. Must not throw. */
+  readonly acceptsChain?: (presented: readonly Buffer[]) => boolean;
 }
 
 /** The TLS settings of a listener. */
@@ -240,12 +246,7 @@ export function getRawSocket(socket: Socket): Socket {
   return (socket as { _parent?: Socket | null })._parent ?? socket;
 }
 
-/**
- * Captures the certificate chains that clients present to a TLS server.
- *
- * Node can read a client's issuer chain only once, and some Node 24 releases read it themselves before they
- * emit the connection. This class therefore reads it first, at the end of the handshake.
- */
+/** Captures the certificates that clients present, because Node closes a rejected socket before it reports it. */
 class ClientCertificates {
   readonly #certificates = new WeakMap<TLSSocket, X509Certificate | undefined>();
 
@@ -255,7 +256,12 @@ class ClientCertificates {
       secret.fill(0);
       if (this.#certificates.has(socket)) return;
       this.#certificates.set(socket, undefined);
-      applyChainFallback(socket, getFallback(), () => this.#certificates.get(socket));
+      const { acceptsChain } = getFallback();
+      if (acceptsChain !== undefined) {
+        overrideChainError(socket, (chain, error) =>
+          error && acceptsChain(chain) ? undefined : error,
+        );
+      }
       socket.prependOnceListener("secure", () => {
         this.#certificates.set(socket, socket.getPeerX509Certificate());
       });

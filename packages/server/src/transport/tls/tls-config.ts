@@ -29,7 +29,7 @@ import {
 } from "./rejection-log.ts";
 import { CertificateReloader } from "./certificate-reloader.ts";
 import { type ChainLink, checkRevocation, isIssuedBy, leadsToCa } from "./revocation.ts";
-import type { ChainFallback } from "../rpc/chain-fallback.ts";
+import type { ChainFallback } from "../rpc/tls.ts";
 import { checkAgain, type Trust, VerifiedConnections } from "./verified-connections.ts";
 
 /** A well-behaved peer closes its side at once, and no proposal that it has already forwarded is lost. */

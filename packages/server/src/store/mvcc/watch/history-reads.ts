@@ -66,9 +66,7 @@ export class HistoryReads {
 
   #runInTurn({ isPoint, stream }: Watcher, task: () => Promise<void>): void {
     if (isPoint) return void task();
-    const reads = this.#rangeReads.get(stream) ?? new Mutex();
-    this.#rangeReads.set(stream, reads);
-    void reads.run(task);
+    void this.#rangeReads.getOrInsertComputed(stream, () => new Mutex()).run(task);
   }
 
   #createRead(key: string, requester: Requester): SharedRead {

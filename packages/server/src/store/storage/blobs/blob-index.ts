@@ -195,9 +195,7 @@ export class BlobIndex {
       ) {
         position = this.#findPage(change.key);
       }
-      const group = groups.get(position);
-      if (group === undefined) groups.set(position, [change]);
-      else group.push(change);
+      groups.getOrInsert(position, []).push(change);
     }
     return groups;
   }

@@ -103,9 +103,7 @@ export class BlockDirectory {
       const page = this.#pages[countUpTo(this.#pageKeys, block, prefix) - 1];
       const position = page === undefined ? -1 : countUpTo(page, block, prefix) - 1;
       if (page?.blocks[position] !== block) continue;
-      const onPage = positions.get(page);
-      if (onPage === undefined) positions.set(page, [position]);
-      else onPage.push(position);
+      positions.getOrInsert(page, []).push(position);
     }
     const changed = new Set<Page>();
     const pages: Page[] = [];

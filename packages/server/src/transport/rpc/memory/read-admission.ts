@@ -299,8 +299,7 @@ class Lane {
     if (fits && this.queued === 0 && !this.#hasStartedLargeRead) return this.#admit(holder, bytes);
     // Doubling limits how often a read restarts when its estimate keeps growing.
     const waiter = { ...Promise.withResolvers<void>(), holder, bytes: Math.max(bytes, 2 * held) };
-    const queue = this.#queues.get(holder.client) ?? new Map<Holder, Waiter>();
-    this.#queues.set(holder.client, queue.set(holder, waiter));
+    this.#queues.getOrInsert(holder.client, new Map()).set(holder, waiter);
     this.queued += 1;
     this.set(holder, 0);
     throw new ReadQueued(waiter.promise);
