@@ -174,5 +174,6 @@ ctl:
       commands/shared,
       commands/examples.ts,
     ]
+  commands/backup, commands/snapshot: [everything] # Each restores the other's kind of backup too.
   commands/root.ts: [grammar, commands]
   etcd-programs.ts, run.ts, main.ts: [everything]

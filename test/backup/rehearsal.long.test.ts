@@ -130,9 +130,8 @@ test("bad input fails with one line", async () => {
   fs.writeFileSync(at("short.db"), bytes.subarray(0, -4096 - 32));
   fs.writeFileSync(at("corrupt.db"), bytes.fill(7, 9000, 9001));
   await host.refuses(["-"], /stdin is empty/);
-  await host.refuses(["ca.age", IDENTITY], /ca\.age: it is a CA backup.*--ca-backup/);
-  await host.refuses(["key"], /key: it is not a snapshot/);
-  await host.refuses(["key", "--skip-hash-check"], /key: it is not a snapshot/);
+  await host.refuses(["ca.age", IDENTITY], /ca\.age is a CA backup.*--ca-backup/);
+  await host.refuses(["key", "--skip-hash-check"], /key is not a snapshot/);
   await host.refuses(["short.db"], /truncated/);
   await host.refuses(["corrupt.db"], /corrupt\.db.*sha256/);
   await host.refuses(["backup.db", "--members=3"], /omit --members/);

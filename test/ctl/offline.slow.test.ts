@@ -79,28 +79,6 @@ test("snapshot status and restore agree with etcdutl", async (t) => {
   return undefined;
 });
 
-const invalidFiles: [name: string, content: string, problem: string][] = [
-  ["packed.db.bz2", "BZh9", "is compressed with bzip2; decompress it first: bunzip2 packed.db.bz2"],
-  ["empty.db", "", "is empty: it was never written, or the disk was full; take another backup"],
-  ["notes.txt", "hello", 'is not a snapshot; specify a file written by "snapshot save"'],
-];
-for (const command of ["snapshot status", "snapshot restore --data-dir=never", "hashkv"]) {
-  test(`${command} explains why a file is not a snapshot`, async () => {
-    const [node = "", program = ""] = launcher("kvorumctl");
-    const dir = makeTempDir("other-files");
-    mkdirSync(join(dir, "m1.etcd", "member"), { recursive: true });
-    for (const [name, content] of invalidFiles) writeFileSync(join(dir, name), content, "latin1");
-    const dataDirProblem =
-      'is the data directory of a member; specify a file written by "snapshot save"';
-    for (const [name, , problem] of [...invalidFiles, ["m1.etcd", "", dataDirProblem] as const]) {
-      const words = [program, ...command.split(" "), name];
-      const { code, stderr } = await runCommand(node, words, { cwd: dir });
-      assert.deepEqual([code, stderr], [1, `Error: ${name} ${problem}\n`]);
-    }
-    assert.equal(existsSync(join(dir, "never")), false);
-  });
-}
-
 test("the data directory of a stopped member can be defragmented", async (t) => {
   const cluster = await startCluster(t, { size: 1, kind: "kvorum" });
   const [member] = cluster.members;

@@ -224,7 +224,7 @@ test("bad input gets one line, and changes nothing", async () => {
     [good.slice(1), /requires --restore/],
     [from("first.db", "cut.age"), /truncated/],
     [from("cut.db", "first.age"), /cannot restore/],
-    [from("first.age", "first.age"), /it is a CA backup/],
+    [from("first.age", "first.age"), /is a CA backup/],
     [from("cut.gz", "first.age"), /truncated/],
     [from("missing.db", "first.age"), /does not exist/],
     [from("app", "first.age"), /holds no backups/],

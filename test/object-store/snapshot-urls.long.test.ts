@@ -100,7 +100,7 @@ for (const s3Kind of S3_SERVER_KINDS) {
         ]);
         assert.deepEqual(
           [missing.code, missing.stderr, existsSync(dataDir)],
-          [1, "Error: s3://backups/no.db does not exist\n", false],
+          [1, "Error: s3://backups/no.db does not exist; check the path\n", false],
         );
         await out("snapshot", "restore", url, "--data-dir", dataDir);
         assert.ok(existsSync(join(dataDir, "member")));
@@ -184,7 +184,7 @@ test("a role is assumed by web identity, and AWS_CA_BUNDLE is trusted", async (t
     AWS_ROLE_ARN: "arn:aws:iam::123456789012:role/backup",
     AWS_WEB_IDENTITY_TOKEN_FILE: join(directory, "token"),
   });
-  assert.match(stderr, /Error: s3:\/\/b\/a does not exist\n$/);
+  assert.match(stderr, /Error: s3:\/\/b\/a does not exist; check the path\n$/);
   assert.match(signatures.join(), /Credential=role-id\//);
   // Only the bundle suppresses the SDK's notice about Node.js releases.
   if (process.env["KVORUM_TEST_PROGRAMS"] !== undefined) assert.doesNotMatch(stderr, /Warning/);

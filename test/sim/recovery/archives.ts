@@ -56,7 +56,9 @@ export class Archives {
   }
 
   connect(client: string, clock: SimClock, url: string): ObjectStore {
-    return { ...this.find(url).connect(client, clock), url };
+    // kvorumctl looks in the bucket's root for a snapshot that has the name of an empty archive.
+    const archive = this.find(url === "s3://backups" ? ARCHIVE_URL : url);
+    return { ...archive.connect(client, clock), url };
   }
 
   /** A run is far shorter than the retention period, so nothing may ever be pruned. */

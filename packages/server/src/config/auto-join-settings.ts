@@ -11,19 +11,20 @@ import type { FlagValues } from "./flags/flags.ts";
 
 const CLIENT_PORT = 2379;
 const CONFLICTING_FLAGS = ["join", "join-file", "discovery-srv", "discovery-endpoints"];
-const ARCHIVE_FLAGS = ["initial-restore-at", "initial-restore-timeline"];
+const ARCHIVE_FLAGS = ["initial-restore-at", "initial-restore-timeline"] as const;
 
-export type InitialRestore =
-  | { readonly kind: "file"; readonly path: string }
-  | {
-      readonly kind: "archive";
-      readonly url: StoreUrl;
-      readonly target: {
-        readonly timeline?: string;
-        readonly revision?: number;
-        readonly timeMs?: number;
-      };
-    };
+export interface InitialRestore {
+  readonly location: string;
+  /** Undefined for a path. */
+  readonly url: StoreUrl | undefined;
+  readonly target: {
+    readonly timeline?: string;
+    readonly revision?: number;
+    readonly timeMs?: number;
+  };
+  /** The given flags that only an archive can satisfy. */
+  readonly archiveFlags: readonly string[];
+}
 
 function setDefault(flags: FlagSet, name: string, values: readonly string[]): void {
   if (!flags.isSet(name) && values.length > 0) flags.set(name, [...new Set(values)].join(","));
@@ -86,17 +87,19 @@ function isReachedAt(listenHost: string, host: string): boolean {
 /** Throws `ValueError`. */
 export function initialRestore(flags: FlagValues): InitialRestore | undefined {
   const { "initial-restore-from": from, "initial-restore-timeline": timeline } = flags;
-  if (from === "" && flags["initial-restore-identity-file"] !== "") {
-    throw new ValueError("--initial-restore-identity-file needs --initial-restore-from");
+  if (from === "") {
+    const names = [...ARCHIVE_FLAGS, "initial-restore-identity-file"] as const;
+    const stray = names.find((name) => flags[name] !== "");
+    if (stray === undefined) return undefined;
+    throw new ValueError(`--${stray} needs --initial-restore-from`);
   }
-  if (!/^\w+:\/\//.test(from)) {
-    const stray = ARCHIVE_FLAGS.find((name) => flags[name as keyof FlagValues] !== "");
-    if (stray === undefined) return from === "" ? undefined : { kind: "file", path: from };
-    throw new ValueError(`--${stray} needs the URL of an archive in --initial-restore-from`);
-  }
-  const point = parsePoint(flags["initial-restore-at"]);
-  const url = forFlag("initial-restore-from", () => parseStoreUrl(from));
-  return { kind: "archive", url, target: { ...point, ...(timeline !== "" && { timeline }) } };
+  const isUrl = /^\w+:\/\//.test(from);
+  return {
+    location: from,
+    url: isUrl ? forFlag("initial-restore-from", () => parseStoreUrl(from)) : undefined,
+    target: { ...parsePoint(flags["initial-restore-at"]), ...(timeline !== "" && { timeline }) },
+    archiveFlags: ARCHIVE_FLAGS.filter((name) => flags[name] !== ""),
+  };
 }
 
 /** Relative times are not accepted, because a flag is read again at every start. */

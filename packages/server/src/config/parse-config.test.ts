@@ -892,7 +892,7 @@ test("--auto-join rejects settings that cannot work", () => {
       /has no member named "m2", which is this host's name: set --name/,
     ],
     [[...AUTO_JOIN, "--initial-auth"], /needs --client-cert-auth/],
-    [[...AUTO_JOIN, "--initial-restore-at=7"], /needs the URL of an archive/],
+    [[...AUTO_JOIN, "--initial-restore-at=7"], /needs --initial-restore-from/],
     [
       [...AUTO_JOIN, "--initial-restore-from=file:///a", "--initial-restore-at=now"],
       /must be a revision or a time/,
@@ -906,7 +906,7 @@ test("--auto-join rejects settings that cannot work", () => {
 test("--initial-restore-at rejects a day that its month lacks", () => {
   const argv = [...AUTO_JOIN, "--name=m2", "--peer-auto-tls", "--initial-restore-from=file:///a"];
   const at = (day: string): string[] => [...argv, `--initial-restore-at=${day}T23:30:00-05:00`];
-  assert.equal(run(at("2026-02-28")).initialRestore?.kind, "archive");
+  assert.equal(run(at("2026-02-28")).initialRestore?.target.timeMs, Date.UTC(2026, 2, 1, 4, 30));
   assert.match(String(getRejection(at("2026-02-30"))), /must be a revision or a time/);
 });
 

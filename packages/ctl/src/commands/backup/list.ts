@@ -2,13 +2,13 @@
 import type { Command } from "../../command.ts";
 import { badArguments } from "../../ctl-error.ts";
 import { timelineJson, timelineLines, timelineTable } from "./format-timelines.ts";
-import { withArchive } from "./with-archive.ts";
+import { findFrom, withArchive } from "./with-archive.ts";
 
 export const backupList: Command = async (context) => {
   if (context.args.length > 0) {
     throw badArguments("backup list takes no arguments; name the archive with --from");
   }
-  return withArchive(context, async (archive) => {
+  return withArchive(context, await findFrom(context), async (archive) => {
     const timelines = await archive.timelines();
     return {
       kind: "listing",

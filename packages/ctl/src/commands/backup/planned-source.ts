@@ -1,10 +1,12 @@
 /** A planned restore from an archive, and its description for every destination. */
 import type {
   BackupArchive,
+  FoundBackup,
   PlannedRestore,
   RestoredPoint,
   RestoredState,
 } from "@kvorum/server/offline";
+import type { CommandContext } from "../../command.ts";
 import { isoTime } from "../../diagnosis/backup-summary.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import type { Io } from "../../io/io.ts";
@@ -12,11 +14,37 @@ import { withWorkDirectory } from "../../io/work-directory.ts";
 import { formatKeyCount, pluralize } from "../../printers/format-key.ts";
 import { formatTimestamp } from "../../printers/wall-time.ts";
 import { formatPoint, type ResultFields } from "../shared/result-listing.ts";
-import { withReplayProgress } from "./with-archive.ts";
+import { optionalTimeFlag } from "../shared/time-flag.ts";
+import { withArchive, withReplayProgress } from "./with-archive.ts";
 
 export interface PlannedSource {
   readonly archive: BackupArchive;
   readonly plan: PlannedRestore;
+}
+
+export function withPlannedSource<T>(
+  context: CommandContext,
+  from: FoundBackup | undefined,
+  work: (source: PlannedSource) => Promise<T>,
+  clusterTimeline?: string,
+): Promise<T> {
+  const { flags, io } = context;
+  // `snapshot restore` cannot select a point.
+  const to = flags.has("to") ? optionalTimeFlag(flags, "to") : undefined;
+  const timeline = (flags.has("timeline") && flags.string("timeline")) || undefined;
+  return withArchive(context, from, async (archive) => {
+    const point = { revision: to?.revision, timeMs: to?.time };
+    // The dry run of a prefix lists its keys, so it must read them.
+    const isPreview = flags.bool("dry-run") && !flags.changed("prefix");
+    const plan = await archive.plan({ timeline, clusterTimeline, ...point }, { isPreview });
+    if (plan.lacksIdentity) {
+      io.err("Warning: the backup is encrypted; the restore itself needs --identity\n");
+    }
+    if (plan.isSuspect) {
+      io.err(`Warning: the last "backup verify" of timeline ${plan.timeline} failed\n`);
+    }
+    return work({ archive, plan });
+  });
 }
 
 export function formatPlanned({ plan }: PlannedSource): string {

@@ -11,7 +11,7 @@ import { pluralize } from "../../printers/format-key.ts";
 import { rejectEmptyFlags } from "../shared/arguments.ts";
 import { rejectFlags } from "../shared/restore/restore-options.ts";
 import { timelineJson, timelineLines, timelineTable } from "./format-timelines.ts";
-import { withArchive } from "./with-archive.ts";
+import { findFrom, withArchive } from "./with-archive.ts";
 
 const LIMITS = ["retention", "retention-count"];
 
@@ -67,7 +67,7 @@ export const backupPrune: Command = async (context) => {
   const isDryRun = flags.bool("dry-run");
   // A read-only context also protects the archive that is found through it.
   if (!isDryRun && !flags.changed("from")) await (await context.session()).checkWritable();
-  return withArchive(context, async (archive, clusterTimeline) => {
+  return withArchive(context, await findFrom(context), async (archive, clusterTimeline) => {
     const plan = await archive.planPrune({ ...options, clusterTimeline });
     if (plan.isHeldBack) {
       io.err(

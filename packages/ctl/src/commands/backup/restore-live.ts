@@ -1,5 +1,6 @@
 /** `backup restore --live`: restores all keys, or one prefix, from an archive into the running cluster. */
 import { type BackupStatus, EtcdError, GrpcCode } from "@kvorum/proto";
+import type { FoundBackup } from "@kvorum/server/offline";
 import { isPermissionDenied, isRangeEmpty } from "../../bulk/read-keys.ts";
 import type { CommandContext } from "../../command.ts";
 import { commandError } from "../../ctl-error.ts";
@@ -7,6 +8,7 @@ import { prefixRange } from "../../input/key-range.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import type { Listing } from "../../report.ts";
 import {
+  checkLiveRestore,
   type LiveRestore,
   liveReport,
   planLiveRestore,
@@ -20,6 +22,7 @@ import {
   formatRestored,
   type PlannedSource,
   sourceFields,
+  withPlannedSource,
   withRestoredState,
 } from "./planned-source.ts";
 
@@ -39,7 +42,7 @@ async function checkLineage(
   );
 }
 
-export async function restoreToCluster(
+async function restoreToCluster(
   context: CommandContext,
   source: PlannedSource,
   live: LiveRestore,
@@ -65,7 +68,7 @@ export async function restoreToCluster(
 }
 
 /** Returns undefined if the caller lacks the root role, which writing back a prefix does not require. */
-export async function tryReadAncestry({
+async function tryReadAncestry({
   client,
   call,
 }: Store): Promise<Pick<BackupStatus, "lineage" | "timeline"> | undefined> {
@@ -80,7 +83,7 @@ export async function tryReadAncestry({
   }
 }
 
-export async function restorePrefix(
+async function restorePrefix(
   context: CommandContext,
   source: PlannedSource,
   lineage: string | undefined,
@@ -101,4 +104,18 @@ export async function restorePrefix(
     const resumeHint = `run the command again with --timeline ${timeline} --to ${revision}`;
     return writeBackPrefix(context, state, resumeHint);
   });
+}
+
+export async function restoreArchive(
+  context: CommandContext,
+  from: FoundBackup | undefined,
+): Promise<Listing | undefined> {
+  if (context.flags.changed("prefix")) {
+    const cluster = await tryReadAncestry(await context.session());
+    const restore = (source: PlannedSource) => restorePrefix(context, source, cluster?.lineage);
+    return withPlannedSource(context, from, restore, cluster?.timeline);
+  }
+  const live = await checkLiveRestore(context);
+  const restore = (source: PlannedSource) => restoreToCluster(context, source, live);
+  return withPlannedSource(context, from, restore, live.timeline);
 }

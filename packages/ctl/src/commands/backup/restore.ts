@@ -12,11 +12,12 @@ import {
   readDataDirFlags,
   rejectFlags,
 } from "../shared/restore/restore-options.ts";
-import type { PlannedSource } from "./planned-source.ts";
-import { restoreToCluster, restorePrefix, tryReadAncestry } from "./restore-live.ts";
+import { restoreFileToDataDir } from "../snapshot/restore.ts";
+import { restoreFile } from "../snapshot/restore-live.ts";
+import { withPlannedSource } from "./planned-source.ts";
+import { restoreArchive } from "./restore-live.ts";
 import { restoreToDataDir, restoreToFile, withOutput } from "./restore-offline.ts";
-import { withArchive } from "./with-archive.ts";
-import { checkLiveRestore } from "../shared/restore/replace-contents.ts";
+import { findFrom } from "./with-archive.ts";
 
 const FORMAT_NAME = /^(?:json|yaml|table|raw|(?:go-)?template(?:=.*)?)$/s;
 
@@ -32,7 +33,7 @@ function checkFlags(flags: FlagValues): void {
   if ([flags.changed("data-dir"), output !== "", isLive].filter(Boolean).length !== 1) {
     throw badArguments("backup restore requires exactly one of --data-dir, --output and --live");
   }
-  checkLiveFlags(flags, ["allow-other-cluster"]);
+  checkLiveFlags(flags);
   if (output !== "") rejectFlags(flags, DATA_DIR_FLAG_NAMES, "requires --data-dir");
   if (!isLive && !flags.changed("from")) {
     throw badArguments("--data-dir and --output require --from, the archive to restore from");
@@ -47,40 +48,25 @@ export const backupRestore: Command = async (context) => {
   }
   checkFlags(flags);
   checkPreviewFlags(context);
-  const to = optionalTimeFlag(flags, "to");
-  const timeline = flags.string("timeline") || undefined;
-  const withSource = <T>(
-    work: (source: PlannedSource) => Promise<T>,
-    clusterTimeline?: string,
-  ): Promise<T> =>
-    withArchive(context, async (archive) => {
-      const point = { revision: to?.revision, timeMs: to?.time };
-      // The dry run of a prefix lists its keys, so it must read them.
-      const isPreview = flags.bool("dry-run") && !flags.changed("prefix");
-      const plan = await archive.plan({ timeline, clusterTimeline, ...point }, { isPreview });
-      if (plan.lacksIdentity) {
-        context.io.err("Warning: the backup is encrypted; the restore itself needs --identity\n");
-      }
-      if (plan.isSuspect) {
-        context.io.err(`Warning: the last "backup verify" of timeline ${plan.timeline} failed\n`);
-      }
-      return work({ archive, plan });
-    });
-  if (flags.changed("data-dir")) {
-    return withSource((source) => restoreToDataDir(context, source, readDataDirFlags(flags)));
-  }
+  // An invalid time is reported before the backup is opened.
+  optionalTimeFlag(flags, "to");
+  const find = () => findFrom(context, ["to", "timeline", "output"]);
   if (flags.changed("output")) {
-    return withOutput(context, (stream) =>
-      withSource((source) => restoreToFile(context, source, stream)),
+    return withOutput(context, async (stream) =>
+      withPlannedSource(context, await find(), (source) => restoreToFile(context, source, stream)),
     );
   }
-  if (flags.changed("prefix")) {
-    const cluster = await tryReadAncestry(await context.session());
-    return withSource(
-      (source) => restorePrefix(context, source, cluster?.lineage),
-      cluster?.timeline,
-    );
+  const found = await find();
+  const isLive = flags.bool("live");
+  if (found?.kind === "snapshot") {
+    if (!isLive) rejectFlags(flags, ["dry-run"], "requires --live or a continuous backup");
+    const argument = { io: context.io, flags, path: found.location, found, skipsHashCheck: false };
+    return isLive
+      ? restoreFile(context, argument, !flags.bool("allow-other-cluster"))
+      : restoreFileToDataDir(context, argument);
   }
-  const live = await checkLiveRestore(context);
-  return withSource((source) => restoreToCluster(context, source, live), live.timeline);
+  if (isLive) return restoreArchive(context, found);
+  return withPlannedSource(context, found, (source) =>
+    restoreToDataDir(context, source, readDataDirFlags(flags)),
+  );
 };

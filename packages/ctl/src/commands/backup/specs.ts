@@ -8,6 +8,11 @@ const FROM: FlagSpec = {
   kind: "string",
   usage: "archive to use: s3://BUCKET/PATH, file:///PATH or a directory (default: the cluster's)",
 };
+const ANY_FROM: FlagSpec = {
+  ...FROM,
+  usage:
+    "archive, snapshot or directory of snapshots: a path, a URL, or - (default: the cluster's archive)",
+};
 const FROM_HELP =
   "With --from, no cluster is contacted. S3 credentials come from the usual AWS variables and profiles.";
 
@@ -56,7 +61,7 @@ ${FROM_HELP}`,
   # Verify only what a restore of the latest state needs
   kvorumctl backup verify --from s3://backups/prod --identity key.txt --latest`,
   flags: [
-    FROM,
+    ANY_FROM,
     IDENTITY_FLAG,
     { name: "timeline", kind: "string", usage: "verify only this timeline (an ID or its prefix)" },
     { name: "latest", kind: "bool", usage: "verify only the newest snapshot and the log after it" },
@@ -120,7 +125,7 @@ ${LIVE_HELP}`,
   # Preview writing back one prefix
   kvorumctl backup restore --live --prefix /app/ --to 2h --dry-run --diff`,
   flags: [
-    { ...FROM, usage: FROM.usage.replace("default:", "default with --live:") },
+    { ...FROM, usage: ANY_FROM.usage.replace("default:", "default with --live:") },
     { name: "to", kind: "string", usage: "time or revision to restore (default: the latest)" },
     { name: "timeline", kind: "string", usage: "timeline to restore from (an ID or its prefix)" },
     IDENTITY_FLAG,
@@ -142,11 +147,6 @@ ${LIVE_HELP}`,
       usage: "no effect: a bumped revision is always marked compacted",
     },
     ...LIVE_FLAGS,
-    {
-      name: "allow-other-cluster",
-      kind: "bool",
-      usage: "with --live, accept a backup of an unrelated cluster",
-    },
   ],
   load: async () => (await import("./restore.ts")).backupRestore,
 };

@@ -1,6 +1,6 @@
 /** Opens the archive that `--from` names, or else the cluster's, and reports the progress of reading it. */
 import { fileURLToPath } from "node:url";
-import type { BackupArchive, ReplayOptions } from "@kvorum/server/offline";
+import type { BackupArchive, FoundBackup, ReplayOptions } from "@kvorum/server/offline";
 import type { CommandContext } from "../../command.ts";
 import { commandError } from "../../ctl-error.ts";
 import { tryStat } from "../../io/file-identity.ts";
@@ -8,7 +8,8 @@ import type { Io } from "../../io/io.ts";
 import { openProgress, type Progress } from "../../io/progress.ts";
 import { withOffline } from "../../offline.ts";
 import { readIdentities } from "../../input/identities.ts";
-import { readArchiveUrl } from "../shared/archive-flags.ts";
+import { findBackup } from "../../input/snapshot-input.ts";
+import { rejectEmptyFlags } from "../shared/arguments.ts";
 import { readBackupStatus } from "../shared/read-backup-status.ts";
 import { readStorageEngine } from "../shared/restore/restore-options.ts";
 import { checkFormat } from "../shared/result-listing.ts";
@@ -38,18 +39,32 @@ async function findClusterArchive(context: CommandContext): Promise<Location> {
   return { url, clusterTimeline: (archiver !== "" && timeline) || undefined };
 }
 
+/** Resolves to undefined without `--from`. `archiveFlags` are the command's flags that a snapshot cannot satisfy. */
+export async function findFrom(
+  context: CommandContext,
+  archiveFlags: readonly string[] = [],
+): Promise<FoundBackup | undefined> {
+  const { flags, io } = context;
+  rejectEmptyFlags(flags, ["from"]);
+  await checkFormat(context);
+  const path = flags.string("from");
+  return path === "" ? undefined : findBackup({ io, flags, path }, archiveFlags);
+}
+
 export async function withArchive<T>(
   context: CommandContext,
+  from: FoundBackup | undefined,
   work: (archive: BackupArchive, clusterTimeline: string | undefined) => Promise<T>,
 ): Promise<T> {
   const { flags, io } = context;
-  const from = readArchiveUrl(context);
-  await checkFormat(context);
+  if (from?.kind === "snapshot") {
+    throw commandError(
+      `${from.name} is a snapshot file, which has no timelines; name a continuous backup`,
+    );
+  }
   const storageEngine = flags.has("storage-engine") ? readStorageEngine(flags) : undefined;
   const identities = await readIdentities(context);
-  const { url, clusterTimeline }: Location = from
-    ? { url: from }
-    : await findClusterArchive(context);
+  const { url, clusterTimeline }: Location = from ?? (await findClusterArchive(context));
   const archive = await withOffline((offline) =>
     offline.openArchive(url, { identities, environment: io.env, storageEngine }),
   );

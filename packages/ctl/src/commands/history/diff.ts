@@ -93,7 +93,7 @@ async function diffFiles(context: CommandContext, before: string, after: string)
   // Report an unknown format before an invalid file.
   const printer = await choosePrinter(context.path, context.flags);
   if (before === "-" && after === "-") throw badArguments("only one snapshot can come from stdin");
-  const input = { io: context.io, flags: context.flags, operation: "open" } as const;
+  const input = { io: context.io, flags: context.flags };
   const found = await withSnapshotFile({ ...input, path: before }, (first) =>
     withSnapshotFile({ ...input, path: after }, (second) =>
       withOffline((offline) => offline.compareSnapshots(first, second)),

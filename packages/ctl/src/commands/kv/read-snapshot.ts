@@ -33,7 +33,7 @@ export function readSnapshot(
   request: RangeRequest,
   select: Select = selectInMemory(request),
 ): Promise<RangeResponse> {
-  return withSnapshotFile({ ...source, path, operation: "open", spoolFallbacks: ["."] }, (file) =>
+  return withSnapshotFile({ ...source, path, spoolFallbacks: ["."] }, (file) =>
     withWorkDirectory(["."], (workDirectory) => readFile(file, workDirectory, request, select)),
   );
 }

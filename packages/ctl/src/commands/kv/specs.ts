@@ -80,7 +80,7 @@ export const get: CommandDeclaration = {
       name: "snapshot",
       extension: true,
       kind: "string",
-      usage: "read from this snapshot file instead of a cluster",
+      usage: "read from this snapshot or other backup instead of a cluster",
     },
     { ...IDENTITY_FLAG, extension: true },
     { name: "keys-only", kind: "bool", usage: "omit the values" },

@@ -42,11 +42,11 @@ export async function protectNewer(
   memberIds: readonly string[] = [],
 ): Promise<void> {
   if (saved.isConfirmed || (!isObjectUrl(path) && !(await tryStat(path))?.size)) return;
-  const revision = await withSnapshotFile({ io, path, operation: "open" }, (file) =>
+  const revision = await withSnapshotFile({ io, path }, (file) =>
     findNewerRevision(file, saved, memberIds),
   ).catch((error: unknown) => {
     if ((error as { cause?: { kind?: string } }).cause?.kind === "not-found") return undefined;
-    const [reason] = formatError(error).split(";");
+    const [reason] = formatError(error).split(/;|: name /);
     throw new Error(
       `the snapshot is unconfirmed, and cannot be compared with the one that it would replace (${reason}); save it under another name`,
     );

@@ -2,10 +2,9 @@
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
-import { checkPreviewFlags } from "../../bulk/run-bulk-change.ts";
 import type { CommandContext } from "../../command.ts";
-import { badArguments, commandError } from "../../ctl-error.ts";
-import { withSnapshotFile } from "../../input/snapshot-input.ts";
+import { commandError } from "../../ctl-error.ts";
+import { type SnapshotArgument, withSnapshotFile } from "../../input/snapshot-input.ts";
 import { withWorkDirectory } from "../../io/work-directory.ts";
 import { withOffline } from "../../offline.ts";
 import { formatKeyCount } from "../../printers/format-key.ts";
@@ -36,10 +35,8 @@ async function verifyDigest(file: string, name: string): Promise<void> {
   try {
     digest.verify();
   } catch (error) {
-    const problem = hasDigest(digest.size)
-      ? "is corrupt: it does not match its checksum; use another backup"
-      : "has no checksum: it is truncated, or a copy of etcd's database file, which needs --skip-hash-check";
-    throw commandError(`${name} ${problem}`, { cause: error });
+    const text = `${name} is corrupt: it does not match its checksum; use another backup`;
+    throw commandError(text, { cause: error });
   }
 }
 
@@ -63,8 +60,12 @@ async function openUnchanged(file: string): Promise<Upload> {
   return { totalBytes: size, chunks: readFile(file, size) };
 }
 
-async function restorePrefix(context: CommandContext, file: string, name: string): Promise<void> {
-  const skipHashCheck = context.flags.bool("skip-hash-check");
+async function restorePrefix(
+  context: CommandContext,
+  file: string,
+  name: string,
+  skipHashCheck: boolean,
+): Promise<void> {
   await withWorkDirectory(["."], async (workDirectory) => {
     const state = await withOffline((offline) =>
       offline.loadSnapshot(file, { workDirectory, skipHashCheck }),
@@ -83,23 +84,17 @@ async function restorePrefix(context: CommandContext, file: string, name: string
 
 export async function restoreFile(
   context: CommandContext,
-  path: string,
+  argument: SnapshotArgument & { readonly skipsHashCheck: boolean },
+  refusesOtherCluster = false,
 ): Promise<Listing | undefined> {
   const { flags, io } = context;
-  checkPreviewFlags(context);
   const isDryRun = flags.bool("dry-run");
-  if (io.isQuiet === true && (isDryRun || !flags.bool("yes"))) {
-    throw badArguments(
-      "--quiet hides the preview, so with --live it requires --yes and excludes --dry-run",
-    );
-  }
-  const skipsHashCheck = flags.bool("skip-hash-check");
+  const { skipsHashCheck } = argument;
   const live = flags.changed("prefix") ? undefined : await checkLiveRestore(context);
   if (live === undefined && !isDryRun) await (await context.session()).checkWritable();
-  const name = path === "-" ? "stdin" : path;
   return withSnapshotFile(
-    { io, flags, path, operation: "open", spoolFallbacks: ["."] },
-    async (file) => {
+    { ...argument, spoolFallbacks: ["."] },
+    async (file, { name, location }) => {
       if (!skipsHashCheck) await verifyDigest(file, name);
       const origin = await withOffline((offline) => offline.describeSnapshot(file));
       const { isOtherCluster, isOwn, warnings } = await compareOrigin(
@@ -107,14 +102,25 @@ export async function restoreFile(
         name,
         origin,
       );
+      if (isOtherCluster === true && refusesOtherCluster) {
+        throw commandError(
+          `${warnings[0]}; nothing was changed; check --from and the endpoints, or pass --allow-other-cluster`,
+        );
+      }
       if (live === undefined) {
         for (const warning of warnings) io.err(`Warning: ${warning}\n`);
-        await restorePrefix(context, file, name);
+        await restorePrefix(context, file, name, skipsHashCheck);
         return undefined;
       }
       const { revision, totalKey: keys } = await verifyFile(io, file);
       const description = `revision ${revision} of ${name}, ${formatKeyCount(keys)}`;
-      const fields = { dryRun: isDryRun, file: path, revision, keys, otherCluster: isOtherCluster };
+      const fields = {
+        dryRun: isDryRun,
+        file: location,
+        revision,
+        keys,
+        otherCluster: isOtherCluster,
+      };
       const plan = await planLiveRestore(live, {
         description,
         warnings,

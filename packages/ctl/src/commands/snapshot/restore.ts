@@ -1,6 +1,4 @@
-import { existsSync } from "node:fs";
-import { readdir, realpath, stat } from "node:fs/promises";
-import { basename, dirname, join } from "node:path";
+import { dirname } from "node:path";
 import type { RestoreOptions, SnapshotDescription } from "@kvorum/server/offline";
 import { shellQuote } from "@kvorum/proto/text";
 import { offlineResumeLines } from "../../advice/resume-backup.ts";
@@ -8,9 +6,9 @@ import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { badArguments } from "../../ctl-error.ts";
 import { logLine, logWarning } from "../../io/log.ts";
-import { hasDigest } from "../shared/snapshot-digest.ts";
-import { withSnapshotFile } from "../../input/snapshot-input.ts";
+import { findBackup, type SnapshotArgument, withSnapshotFile } from "../../input/snapshot-input.ts";
 import { withOffline } from "../../offline.ts";
+import type { Listing } from "../../report.ts";
 import { singleArgument } from "../shared/arguments.ts";
 import { describeInvocation } from "../shared/restore/restore-advice.ts";
 import {
@@ -28,22 +26,8 @@ import {
 } from "./snapshot-summary.ts";
 import { withQuiet } from "./with-quiet.ts";
 
-/**
- * Returns a warning if the database file is inside a data directory. Such a file may lack recent writes, because etcd
- * acknowledges them once they are in the WAL.
- */
-async function dataDirectoryWarning(path: string): Promise<string | undefined> {
-  const snapDir = dirname(await realpath(path).catch(() => path));
-  if (basename(snapDir) !== "snap") return undefined;
-  const memberDir = dirname(snapDir);
-  if (existsSync(join(memberDir, "STORE"))) {
-    return 'this file was left by etcd in a Kvorum data directory and lacks all writes made through Kvorum; start Kvorum on that directory and use "snapshot save"';
-  }
-  const walDir = join(memberDir, "wal");
-  const hasWal = (await readdir(walDir).catch(() => [])).some((name) => name.endsWith(".wal"));
-  if (!hasWal && basename(memberDir) !== "member") return undefined;
-  return `recent writes may be missing: etcd's WAL (${hasWal ? walDir : "its --wal-dir"}) is not replayed; to include them, start etcd on that data directory and use "snapshot save"`;
-}
+const SAME_DATA =
+  "restore the other members from the same file or revision: a member with a newer backup gets another cluster ID, and cannot join";
 
 function describeBump(options: Pick<RestoreOptions, "autoBump" | "bumpRevision">): string {
   if (options.autoBump === true)
@@ -94,54 +78,78 @@ export const snapshotRestore: Command = withQuiet(async (context) => {
   if (hasAutoBumpFlag) {
     rejectFlags(flags, ["bump-revision", "prefix"], "cannot be combined with --auto-bump");
   }
+  const argument = { io, flags, path, skipsHashCheck: flags.bool("skip-hash-check") };
   if (flags.has("live")) {
     checkLiveFlags(flags, ["dry-run"]);
-    if (flags.bool("live")) return (await import("./restore-live.ts")).restoreFile(context, path);
+    if (flags.bool("live")) return restoreLive(context, argument);
   }
-  const bumpRevision = flags.bigint("bump-revision");
-  const markCompacted = flags.bool("mark-compacted");
-  const autoBump = !flags.changed("bump-revision");
-  if (!hasAutoBumpFlag && bumpRevision > 0n !== markCompacted) {
+  if (!hasAutoBumpFlag && flags.bigint("bump-revision") > 0n !== flags.bool("mark-compacted")) {
     throw badArguments("--mark-compacted required if --revision-bump > 0");
   }
+  // A missing digest is left to the import, which reports it in etcdutl's words.
+  const skipsHashCheck = argument.skipsHashCheck || undefined;
+  return restoreFileToDataDir(context, { ...argument, operation: "open", skipsHashCheck });
+});
+
+async function restoreLive(
+  context: CommandContext,
+  argument: SnapshotArgument & { readonly skipsHashCheck: boolean },
+): Promise<Listing | undefined> {
+  const { flags, io } = context;
+  (await import("../../bulk/run-bulk-change.ts")).checkPreviewFlags(context);
+  if (io.isQuiet === true && (flags.bool("dry-run") || !flags.bool("yes"))) {
+    throw badArguments(
+      "--quiet hides the preview, so with --live it requires --yes and excludes --dry-run",
+    );
+  }
+  const found = await findBackup(argument);
+  return found.kind === "archive"
+    ? (await import("../backup/restore-live.ts")).restoreArchive(context, found)
+    : (await import("./restore-live.ts")).restoreFile(context, { ...argument, found });
+}
+
+export async function restoreFileToDataDir(
+  context: CommandContext,
+  argument: SnapshotArgument,
+): Promise<undefined> {
+  const { flags, io } = context;
+  const skipHashCheck = argument.skipsHashCheck === true;
+  const bumpRevision = flags.bigint("bump-revision");
+  const markCompacted = bumpRevision > 0n;
+  const autoBump = !flags.changed("bump-revision");
   const target = readDataDirFlags(flags);
-  const { dataDir } = target;
-  const skipHashCheck = flags.bool("skip-hash-check");
-  const source = kvorumctl("snapshot restore", [/^-./.test(path) ? `./${path}` : path], {
-    "skip-hash-check": skipHashCheck,
-    "bump-revision": !autoBump && String(bumpRevision),
-    "mark-compacted": markCompacted,
-  });
-  const initSource = { restore: path, "skip-hash-check": skipHashCheck };
-  const options: Omit<RestoreOptions, "snapshotPath"> = {
-    ...target,
-    advice: {
-      ...describeInvocation(context, target, source, initSource),
-      warn: (message) => logWarning(io, message),
-    },
-    skipHashCheck,
-    bumpRevision,
-    markCompacted,
-    autoBump,
-    // Log the path that the user passed instead of its temporary copy.
-    log: (message, fields) => {
-      if (io.stderrIsTTY) return;
-      logLine(io, "info", message, "path" in fields ? { ...fields, path } : fields);
-    },
-  };
-  const spoolFallbacks = [dirname(dataDir), dataDir];
-  const input = { io, flags, path, operation: "open", spoolFallbacks } as const;
-  await withSnapshotFile(input, async (file) => {
-    const warning = hasDigest((await stat(file)).size)
-      ? undefined
-      : await dataDirectoryWarning(path);
-    if (warning !== undefined) logWarning(io, warning, { path });
+  const spoolFallbacks = [dirname(target.dataDir), target.dataDir];
+  await withSnapshotFile({ ...argument, spoolFallbacks }, async (file, snapshot) => {
+    const path = snapshot.location;
+    const source = kvorumctl("snapshot restore", [/^-./.test(path) ? `./${path}` : path], {
+      "skip-hash-check": skipHashCheck,
+      "bump-revision": !autoBump && String(bumpRevision),
+      "mark-compacted": markCompacted,
+    });
+    const initSource = { restore: path, "skip-hash-check": skipHashCheck };
+    const options: Omit<RestoreOptions, "snapshotPath"> = {
+      ...target,
+      advice: {
+        ...describeInvocation(context, target, source, initSource),
+        warn: (message) => logWarning(io, message),
+      },
+      skipHashCheck,
+      bumpRevision,
+      markCompacted,
+      autoBump,
+      // The log names the snapshot instead of its temporary copy.
+      log: (message, fields) => {
+        if (io.stderrIsTTY) return;
+        logLine(io, "info", message, "path" in fields ? { ...fields, path } : fields);
+      },
+    };
     await withFileProgress(io, "restoring", file, (offline, onProgress) =>
       offline.restoreSnapshot({ ...options, snapshotPath: file, onProgress }),
     );
     const description = await withOffline((offline) => offline.describeSnapshot(file));
     for (const text of provenanceWarnings(description.provenance)) logWarning(io, text);
+    if (snapshot.isChosen === true && memberNames(target).length > 1) logWarning(io, SAME_DATA);
     if (wantsSummary(context)) printRestored(context, options, description);
   });
   return undefined;
-});
+}

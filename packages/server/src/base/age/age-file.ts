@@ -27,16 +27,19 @@ export interface DecryptOptions {
 }
 
 export interface PeekedStream {
-  /** At least `AGE_HEAD_BYTES`, unless the stream is shorter. */
+  /** At least `headBytes`, unless the stream is shorter. */
   readonly head: Buffer;
   /** All bytes, including those of `head`. */
   readonly chunks: AsyncIterable<Uint8Array>;
 }
 
-export async function peekStream(source: AsyncIterable<Uint8Array>): Promise<PeekedStream> {
+export async function peekStream(
+  source: AsyncIterable<Uint8Array>,
+  headBytes: number = AGE_HEAD_BYTES,
+): Promise<PeekedStream> {
   const rest = copySlices(source);
   const first: Uint8Array[] = [];
-  for (let bytes = 0; bytes < AGE_HEAD_BYTES;) {
+  for (let bytes = 0; bytes < headBytes;) {
     const { value } = await rest.next();
     if (value === undefined) break;
     first.push(value);

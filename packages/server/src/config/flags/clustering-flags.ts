@@ -172,7 +172,7 @@ export const AUTO_JOIN = {
     kind: "string",
     scope: "run",
     extension: true,
-    help: "When --auto-join bootstraps, restore this archive URL or snapshot file.",
+    help: "When --auto-join bootstraps, restore this backup, given as for kvorum init --restore.",
   },
   "initial-restore-at": {
     kind: "string",

@@ -62,7 +62,7 @@ import {
 } from "../startup/init-journal.ts";
 import { type InitOptions, type RestoreRequest, toRepeatedFlags } from "./init-options.ts";
 import { certificateHosts, checkCanListen, chooseMemberUrls } from "./member-urls.ts";
-import { RESTORE_WORK_DIR, restoreData, type RestoredRevision } from "./restore-data.ts";
+import { RESTORE_WORK_DIR, restoreData, type RestoredData } from "./restore-data.ts";
 
 const LOCK = "init.lock";
 const TOKEN_BYTES = 16;
@@ -77,7 +77,7 @@ export interface InitResult {
   readonly dataDir: string;
   readonly settings: JoinedSettings;
   /** Present with `--restore`. */
-  readonly restored?: RestoredRevision & {
+  readonly restored?: RestoredData["point"] & {
     readonly keptCa: boolean;
     readonly oldMembers: OldMemberSearch;
     readonly warnings: readonly string[];

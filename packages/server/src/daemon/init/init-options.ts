@@ -90,7 +90,7 @@ export const COMMAND: Subcommand = {
     ),
     text(
       "restore",
-      "Snapshot file or continuous backup to restore: a path, a file:// or s3:// URL, or - for stdin.",
+      "Snapshot, directory of snapshots or continuous backup: a path, a URL, or - for stdin.",
     ),
     ...RESTORE_FLAGS,
     supported("start", "bool", "Run the member afterward, instead of exiting."),

@@ -1,5 +1,6 @@
 /** Files and keys in the age format. The library is loaded on the first use. */
-export { isAgeFile } from "../../base/age/age-armor.ts";
+import type { Decryptor } from "../../base/age/cipher.ts";
+
 export { parseRecipients } from "../../base/age/recipients.ts";
 
 export interface EncryptedInput {
@@ -31,12 +32,13 @@ export async function* decryptFile(
   chunks: AsyncIterable<Uint8Array>,
   { name, getIdentities }: EncryptedInput,
 ): AsyncGenerator<Uint8Array> {
-  const { createDecryptor } = await import("../../base/age/age.ts");
-  const getDecryptor = async () => {
-    const identities = await getIdentities();
-    return identities === undefined ? undefined : createDecryptor(identities);
-  };
+  const getDecryptor = async () => toDecryptor(await getIdentities());
   yield* (await import("../../base/age/age-file.ts")).decryptFile(chunks, { name, getDecryptor });
+}
+
+export async function toDecryptor(identities: string | undefined): Promise<Decryptor | undefined> {
+  if (identities === undefined) return undefined;
+  return (await import("../../base/age/age.ts")).createDecryptor(identities);
 }
 
 export async function addArmor(file: Uint8Array): Promise<Uint8Array> {

@@ -6,6 +6,7 @@ import type { Env, LogLevel } from "../../base/env/env.ts";
 import { createNodeEnv } from "../../base/env/node-env.ts";
 import { RootFileSystem } from "../../base/env/root-file-system.ts";
 import type { RestoreDeps } from "../../member/snapshot-restore/restore.ts";
+import { toDecryptor } from "./age.ts";
 
 const ROOT = 0;
 
@@ -38,8 +39,7 @@ export async function openArchiveReader(
   const { openObjectStore } = await import("../../base/object-store/open-store.ts");
   const reader = await import("../../features/backup/restore/archive-reader.ts");
   const { identities, environment } = options;
-  const age = identities === undefined ? undefined : await import("../../base/age/age.ts");
-  const decryptor = await age?.createDecryptor(identities!);
+  const decryptor = await toDecryptor(identities);
   const deps = await createGuardedDeps("warn", options.storageEngine);
   const store = await openObjectStore(parseStoreUrl(url), deps.env, environment);
   return new reader.ArchiveReader({ deps, store, decryptor });

@@ -34,8 +34,12 @@ import type { RestoreOptions } from "../../member/snapshot-restore/snapshot-sour
 import type { SnapshotContents } from "../../store/snapshot-file/offline/snapshot-contents.ts";
 import type { PositionScanner } from "../../store/snapshot-file/offline/position-scanner.ts";
 import type { SnapshotStatus } from "../../store/snapshot-file/offline/status.ts";
+import { type EncryptedInput, toDecryptor } from "./age.ts";
+import type { FindOptions, FoundBackup, FoundSnapshot } from "./find-backup.ts";
+import type { PlainOptions } from "./plain-snapshot.ts";
 
 export * from "./age.ts";
+export type { FoundBackup, FoundSnapshot } from "./find-backup.ts";
 export { dumpWal, type WalDumpItem } from "../../consensus/wal/dump-wal.ts";
 export { openObject, type OpenedObject } from "./objects.ts";
 export { findGoRejection, type GoRejection } from "../../transport/tls/go-compatibility.ts";
@@ -64,6 +68,22 @@ export type {
 } from "../../store/snapshot-file/offline/snapshot-contents.ts";
 export type { ScannedPosition } from "../../store/snapshot-file/offline/position-scanner.ts";
 export type { SnapshotStatus } from "../../store/snapshot-file/offline/status.ts";
+
+/** Resolves a path, a URL or "-" to a snapshot or an archive. */
+export async function findBackup(location: string, options: FindOptions): Promise<FoundBackup> {
+  return (await import("./find-backup.ts")).findBackup(location, options);
+}
+
+/** Calls `use` with the path of the snapshot as a plain, regular file. */
+export async function withPlainSnapshot<T>(
+  snapshot: FoundSnapshot,
+  options: Omit<PlainOptions, "getDecryptor"> & Pick<EncryptedInput, "getIdentities">,
+  use: (path: string) => Promise<T>,
+): Promise<T> {
+  const getDecryptor = async () => toDecryptor(await options.getIdentities());
+  const plain = await import("./plain-snapshot.ts");
+  return plain.withPlainSnapshot(snapshot, { ...options, getDecryptor }, use);
+}
 
 /** Throws if the file is missing or is not a valid bbolt database. */
 export async function snapshotStatus(

@@ -84,6 +84,11 @@ export const LIVE_FLAGS: readonly FlagSpec[] = [
   },
   ...WRITE_BACK_FLAGS,
   ...BULK_CHANGE_FLAGS,
+  {
+    name: "allow-other-cluster",
+    kind: "bool",
+    usage: "with --live, accept a backup of an unrelated cluster",
+  },
 ];
 
 export const LIVE_HELP = `--live replaces all keys and leases of the running cluster atomically. It requires the root role and

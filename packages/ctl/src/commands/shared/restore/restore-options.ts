@@ -67,9 +67,15 @@ export function readBump(flags: FlagValues): number | undefined {
 }
 
 /** `liveOnly` names the command's own flags that require `--live`. */
-export function checkLiveFlags(flags: FlagValues, liveOnly: readonly string[]): void {
+export function checkLiveFlags(flags: FlagValues, liveOnly: readonly string[] = []): void {
   if (!flags.bool("live")) {
-    const names = [...WHOLE_STORE_FLAG_NAMES, "prefix", ...PREFIX_FLAG_NAMES, ...liveOnly];
+    const names = [
+      ...WHOLE_STORE_FLAG_NAMES,
+      "prefix",
+      ...PREFIX_FLAG_NAMES,
+      "allow-other-cluster",
+      ...liveOnly,
+    ];
     return rejectFlags(flags, names, "requires --live");
   }
   rejectFlags(flags, DATA_DIR_FLAG_NAMES, "cannot be combined with --live");

@@ -41,11 +41,19 @@ test("the newest confirmed file is chosen, with a warning of a newer unconfirmed
     [named(2, ".db.gz")]: {},
     [named(1)]: {},
     [named(3, "-unconfirmed.db")]: {},
-    [named(4, ".db.part")]: {},
+    [named(2, ".db.gz.sha256")]: {},
     "lost+found": {},
   };
   assert.equal(await choose(files, warnings), named(2, ".db.gz"));
   assert.match(warnings.join(), /skipped the newer .*-unconfirmed\.db/);
+});
+
+test("a newer file that is half written or encrypted is not skipped silently", async () => {
+  for (const name of [named(2, ".db.0123456789abcdef.part"), named(2, ".db.gz.age")]) {
+    const warnings: string[] = [];
+    assert.equal(await choose({ [named(1)]: {}, [name]: {} }, warnings), named(1));
+    assert.ok(warnings.join().includes(`skipped the newer ${name}`));
+  }
 });
 
 test("a higher revision outranks a later time", async () => {

@@ -5,7 +5,8 @@ import { isNotFound } from "../../base/object-store/object-store.ts";
 import { errorCode } from "../../base/lib/error-code.ts";
 import { ValueError } from "../../base/lib/value-error.ts";
 
-const SNAPSHOT_NAME = /^kvorum-([0-9a-f]+)-(\d{8}T\d{6}\.\d{3}Z)((?:-[a-z]+)*)\.db(?:\.gz)?$/;
+const SNAPSHOT_NAME =
+  /^kvorum-([0-9a-f]+)-(\d{8}T\d{6}\.\d{3}Z)((?:-[a-z]+)*)\.db(?:\.gz)?([^/]*)$/;
 /** This many bytes hold the provenance, also of a compressed file. */
 const HEAD_BYTES = 4 * PROVENANCE_END;
 const CONCURRENT_READS = 32;
@@ -21,7 +22,7 @@ interface SavedFile {
   readonly name: string;
   readonly clusterId: string;
   readonly time: string;
-  /** False if the name marks the file as unconfirmed or partial. */
+  /** False if the name marks the file as unconfirmed or partial, or has a suffix such as `.part` or `.age`. */
   readonly isBackup: boolean;
 }
 
@@ -41,11 +42,12 @@ export async function findNewestSnapshot(
       .at(-1);
     if (example === undefined) {
       throw new ValueError(
-        `${location} holds no backups: name a snapshot, the directory of the snapshot job, or the cluster's backup-to`,
+        `${location} holds no backups; name a snapshot, the directory of the snapshot job, or the cluster's backup-to`,
       );
     }
-    const kind = files.length > 0 ? "only unconfirmed or partial snapshots" : "snapshot files";
-    throw new ValueError(`${location} holds ${kind}: name one, such as ${example}`);
+    const isMarked = /Z-[-a-z]+\.db/.test(example);
+    const kind = isMarked ? "only unconfirmed or partial snapshots" : "snapshot files";
+    throw new ValueError(`${location} holds ${kind}; name one, such as ${example}`);
   }
   const foreign = backups.findLast(({ clusterId }) => clusterId !== last.clusterId);
   if (foreign !== undefined) throw ambiguityError(location, last.name, foreign.name);
@@ -53,13 +55,14 @@ export async function findNewestSnapshot(
     ({ clusterId, time }) => clusterId === last.clusterId && time > last.time,
   );
   if (newer !== undefined)
-    warn(`skipped the newer ${newer.name}, which is not a complete, confirmed snapshot`);
+    warn(`skipped the newer ${newer.name}, which is unconfirmed, incomplete or renamed`);
   return chooseByRevision(location, last.name, await readRecords(listing, backups));
 }
 
 function parseName(name: string): SavedFile[] {
-  const [, clusterId, time = "", marks] = SNAPSHOT_NAME.exec(name) ?? [];
-  return clusterId === undefined ? [] : [{ name, clusterId, time, isBackup: marks === "" }];
+  const [, clusterId, time = "", marks, suffix] = SNAPSHOT_NAME.exec(name) ?? [];
+  const isBackup = marks === "" && suffix === "";
+  return clusterId === undefined ? [] : [{ name, clusterId, time, isBackup }];
 }
 
 /** The revision decides, as it does for `--keep`, so that a wrong clock cannot make old data look new. */
@@ -90,7 +93,7 @@ function isSameCluster(a: SnapshotProvenance, b: SnapshotProvenance): boolean | 
 
 function ambiguityError(location: string, first: string, second: string): ValueError {
   return new ValueError(
-    `${location} holds snapshots of more than one cluster, such as ${first} and ${second}: ` +
+    `${location} holds snapshots of more than one cluster, such as ${first} and ${second}; ` +
       "name a file, or give each cluster its own directory",
   );
 }
