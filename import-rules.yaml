@@ -150,6 +150,7 @@ ctl:
       diagnosis,
     ]
   commands/examples.ts: [grammar]
+  # The commands for snapshots and those for archives also take each other's kind of backup.
   commands/*:
     [
       server,
@@ -173,7 +174,10 @@ ctl:
       ui,
       commands/shared,
       commands/examples.ts,
+      commands/backup/restore-live.ts,
+      commands/snapshot/file-progress.ts,
+      commands/snapshot/restore-live.ts,
+      commands/snapshot/restore.ts,
     ]
-  commands/backup, commands/snapshot: [everything] # Each restores the other's kind of backup too.
   commands/root.ts: [grammar, commands]
   etcd-programs.ts, run.ts, main.ts: [everything]

@@ -197,7 +197,7 @@ auto-compaction-retention: "1h"
 # When --auto-join bootstraps, enable auth with a user root that authenticates by client certificate.
 #initial-auth: false
 
-# When --auto-join bootstraps, restore this backup, given as for kvorum init --restore.
+# When --auto-join bootstraps, restore this snapshot, directory of snapshots or archive.
 #initial-restore-from: ""
 
 # Revision or RFC 3339 time to restore from the archive. Defaults to its end.

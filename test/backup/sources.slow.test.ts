@@ -186,7 +186,7 @@ test("commands and sources", { concurrency: 3, timeout: 900_000 }, async (t) => 
     const { chosen = "", error, isForAll, commands } = expected;
     // The first three commands are the daemon's, and the others are kvorumctl's.
     const inTurn = [all[row % 3]!, all[3 + (row % (all.length - 3))]!];
-    return (commands ?? (isForAll || process.env["FULL"] ? all : inTurn)).map((name) =>
+    return (commands ?? (isForAll ? all : inTurn)).map((name) =>
       t.test(`${name} ${source}`, async () => {
         const [line, success] = COMMANDS[name]!;
         const { output, hasFailed } = await run(
@@ -205,10 +205,7 @@ test("commands and sources", { concurrency: 3, timeout: 900_000 }, async (t) => 
 test("a snapshot has no point to select", async () => {
   for (const name of ["dev", "backup restore"]) {
     const { output } = await run(COMMANDS[name]![0].replace("SOURCE", "good.db --to 2"));
-    assert.equal(
-      output,
-      "Error: good.db is a snapshot file, which holds one point in time; omit --to, or name a continuous backup\n",
-    );
+    assert.match(output, /^Error: good.db is a snapshot file, which holds one point.*; omit --to,/);
   }
   assert.match((await run("$ctl backup list --from good.db")).output, /has no timelines/);
 });

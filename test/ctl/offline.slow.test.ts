@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import {
   chmodSync,
   chownSync,
-  existsSync,
   lstatSync,
   mkdirSync,
   readdirSync,

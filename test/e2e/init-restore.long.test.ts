@@ -223,7 +223,7 @@ test("bad input gets one line, and changes nothing", async () => {
     [good.slice(0, 2), /needs --identity/],
     [good.slice(1), /requires --restore/],
     [from("first.db", "cut.age"), /truncated/],
-    [from("cut.db", "first.age"), /cannot restore/],
+    [from("cut.db", "first.age"), /cut\.db is truncated/],
     [from("first.age", "first.age"), /is a CA backup/],
     [from("cut.gz", "first.age"), /truncated/],
     [from("missing.db", "first.age"), /does not exist/],
@@ -295,7 +295,7 @@ test("an S3 URL names an encrypted snapshot, or else an archive", async (t) => {
     const options = parseInitOptions([...host.initArgs, ...args], { ...KEYS, ...files }, 0);
     return initCluster(options, createNodeEnv({ logLevel: "error" }));
   };
-  await assert.rejects(init("prod"), /holds no backups/);
+  await assert.rejects(init("prod"), /prod does not exist/);
   const { time = "", backupSettings, ...restored } = (await init("a.db")).restored!;
   assert.ok(backupSettings);
   assert.match(time, /^\d{4}-.*Z$/);

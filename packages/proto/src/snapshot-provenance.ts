@@ -94,3 +94,23 @@ function isValid(record: SnapshotProvenance): boolean {
     (record.ancestors === undefined || areValid(record.ancestors))
   );
 }
+
+/** Returns the reasons why a snapshot may lack data. */
+export function provenanceWarnings(provenance: SnapshotProvenance | undefined): string[] {
+  const warnings: string[] = [];
+  if (provenance?.isRehearsal === true) {
+    warnings.push(
+      "the snapshot is unconfirmed: it comes from a rehearsal, not from the real cluster",
+    );
+  } else if (provenance?.isConfirmed === false) {
+    warnings.push(
+      `the snapshot is unconfirmed: it was taken without a quorum, and lacks any writes that the cluster acknowledged after revision ${provenance.revision}`,
+    );
+  }
+  if (provenance?.isPartial === true) {
+    warnings.push(
+      "the snapshot is partial: it was saved with --skip-corrupt, and omits records or the latest writes",
+    );
+  }
+  return warnings;
+}

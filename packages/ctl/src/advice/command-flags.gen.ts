@@ -132,7 +132,7 @@ export interface CommandFlags {
   "rwlock write": "ttl" | "grace";
   "semaphore": "ttl" | "grace";
   "shell": never;
-  "snapshot restore": "data-dir" | "wal-dir" | "storage-engine" | "initial-cluster" | "initial-cluster-token" | "initial-advertise-peer-urls" | "name" | "allow-plaintext" | "initial-memory-map-size" | "skip-hash-check" | "bump-revision" | "mark-compacted" | "auto-bump" | "identity" | "quiet" | "live" | "keep-users" | "restore-users" | "save-previous" | "no-save-previous" | "prefix" | "only-deleted" | "include-leased" | "without-lease" | "dry-run" | "diff" | "decode" | "show-secrets" | "show-managed-fields" | "yes";
+  "snapshot restore": "data-dir" | "wal-dir" | "storage-engine" | "initial-cluster" | "initial-cluster-token" | "initial-advertise-peer-urls" | "name" | "allow-plaintext" | "initial-memory-map-size" | "skip-hash-check" | "bump-revision" | "mark-compacted" | "auto-bump" | "identity" | "quiet" | "live" | "keep-users" | "restore-users" | "save-previous" | "no-save-previous" | "prefix" | "only-deleted" | "include-leased" | "without-lease" | "dry-run" | "diff" | "decode" | "show-secrets" | "show-managed-fields" | "yes" | "allow-other-cluster";
   "snapshot save": "keep" | "directory" | "compress" | "require-quorum" | "quiet" | "skip-corrupt" | "data-dir" | "wal-dir";
   "snapshot status": "identity" | "quiet";
   "status": "watch" | "skip";

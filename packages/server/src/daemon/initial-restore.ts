@@ -1,7 +1,5 @@
 /** Checks and restores the backup that `--initial-restore-from` names. */
 import { resolve } from "node:path";
-import { Readable } from "node:stream";
-import { finished } from "node:stream/promises";
 import type { RecordedBackupSettings } from "@kvorum/proto";
 import { FreeSpaceGuard } from "@kvorum/proto/disk";
 import {
@@ -21,8 +19,8 @@ import { type MemberRequest, soleMember } from "../member/snapshot-restore/resto
 import { toDecryptor } from "./offline/age.ts";
 import { createGuardedDeps, openArchiveReader } from "./offline/create-deps.ts";
 import { findBackup } from "./offline/find-backup.ts";
-import { withPlainStream } from "./offline/plain-snapshot.ts";
 import { snapshotStatus } from "./offline/index.ts";
+import { checkSnapshot } from "./offline/plain-snapshot.ts";
 import { restoreBackup } from "./offline/restore-backup.ts";
 
 const flag = "initial-restore-identity-file";
@@ -39,20 +37,16 @@ async function open({ flags, initialRestore }: Config, warn: (message: string) =
   return { backup, target, environment, identities: IDENTITIES.get(flags) };
 }
 
-/** Writes nothing, leaves a pipe unread, and downloads only the start of an object. */
+/** Writes nothing. A pipe or an object is left unread, and a file that needs a copy is only decoded to its end. */
 export async function checkInitial(config: Config): Promise<void> {
   const { backup, target, ...options } = await open(config, () => undefined);
   if (backup.kind === "archive") {
     const archive = await openArchiveReader(backup.url, options);
     await archive.plan(target).finally(() => archive.close());
-  } else if (backup.stream?.isPipe !== true) {
-    const decryption = { flag, getDecryptor: () => toDecryptor(options.identities) };
-    await withPlainStream(backup, decryption, backup.location, async ({ chunks }, isDecoded) => {
-      if (backup.stream !== undefined) return;
-      await (isDecoded
-        ? finished(Readable.from(chunks).resume())
-        : snapshotStatus(backup.location));
-    });
+  } else if (backup.stream === undefined) {
+    const getDecryptor = () => toDecryptor(options.identities);
+    const isPlain = await checkSnapshot(backup, { flag, getDecryptor });
+    if (isPlain) await snapshotStatus(backup.location);
   }
 }
 

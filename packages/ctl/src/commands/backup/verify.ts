@@ -5,6 +5,7 @@ import type {
   TimelineSummary,
   TimelineVerification,
 } from "@kvorum/server/offline";
+import { provenanceWarnings } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
 import { badArguments, commandError } from "../../ctl-error.ts";
 import { withSnapshotFile } from "../../input/snapshot-input.ts";
@@ -15,7 +16,6 @@ import type { Listing } from "../../report.ts";
 import { rejectEmptyFlags } from "../shared/arguments.ts";
 import { formatPoint } from "../shared/result-listing.ts";
 import { verifyFile } from "../snapshot/file-progress.ts";
-import { provenanceWarnings } from "../snapshot/snapshot-summary.ts";
 import { holeJson } from "./format-timelines.ts";
 import { findFrom, withArchive, withReplayProgress } from "./with-archive.ts";
 

@@ -7,7 +7,7 @@ import { tryStat } from "../../io/file-identity.ts";
 import type { Io } from "../../io/io.ts";
 import { openProgress, type Progress } from "../../io/progress.ts";
 import { withOffline } from "../../offline.ts";
-import { readIdentities } from "../../input/identities.ts";
+import { checkIdentityFlag, readIdentities } from "../../input/identities.ts";
 import { findBackup } from "../../input/snapshot-input.ts";
 import { rejectEmptyFlags } from "../shared/arguments.ts";
 import { readBackupStatus } from "../shared/read-backup-status.ts";
@@ -48,6 +48,9 @@ export async function findFrom(
   rejectEmptyFlags(flags, ["from"]);
   await checkFormat(context);
   const path = flags.string("from");
+  // A wrong key file is reported before any request to the backup's location.
+  checkIdentityFlag(context, path);
+  await readIdentities(context);
   return path === "" ? undefined : findBackup({ io, flags, path }, archiveFlags);
 }
 

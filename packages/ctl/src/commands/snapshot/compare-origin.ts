@@ -1,8 +1,8 @@
 /** Determines whether a snapshot file comes from the cluster that it is about to be restored into. */
-import { hasOtherOrigin, type MemberDetails } from "@kvorum/proto";
+import { hasOtherOrigin, type MemberDetails, provenanceWarnings } from "@kvorum/proto";
 import type { SnapshotDescription } from "@kvorum/server/offline";
 import type { Session } from "../../session/session.ts";
-import { formatMembers, provenanceWarnings } from "./snapshot-summary.ts";
+import { formatMembers } from "./snapshot-summary.ts";
 
 export interface OriginComparison {
   /** Null if the file records neither its cluster nor its members. */

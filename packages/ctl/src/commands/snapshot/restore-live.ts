@@ -9,7 +9,7 @@ import { withWorkDirectory } from "../../io/work-directory.ts";
 import { withOffline } from "../../offline.ts";
 import { formatKeyCount } from "../../printers/format-key.ts";
 import type { Listing } from "../../report.ts";
-import { DIGEST_BYTES, DigestVerifier, hasDigest } from "../shared/snapshot-digest.ts";
+import { DIGEST_BYTES, hasDigest } from "../shared/snapshot-digest.ts";
 import {
   checkLiveRestore,
   liveReport,
@@ -27,17 +27,6 @@ const READ_BYTES = 1024 * 1024;
 /** Opens the file only when it is read, which a dry run never does. */
 async function* readFile(file: string, bytes: number): AsyncIterable<Buffer> {
   yield* createReadStream(file, { end: bytes - 1, highWaterMark: READ_BYTES });
-}
-
-async function verifyDigest(file: string, name: string): Promise<void> {
-  const digest = new DigestVerifier();
-  for await (const chunk of readFile(file, Infinity)) digest.add(chunk);
-  try {
-    digest.verify();
-  } catch (error) {
-    const text = `${name} is corrupt: it does not match its checksum; use another backup`;
-    throw commandError(text, { cause: error });
-  }
 }
 
 /** Members always check the digest, so `--skip-hash-check` replaces a missing or wrong one. */
@@ -90,47 +79,44 @@ export async function restoreFile(
   const { flags, io } = context;
   const isDryRun = flags.bool("dry-run");
   const { skipsHashCheck } = argument;
+  const input = { ...argument, spoolFallbacks: ["."] };
   const live = flags.changed("prefix") ? undefined : await checkLiveRestore(context);
   if (live === undefined && !isDryRun) await (await context.session()).checkWritable();
-  return withSnapshotFile(
-    { ...argument, spoolFallbacks: ["."] },
-    async (file, { name, location }) => {
-      if (!skipsHashCheck) await verifyDigest(file, name);
-      const origin = await withOffline((offline) => offline.describeSnapshot(file));
-      const { isOtherCluster, isOwn, warnings } = await compareOrigin(
-        await context.session(),
-        name,
-        origin,
+  return withSnapshotFile(input, async (file, { name, location }) => {
+    const origin = await withOffline((offline) => offline.describeSnapshot(file));
+    const { isOtherCluster, isOwn, warnings } = await compareOrigin(
+      await context.session(),
+      name,
+      origin,
+    );
+    if (isOtherCluster === true && refusesOtherCluster) {
+      throw commandError(
+        `${warnings[0]}; nothing was changed; check --from and the endpoints, or pass --allow-other-cluster`,
       );
-      if (isOtherCluster === true && refusesOtherCluster) {
-        throw commandError(
-          `${warnings[0]}; nothing was changed; check --from and the endpoints, or pass --allow-other-cluster`,
-        );
-      }
-      if (live === undefined) {
-        for (const warning of warnings) io.err(`Warning: ${warning}\n`);
-        await restorePrefix(context, file, name, skipsHashCheck);
-        return undefined;
-      }
-      const { revision, totalKey: keys } = await verifyFile(io, file);
-      const description = `revision ${revision} of ${name}, ${formatKeyCount(keys)}`;
-      const fields = {
-        dryRun: isDryRun,
-        file: location,
-        revision,
-        keys,
-        otherCluster: isOtherCluster,
-      };
-      const plan = await planLiveRestore(live, {
-        description,
-        warnings,
-        revisionMin: revision,
-        isOwn,
-        upload: await (skipsHashCheck ? openWithNewDigest(file) : openUnchanged(file)),
-        readContents: (purges) => withOffline((offline) => offline.snapshotContents(file, purges)),
-      });
-      const outcome = isDryRun ? undefined : await replaceContents(context, live, plan);
-      return liveReport(live, plan, fields, outcome);
-    },
-  );
+    }
+    if (live === undefined) {
+      for (const warning of warnings) io.err(`Warning: ${warning}\n`);
+      await restorePrefix(context, file, name, skipsHashCheck);
+      return undefined;
+    }
+    const { revision, totalKey: keys } = await verifyFile(io, file);
+    const description = `revision ${revision} of ${name}, ${formatKeyCount(keys)}`;
+    const fields = {
+      dryRun: isDryRun,
+      file: location,
+      revision,
+      keys,
+      otherCluster: isOtherCluster,
+    };
+    const plan = await planLiveRestore(live, {
+      description,
+      warnings,
+      revisionMin: revision,
+      isOwn,
+      upload: await (skipsHashCheck ? openWithNewDigest(file) : openUnchanged(file)),
+      readContents: (purges) => withOffline((offline) => offline.snapshotContents(file, purges)),
+    });
+    const outcome = isDryRun ? undefined : await replaceContents(context, live, plan);
+    return liveReport(live, plan, fields, outcome);
+  });
 }

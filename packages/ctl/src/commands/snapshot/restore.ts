@@ -1,4 +1,5 @@
 import { dirname } from "node:path";
+import { provenanceWarnings } from "@kvorum/proto";
 import type { RestoreOptions, SnapshotDescription } from "@kvorum/server/offline";
 import { shellQuote } from "@kvorum/proto/text";
 import { offlineResumeLines } from "../../advice/resume-backup.ts";
@@ -18,12 +19,7 @@ import {
   rejectFlags,
 } from "../shared/restore/restore-options.ts";
 import { withFileProgress } from "./file-progress.ts";
-import {
-  descriptionRows,
-  printSummary,
-  provenanceWarnings,
-  wantsSummary,
-} from "./snapshot-summary.ts";
+import { descriptionRows, printSummary, wantsSummary } from "./snapshot-summary.ts";
 import { withQuiet } from "./with-quiet.ts";
 
 const SAME_DATA =

@@ -1,6 +1,6 @@
 /** `snapshot save --data-dir`: reads a stopped member, for example one whose history differs from the cluster's. */
 import { dirname, join, resolve } from "node:path";
-import type { SnapshotProvenance } from "@kvorum/proto";
+import { type SnapshotProvenance, provenanceWarnings } from "@kvorum/proto";
 import type { StoppedMemberState } from "@kvorum/server/offline";
 import type { CommandContext } from "../../command.ts";
 import { badArguments } from "../../ctl-error.ts";
@@ -14,7 +14,6 @@ import { printResult } from "../shared/print-result.ts";
 import { SnapshotWriter } from "../shared/snapshot/snapshot-writer.ts";
 import { protectNewer } from "./protect-newer.ts";
 import type { SaveTarget } from "./save-target.ts";
-import { provenanceWarnings } from "./snapshot-summary.ts";
 
 export function checkDataDirFlags(flags: FlagValues, path: string): void {
   if (flags.string("data-dir") === "") throw badArguments("--wal-dir requires --data-dir");

@@ -1,5 +1,5 @@
 import { UnreachableError } from "@kvorum/client";
-import { EtcdError, GrpcCode } from "@kvorum/proto";
+import { EtcdError, GrpcCode, provenanceWarnings } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
@@ -30,7 +30,6 @@ import {
   printSummary,
   provenanceFields,
   provenanceRows,
-  provenanceWarnings,
   type SummaryRow,
   wantsSummary,
 } from "./snapshot-summary.ts";

@@ -3,7 +3,7 @@ import type { CommandDeclaration, FlagSpec } from "../../grammar/command-spec.ts
 import { IDENTITY_FLAG } from "../shared/flags.ts";
 import { DATA_DIR_FLAGS, LIVE_FLAGS, LIVE_HELP } from "../shared/restore/restore-flags.ts";
 
-const SOURCE_HELP = `The source is a snapshot, a directory of snapshots or a continuous backup: a path, a URL, or - for stdin.`;
+const SOURCE_HELP = `The source is a snapshot, a directory of them or an archive: a path, a URL, or - for stdin.`;
 
 const IDENTITY: FlagSpec = { ...IDENTITY_FLAG, extension: true };
 

@@ -172,7 +172,7 @@ export const AUTO_JOIN = {
     kind: "string",
     scope: "run",
     extension: true,
-    help: "When --auto-join bootstraps, restore this backup, given as for kvorum init --restore.",
+    help: "When --auto-join bootstraps, restore this snapshot, directory of snapshots or archive.",
   },
   "initial-restore-at": {
     kind: "string",

@@ -1,5 +1,5 @@
 /** Judges a backup that could be restored: its age, and whether it is complete. */
-import type { SnapshotProvenance } from "@kvorum/proto";
+import { provenanceWarnings, type SnapshotProvenance } from "@kvorum/proto";
 import type { TimelineSummary } from "../../store/archive/summary.ts";
 import type { InspectedReplay, RestoredPoint } from "../../features/backup/restore/api.ts";
 
@@ -27,20 +27,10 @@ export function assessSnapshot(
   provenance: SnapshotProvenance | undefined,
   warn: Warn,
 ): BackupAssessment {
-  const problems: string[] = [];
-  if (provenance?.isRehearsal === true) {
-    problems.push(`${name} was saved from a rehearsal, and not from the original cluster`);
-  } else if (provenance?.isConfirmed === false) {
-    problems.push(
-      `${name} was taken without a quorum, and may lack acknowledged writes and revocations`,
-    );
-  }
-  if (provenance?.isPartial === true) {
-    problems.push(`${name} was saved with --skip-corrupt, and omits records`);
-  }
+  const problems = provenanceWarnings(provenance).map((text) => `${name}: ${text}`);
   for (const problem of problems) warn(problem);
   const defect =
-    problems[0] && `${problems[0]}: use another backup, or omit --verify to inspect it`;
+    problems[0] && `${problems[0]}; use another backup, or omit --verify to inspect it`;
   return { clusterId: provenance?.clusterId, timeMs: provenance?.timeMs, defect };
 }
 

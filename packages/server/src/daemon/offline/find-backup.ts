@@ -27,7 +27,7 @@ export interface FoundSnapshot {
   /** True if it is the newest one of a directory or a prefix. The command must then name it. */
   readonly isChosen?: boolean;
   /** Absent for a regular file. A pipe can be read only once. */
-  readonly stream?: { readonly isPipe: boolean; readonly read: () => AsyncIterable<Uint8Array> };
+  readonly stream?: () => AsyncIterable<Uint8Array>;
 }
 
 export type FoundBackup = FoundSnapshot | { readonly kind: "archive"; readonly url: string };
@@ -73,7 +73,7 @@ function findStdin(location: string, { getStdin }: FindOptions): FoundSnapshot {
   if (input === undefined) {
     throw new ArgumentError("stdin is a terminal; pipe a snapshot in or name a file");
   }
-  return { kind: "snapshot", name: "stdin", location, stream: { isPipe: true, read: () => input } };
+  return { kind: "snapshot", name: "stdin", location, stream: () => input };
 }
 
 async function findPath(path: string, options: FindOptions): Promise<FoundBackup> {
@@ -83,7 +83,7 @@ async function findPath(path: string, options: FindOptions): Promise<FoundBackup
   if (stats.isFile()) return file;
   // Stdin cannot be reopened when it is a socket, or another user's pipe.
   if (STDIN_PATH.test(path)) return findStdin(path, options);
-  return { ...file, stream: { isPipe: true, read: () => createReadStream(path) } };
+  return { ...file, stream: () => createReadStream(path) };
 }
 
 async function findInDirectory(path: string, options: FindOptions): Promise<FoundBackup> {
@@ -144,7 +144,7 @@ function isRefusal(error: unknown): error is ObjectStoreError {
 }
 
 function toSnapshot(url: string, environment: Environment): FoundSnapshot {
-  const stream = { isPipe: false, read: () => readUrl(url, environment) };
+  const stream = () => readUrl(url, environment);
   return { kind: "snapshot", name: objectUrl(url, ""), location: url, stream };
 }
 

@@ -4,6 +4,7 @@ import { open, readdir, realpath, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { pipeline } from "node:stream";
 import { createGunzip } from "node:zlib";
+import { isError } from "@kvorum/proto";
 import { isAgeFile } from "../../base/age/age-armor.ts";
 import {
   decryptFile,
@@ -32,12 +33,14 @@ const OTHER_COMPRESSIONS = [
   ["zip", "504b0304", "unzip"],
 ] as const;
 
-export interface PlainOptions extends Omit<DecryptOptions, "name"> {
+type Decryption = Omit<DecryptOptions, "name">;
+
+export interface PlainOptions extends Decryption {
   /** Writes the chunks to a private file, and resolves to its path. The caller removes the file. */
   readonly spool: (chunks: AsyncIterable<Uint8Array>) => Promise<string>;
   /** A restore sets this. If it is undefined, `use` decides about a file without a digest. */
   readonly skipsHashCheck?: boolean | undefined;
-  readonly warn: (message: string) => void;
+  readonly warn?: (message: string) => void;
 }
 
 const startsWith = (head: Buffer, hex: string): boolean =>
@@ -54,66 +57,80 @@ export async function withPlainSnapshot<T>(
   await using file = stream ? undefined : await open(location).catch(rejectUnreadable(location));
   const pinned = `/proc/self/fd/${file?.fd}`;
   let path = existsSync(pinned) ? pinned : location;
+  const source = read(snapshot, path);
   try {
-    const head = await withPlainStream(snapshot, options, path, async (plain, isDecoded) => {
-      if (isDecoded || stream !== undefined) path = await options.spool(plain.chunks);
-      return plain.head;
-    });
-    await checkSize(snapshot, head, (await stat(path)).size, options);
+    const plain = await stayAlive(decode(source, snapshot, options));
+    if (plain.isCopied) path = await stayAlive(options.spool(plain.chunks));
+    await checkSize(snapshot, plain.head, (await stat(path)).size, options);
     return await use(path);
   } catch (error) {
-    if (error instanceof Error && path !== location && error.message.includes(path)) {
+    if (isError(error) && path !== location && error.message.includes(path)) {
       error.message = error.message.replaceAll(path, () => name);
     }
+    throw error;
+  } finally {
+    // A pending read of a pipe delays the return, so it is not awaited.
+    source.return().catch(() => undefined);
+  }
+}
+
+async function* read(
+  { name, stream }: FoundSnapshot,
+  path: string,
+): AsyncGenerator<Uint8Array, void> {
+  try {
+    yield* stream?.() ?? createReadStream(path, { highWaterMark: CHUNK_BYTES });
+  } catch (error) {
+    if (errorCode(error) !== undefined) rejectUnreadable(name)(error);
     throw error;
   }
 }
 
-/** Rejects input that cannot be a snapshot before `use` reads it. `path` is read unless the snapshot is a stream. */
-export async function withPlainStream<T>(
-  { name, stream }: FoundSnapshot,
-  options: Omit<DecryptOptions, "name">,
-  path: string,
-  use: (plain: PeekedStream, isDecoded: boolean) => Promise<T>,
-): Promise<T> {
-  async function* read(): AsyncGenerator<Uint8Array> {
-    try {
-      yield* stream?.read() ?? createReadStream(path, { highWaterMark: CHUNK_BYTES });
-    } catch (error) {
-      if (errorCode(error) !== undefined) rejectUnreadable(name)(error);
-      throw error;
-    }
-  }
-  const decode = async (): Promise<T> => {
-    const raw = await peekStream(source, HEAD_BYTES);
-    let plain = raw;
-    if (isAgeFile(raw.head)) {
-      plain = await peekStream(decryptFile(raw.chunks, { ...options, name }), HEAD_BYTES);
-    }
-    if (startsWith(plain.head, GZIP_MAGIC)) {
-      // The reader of the returned stream receives any error.
-      const gunzip = createGunzip({ chunkSize: CHUNK_BYTES });
-      plain = await peekStream(
-        pipeline(plain.chunks, gunzip, () => undefined),
-        HEAD_BYTES,
-      );
-    }
-    const isDecoded = plain !== raw;
-    const problem = await describeOtherInput(plain.head, isDecoded || stream ? "-c" : name);
-    if (problem !== undefined) throw new ValueError(`${name} ${problem}`);
-    return use(plain, isDecoded);
-  };
-  const source = read();
+/** Checks a regular file like `withPlainSnapshot`, without a copy. Resolves to true if the file needs none. */
+export async function checkSnapshot(
+  snapshot: FoundSnapshot,
+  options: Decryption,
+): Promise<boolean> {
+  const source = read(snapshot, snapshot.location);
   try {
-    return await stayAlive(decode());
-  } catch (error) {
-    if (errorCode(error)?.startsWith("Z_") !== true) throw error;
-    throw new ValueError(`${name} is truncated or corrupt; use another backup`);
+    const { head, chunks, isCopied } = await decode(source, snapshot, options);
+    let bytes = isCopied ? 0 : (await stat(snapshot.location)).size;
+    if (isCopied) for await (const chunk of chunks) bytes += chunk.length;
+    await checkSize(snapshot, head, bytes, { skipsHashCheck: false });
+    return !isCopied;
   } finally {
-    // A pending read of a pipe delays the return, so it is not awaited.
-    source.return(undefined).catch(() => undefined);
+    await source.return();
   }
 }
+
+/** Rejects input that cannot be a snapshot. */
+async function decode(
+  source: AsyncIterable<Uint8Array>,
+  { name, stream }: FoundSnapshot,
+  options: Decryption,
+): Promise<PeekedStream & { readonly isCopied: boolean }> {
+  const raw = await peekStream(source, HEAD_BYTES);
+  let plain = raw;
+  if (isAgeFile(raw.head)) {
+    plain = await peekStream(decryptFile(raw.chunks, { ...options, name }), HEAD_BYTES);
+  }
+  if (startsWith(plain.head, GZIP_MAGIC)) plain = await peekStream(gunzip(name, plain), HEAD_BYTES);
+  const isCopied = plain !== raw || stream !== undefined;
+  const problem = await describeOtherInput(plain.head, isCopied ? "-c" : name);
+  if (problem !== undefined) throw new ValueError(`${name} ${problem}`);
+  return { ...plain, isCopied };
+}
+
+async function* gunzip(name: string, { chunks }: PeekedStream): AsyncGenerator<Uint8Array> {
+  try {
+    yield* pipeline(chunks, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined);
+  } catch (error) {
+    throw errorCode(error)?.startsWith("Z_") ? truncatedError(name) : error;
+  }
+}
+
+const truncatedError = (name: string): ValueError =>
+  new ValueError(`${name} is truncated or corrupt; use another backup`);
 
 /** `argument` is what a command that decompresses the input needs. */
 async function describeOtherInput(head: Buffer, argument: string): Promise<string | undefined> {
@@ -133,12 +150,11 @@ async function checkSize(
   { name, location }: FoundSnapshot,
   head: Buffer,
   bytes: number,
-  { skipsHashCheck, warn }: PlainOptions,
+  { skipsHashCheck, warn }: Pick<PlainOptions, "skipsHashCheck" | "warn">,
 ): Promise<void> {
   const meta = decodeMeta(head);
-  if (typeof meta !== "string" && bytes < meta.highWater * meta.pageSize) {
-    throw new ValueError(`${name} is truncated or corrupt; use another backup`);
-  }
+  if (typeof meta !== "string" && bytes < meta.highWater * meta.pageSize)
+    throw truncatedError(name);
   if (hasDigest(bytes) || skipsHashCheck === undefined) return;
   if (!skipsHashCheck) {
     throw new ValueError(
@@ -147,7 +163,7 @@ async function checkSize(
     );
   }
   const warning = await findMissingWrites(location);
-  if (warning !== undefined) warn(warning);
+  if (warning !== undefined) warn?.(warning);
 }
 
 /** A database file in a data directory may lack recent writes, because etcd acknowledges them once they are in the WAL. */
