@@ -1,5 +1,4 @@
 /** Renders flags.md from the daemon's flag tables. */
-import { environmentName } from "../../packages/server/src/config/environment.ts";
 import type { FlagDefinition } from "../../packages/server/src/config/flags/definition.ts";
 import {
   FLAG_SECTIONS,
@@ -18,16 +17,14 @@ export function flagsPage(): string[] {
   return [
     "# kvorum flags",
     "A setting comes from a flag, an environment variable or a " +
-      "[configuration file](../../deploy/kvorum.conf.yml). Setting both a flag and its variable is an error. " +
+      "[configuration file](../../deploy/kvorum.conf.yml). Each flag has a variable whose name follows from its own: " +
+      "`--data-dir` is `ETCD_DATA_DIR`. Setting both a flag and its variable is an error. " +
       "With `--config-file`, other flags and variables are ignored, with [a few exceptions](../guides/configuration.md#flags-beside-a-file).",
     "Sizes accept a unit (`4GiB`, `500MB`), and durations accept days and weeks (`7d`, `2w`). Lists are " +
       "comma-separated. Flags marked † are Kvorum extensions that etcd does not have.",
     ...FLAG_SECTIONS.flatMap(({ title, flags }) => [
       `## ${title}`,
-      table(
-        ["Flag", "Environment variable", "Type", "Default", "Description"],
-        flags.map((flag) => flagRow(flag).toSpliced(1, 0, code(environmentName(flag.name)))),
-      ),
+      table(["Flag", "Type", "Default", "Description"], flags.map(flagRow)),
     ]),
     "## Flags of etcd 3.4 to 3.6",
     "These also work as variables and as keys of a configuration file. Setting one together with its successor is an " +

@@ -20,6 +20,7 @@ const current: Read = (path) => readFileSync(join(root, path), "utf8");
 const findAll = (text: string, pattern: RegExp): string[] => text.match(pattern) ?? [];
 
 const FLAG = /(?<=^\| (?:`-\w`, )?`(?:-\w, )?)--[\w.-]+/gm;
+const SHARED_FLAG = /(?<=^\[Shared flags\].*`)--[\w.-]+/gm;
 const VARIABLE = /\b(?:ETCD|KVORUM)(?:CTL)?_[A-Z\d_]*[A-Z\d]\b/g;
 
 /** Returns each command, and each of its flags after the command's name. */
@@ -28,7 +29,7 @@ function listCommands(read: Read): string[] {
     .split(/^#+ /m)
     .flatMap((section) => {
       const name = /^[a-z][a-z -]*$/m.exec(section.split("\n")[0]!)?.[0];
-      const flags = findAll(section, FLAG);
+      const flags = [...findAll(section, FLAG), ...findAll(section, SHARED_FLAG)];
       return name === undefined ? flags : [name, ...flags.map((flag) => `${name} ${flag}`)];
     });
 }
