@@ -250,7 +250,7 @@ class WatchSession implements RequestReceiver<WatchRequest> {
     );
   }
 
-  /** The header is that of the present, because clients take it for the start of the watcher. */
+  /** The header has the current revision, because clients use it as the revision at which the watcher starts. */
   #delay(fields: ResponseFields, until: Pick<DelayedResponse, "admitted" | "watchId">): void {
     const bytes = DELAYED_REQUEST_BYTES + this.#call.requestBytes;
     this.#delayedBytes += bytes;

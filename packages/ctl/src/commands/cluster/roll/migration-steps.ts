@@ -89,7 +89,7 @@ export class MigrationSteps {
     );
   }
 
-  /** If Kvorum ignores the etcd members, no wait makes the cluster healthy, and only this roll can. */
+  /** A cluster whose Kvorum members ignore its etcd members stays unhealthy until this roll converts them, so the roll must not wait. */
   endsSplit({ members, memberListError }: ClusterState): boolean {
     const details = members.flatMap(({ about }) => about?.migration ?? []);
     return (
