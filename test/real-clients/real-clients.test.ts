@@ -12,14 +12,8 @@ test("the compatibility page lists the clients of the suite, at their pinned ver
   );
   const rows = /^\| Client \| Version .*\n.*\n((?:\|.*\n)*)/m.exec(page)?.[1];
   const expected = CLIENTS.map((client) => {
-    const { library, language, api, isSlow } = client;
-    const cells = [
-      `\`${library}\``,
-      pinnedVersion(client),
-      language,
-      api,
-      isSlow ? "every night" : "every release",
-    ];
+    const { library, language, api } = client;
+    const cells = [`\`${library}\``, pinnedVersion(client), language, api];
     return `| ${cells.join(" | ")} |\n`;
   });
   assert.equal(rows, expected.join(""));

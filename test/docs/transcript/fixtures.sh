@@ -80,7 +80,9 @@ first_block() { awk -v fence="\`\`\`$2" 'on && /^```/ { exit } on; $0 == fence {
 
 install_hosts() {
   start_hosts || return
-  for n in 1 2 3 4 5; do on m$n "$(first_block guides/secure.md sh)" || return; done
+  local steps
+  steps=$(sed -n '/^install -D .* deploy/,/daemon-reload$/p' "$CHECKOUT/docs/getting-started/install.md")
+  for n in 1 2 3 4 5; do on m$n "$steps" || return; done
 }
 
 # Gives m1 to m3 the configuration file that the page $1 shows for m1.
