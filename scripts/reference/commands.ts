@@ -134,7 +134,11 @@ function paragraphsOf(path: CommandPath): string[] {
 }
 
 /** Renders a paragraph of prose, or a link to it if it is long and an earlier command has it too. */
-function renderParagraph(text: string, path: CommandPath, commands: readonly CommandPath[]): string {
+function renderParagraph(
+  text: string,
+  path: CommandPath,
+  commands: readonly CommandPath[],
+): string {
   const first = commands.find((other) => paragraphsOf(other).includes(text)) ?? path;
   const words = text.split(/\s+/);
   if (first === path || words.length < MIN_LINKED_WORDS) return escapeText(text);
@@ -162,7 +166,11 @@ function usefulExamples(path: CommandPath): string | undefined {
   return /^(?:#.*\n)?kvorumctl(?: [\w/][\w/.:-]*)+$/.test(examples ?? "") ? undefined : examples;
 }
 
-function renderSection(path: CommandPath, commands: readonly CommandPath[], sharedRows: ReadonlySet<string>): string[] {
+function renderSection(
+  path: CommandPath,
+  commands: readonly CommandPath[],
+  sharedRows: ReadonlySet<string>,
+): string[] {
   const command = leafCommand(path);
   const usage = [...path.slice(0, -1).map(({ name }) => name), command.use].join(" ");
   const { own = [], shared = [] } = Object.groupBy(visibleFlags(path), (flag) =>
@@ -171,7 +179,7 @@ function renderSection(path: CommandPath, commands: readonly CommandPath[], shar
   const sharedNames = shared.map(markedName).join(", ");
   const examples = usefulExamples(path);
   // The mark is not in the heading, because it would become a part of the anchor.
-  const isMarked = path.length > 2 && isExtensionCommand(path) && !isExtensionCommand(path.slice(0, -1));
+  const isMarked = path.length > 2 && path.find(({ extension }) => extension === true) === command;
   return [
     `${"#".repeat(path.length)} ${shortName(path)}`,
     ...(isMarked ? ["† etcdctl does not have this subcommand."] : []),
