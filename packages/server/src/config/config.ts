@@ -12,7 +12,6 @@ import { FLAGS, type FlagValues, readFlagValues } from "./flags/flags.ts";
 import type { JoinState } from "./join-step.ts";
 import { type LogRotation, parseLogRotation } from "./log-rotation.ts";
 import { clientTlsSettings, peerTlsSettings, type TlsSettings } from "./tls-settings.ts";
-import { type TracingSettings, tracingSettings } from "./tracing-settings.ts";
 import { type MemoryLimit, parseMemoryLimit } from "./memory-limit.ts";
 
 const DEFAULT_NAME = "default";
@@ -31,6 +30,8 @@ export interface Config extends JoinState {
   readonly flags: FlagValues;
   readonly name: string;
   readonly dataDir: string;
+  /** `--initial-advertise-peer-urls` as text. */
+  readonly peerUrls: readonly string[];
   /** Undefined selects the engine that the data directory records, or the default for a new one. */
   readonly storageEngine: StorageEngine | undefined;
   readonly memoryLimit: MemoryLimit;
@@ -47,7 +48,6 @@ export interface Config extends JoinState {
   readonly initialRestore: InitialRestore | undefined;
   /** Undefined if log files are not rotated. */
   readonly logRotation: LogRotation | undefined;
-  readonly tracing: TracingSettings | undefined;
   /** The shared flags that differ from their defaults, in flag syntax. A joining member receives them. */
   readonly shared: readonly { readonly flag: string; readonly value: string }[];
   /** The flags that a member joining through this one must set, because their values belong to one host. */
@@ -63,6 +63,7 @@ export function buildConfig(given: FlagSet, fromFile: boolean, joining: JoinStat
     flags,
     name: flags.name,
     dataDir: flags["data-dir"],
+    peerUrls: flags["initial-advertise-peer-urls"].map(({ text }) => text),
     storageEngine: getStorageEngine(given),
     memoryLimit: parseMemoryLimit(flags["memory-limit"]),
     discovery: discoverySettings(flags),
@@ -74,7 +75,6 @@ export function buildConfig(given: FlagSet, fromFile: boolean, joining: JoinStat
     logRotation: flags["enable-log-rotation"]
       ? parseLogRotation(flags["log-rotation-config-json"], flags["log-outputs"])
       : undefined,
-    tracing: tracingSettings(flags),
     shared: flagsInScope("shared")
       .filter(isChanged)
       .map((flag) => ({ flag, value: given.getRaw(flag) ?? "" })),

@@ -5,7 +5,7 @@ import type { FlagSet } from "./flags/flag-set.ts";
 import { ValueError } from "../base/lib/value-error.ts";
 import { FLAGS } from "./flags/flags.ts";
 import { nearestName } from "./nearest-name.ts";
-import type { ConfigNotice } from "./notice.ts";
+import { type ConfigNotice, warn } from "./notice.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -112,10 +112,6 @@ function unrecognizedVariableNotices(environment: Environment): ConfigNotice[] {
       ...(nearest && { nearest }),
       ...(hint && { hint }),
     };
-    return {
-      level: "warn",
-      msg: "unrecognized environment variable",
-      fields,
-    };
+    return warn("unrecognized environment variable", fields);
   });
 }

@@ -1,6 +1,7 @@
 /** Settings that a member saves in its data directory when it joins, so that a restart needs no flags. */
 import { toUtf8 } from "@kvorum/proto/text";
 import { quote } from "@kvorum/proto/go";
+import { isId, isString, isStrings, tryParseJson } from "../base/lib/json.ts";
 import { ValueError } from "../base/lib/value-error.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
 import { FLAGS } from "./flags/flags.ts";
@@ -48,7 +49,7 @@ export function readJoined(dataDir: string, readSaved: ReadSavedFile): JoinedSet
   const path = joinedFilePath(dataDir);
   const bytes = readSaved(path);
   if (bytes === undefined) return undefined;
-  const stored = parseJson(toUtf8(bytes).toString());
+  const stored = tryParseJson(toUtf8(bytes).toString());
   if (!isJoinedSettings(stored)) throw corruptFileError(path);
   return stored;
 }
@@ -85,17 +86,6 @@ function corruptFileError(path: string, detail = ""): ValueError {
   );
 }
 
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-}
-
-const ID = /^[0-9a-f]{1,16}$/;
-const isString = (value: unknown): value is string => typeof value === "string";
-const isId = (value: unknown): boolean => isString(value) && ID.test(value);
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === "object" && value !== null;
 
@@ -113,8 +103,7 @@ function isJoinedSettings(value: unknown): value is JoinedSettings {
   const hasFlags = [flags, newerFlags, sampleValues].every(
     (map) => isObject(map) && Object.values(map).every(isString),
   );
-  const hasFiles = Array.isArray(files) && files.every(isString);
-  return isString(invitation) && isId(memberId) && isId(clusterId) && hasFlags && hasFiles;
+  return isString(invitation) && isId(memberId) && isId(clusterId) && hasFlags && isStrings(files);
 }
 
 /** The flags in which `kvorum init` saves a member's addresses. */

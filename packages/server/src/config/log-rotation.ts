@@ -21,13 +21,8 @@ export interface LogRotation {
   readonly compress: boolean;
 }
 
-interface RotationJson {
-  maxsize: number;
-  maxage: number;
-  maxbackups: number;
-  localtime: boolean;
-  compress: boolean;
-}
+const UNSET = { maxsize: 0, maxage: 0, maxbackups: 0, localtime: false, compress: false };
+type RotationJson = typeof UNSET;
 
 /** `outputs` must contain exactly one file, optionally with standard streams. Throws `ValueError`. */
 export function parseLogRotation(text: string, outputs: readonly string[]): LogRotation {
@@ -47,13 +42,7 @@ export function parseLogRotation(text: string, outputs: readonly string[]): LogR
 
 /** As in Go, keys are case-insensitive, unknown keys are ignored, and `null` keeps the default. */
 function readRotation(text: string): RotationJson {
-  const settings: RotationJson = {
-    maxsize: 0,
-    maxage: 0,
-    maxbackups: 0,
-    localtime: false,
-    compress: false,
-  };
+  const settings = { ...UNSET };
   const parsed = parseJson(text);
   if (parsed === null) return settings;
   if (typeof parsed !== "object" || Array.isArray(parsed)) {

@@ -3,5 +3,8 @@ export interface ConfigNotice {
   readonly level: "info" | "warn" | "fatal";
   readonly msg: string;
   readonly fields: Readonly<Record<string, unknown>>;
-  /** Reported as the line's `caller`. */
+}
+
+export function warn(msg: string, fields: ConfigNotice["fields"] = {}): ConfigNotice {
+  return { level: "warn", msg, fields };
 }

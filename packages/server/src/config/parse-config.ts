@@ -24,7 +24,7 @@ import { formatHelp, USAGE, type VersionInfo, formatVersion } from "./help.ts";
 import { findIgnoredSecurity, type UnknownSetting } from "./ignored-security.ts";
 import { findJoinSource, type JoinFiles, type JoinStep } from "./join-step.ts";
 import { applyLegacySettings } from "./legacy-settings.ts";
-import type { ConfigNotice } from "./notice.ts";
+import { type ConfigNotice, warn } from "./notice.ts";
 import { readTextFile } from "./text-file.ts";
 import { applyTlsMode } from "./tls-mode.ts";
 import { validateConfig } from "./validate.ts";
@@ -114,11 +114,7 @@ function verifyFailure(
   reason: string,
   earlierNotices: readonly ConfigNotice[] = [],
 ): Exit {
-  const notice: ConfigNotice = {
-    level: "warn",
-    msg: "failed to verify flags",
-    fields: { error: reason },
-  };
+  const notice = warn("failed to verify flags", { error: reason });
   return exit(ExitCode.failure, { notices: [runningNotice(input), ...earlierNotices, notice] });
 }
 
@@ -280,10 +276,6 @@ function exitForError(
     });
   }
   throw error;
-}
-
-function warn(msg: string, fields: ConfigNotice["fields"] = {}): ConfigNotice {
-  return { level: "warn", msg, fields };
 }
 
 function flagWarnings(flags: FlagSet): ConfigNotice[] {

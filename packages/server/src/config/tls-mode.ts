@@ -4,6 +4,7 @@
  */
 import type { TlsModeDetails } from "@kvorum/proto";
 import { toUtf8 } from "@kvorum/proto/text";
+import { isString, tryParseJson } from "../base/lib/json.ts";
 import { isSecureUrl } from "../base/lib/member-url.ts";
 import { ValueError } from "../base/lib/value-error.ts";
 import { getDataDir } from "./data-dir.ts";
@@ -29,13 +30,9 @@ export interface TlsModeRecord {
 
 /** Throws `ValueError` if the file is corrupt, because ignoring it would reopen the plaintext ports. */
 export function parseTlsMode(text: string, path: string): TlsModeRecord {
-  try {
-    const { mode, files } = JSON.parse(text) as TlsModeRecord;
-    const hasPaths = files === undefined || FILE_FLAGS.every((f) => typeof files[f] === "string");
-    if (["allowed", "required"].includes(mode) && hasPaths) return { mode, files };
-  } catch {
-    // Reported below.
-  }
+  const { mode, files } = (tryParseJson(text) ?? {}) as TlsModeRecord;
+  const hasPaths = files === undefined || FILE_FLAGS.every((flag) => isString(files?.[flag]));
+  if (["allowed", "required"].includes(mode) && hasPaths) return { mode, files };
   throw new ValueError(`${path} is corrupt: copy it from another member, or replace this member`);
 }
 

@@ -3,7 +3,7 @@ import { quote } from "@kvorum/proto/go";
 import { isSecureUrl, type MemberUrl } from "../base/lib/member-url.ts";
 import { ValueError } from "../base/lib/value-error.ts";
 import { clientListenUrls, type Config } from "./config.ts";
-import type { ConfigNotice } from "./notice.ts";
+import { type ConfigNotice, warn } from "./notice.ts";
 import type { TlsSettings } from "./tls-settings.ts";
 
 function hasCertificate({ certFile, keyFile }: TlsSettings): boolean {
@@ -107,10 +107,6 @@ export function checkTls(config: Config): void {
     checkListener(peerTls, join, missingCertError);
   }
   checkSide(peerTls);
-}
-
-function warn(msg: string, fields: ConfigNotice["fields"] = {}): ConfigNotice {
-  return { level: "warn", msg, fields };
 }
 
 function sideWarnings(tls: TlsSettings, urls: readonly MemberUrl[]): ConfigNotice[] {

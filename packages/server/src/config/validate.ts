@@ -15,10 +15,10 @@ import { quoteInput, ValueError } from "../base/lib/value-error.ts";
 import type { Config } from "./config.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
 import { FLAGS, type FlagValues } from "./flags/flags.ts";
-import { checkTracing } from "./tracing-settings.ts";
 import { checkTls } from "./validate-tls.ts";
 
 const ELECTION_MS_MAX = 50_000;
+const MILLION = 1_000_000;
 const LOG_LEVELS: ReadonlySet<string> = new Set([
   "debug",
   "info",
@@ -161,6 +161,16 @@ function checkCompaction(flags: FlagValues): void {
   );
 }
 
+/** The messages are etcd's, including their typos. */
+function checkTracing(flags: FlagValues): void {
+  const samples = flags["distributed-tracing-sampling-rate"];
+  if (!flags["enable-distributed-tracing"] || (samples >= 0 && samples <= MILLION)) return;
+  const reason = samples < 0 ? "positive" : `less than ${MILLION}`;
+  throw new ValueError(
+    `distributed tracing configurition is not valid: (tracing sampling rate must be ${reason})`,
+  );
+}
+
 function checkFeatureGates(flags: FlagValues): void {
   const gates = flags["feature-gates"];
   if (gates.get("LeaseCheckpointPersist") === true && gates.get("LeaseCheckpoint") === false) {
@@ -215,7 +225,7 @@ function checkAutoJoin(config: Config): void {
   checkCredential(config);
 }
 
-function checkListed({ flags, name }: Config): void {
+function checkListed({ flags, name, peerUrls }: Config): void {
   const listed = parseInitialCluster(flags["initial-cluster"]);
   const urls = listed.flatMap(({ peerURLs }) => peerURLs.map(canonicalUrl));
   const duplicate = urls.find((url, position) => urls.indexOf(url) !== position);
@@ -229,10 +239,9 @@ function checkListed({ flags, name }: Config): void {
         "being listed, set --initial-cluster-state=existing and --initial-advertise-peer-urls",
     );
   }
-  const texts = advertised.map((url) => url.text);
-  if (local === undefined || areSameUrls(local.peerURLs, texts)) return;
+  if (local === undefined || areSameUrls(local.peerURLs, peerUrls)) return;
   throw new ValueError(
-    `--initial-cluster has ${name}=${local.peerURLs.join(",")}, but --initial-advertise-peer-urls is ${texts.join(",")}`,
+    `--initial-cluster has ${name}=${local.peerURLs.join(",")}, but --initial-advertise-peer-urls is ${peerUrls.join(",")}`,
   );
 }
 
@@ -269,7 +278,7 @@ export function validateConfig(config: Config, given: FlagSet): void {
     );
   }
   checkCompaction(flags);
-  checkTracing(config.tracing);
+  checkTracing(flags);
   checkFeatureGates(flags);
   checkRanges(flags);
   checkTls(config);

@@ -2,7 +2,8 @@
  * Parses a YAML file into strings, lists and maps with line numbers. An unquoted scalar is kept as written,
  * because whether `on`, `010` or `1.10` is a string, a number or a boolean depends on the setting.
  */
-import type { Document, isAlias, isMap, isScalar, isSeq, Node, parseDocument, YAMLMap } from "yaml";
+import type { Document, Node, YAMLMap } from "yaml";
+import type * as library from "yaml";
 import {
   describeDroppedText,
   describeLostValue,
@@ -14,13 +15,7 @@ import {
 import { ValueError } from "../base/lib/value-error.ts";
 
 /** The YAML library, injected because loading it is one of the slowest parts of startup. */
-export interface Yaml {
-  readonly parseDocument: typeof parseDocument;
-  readonly isAlias: typeof isAlias;
-  readonly isMap: typeof isMap;
-  readonly isScalar: typeof isScalar;
-  readonly isSeq: typeof isSeq;
-}
+export type Yaml = Omit<typeof library, "default">;
 
 export type YamlValue =
   | { readonly kind: "null" }

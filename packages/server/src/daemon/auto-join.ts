@@ -70,7 +70,7 @@ function getSettings(config: Config): AutoJoinSettings {
     name,
     electionTimeoutMs: flags["election-timeout"],
     token: flags["initial-cluster-token"],
-    peerUrls: flags["initial-advertise-peer-urls"].map(({ text }) => text),
+    peerUrls: config.peerUrls,
     listed: parseInitialCluster(flags["initial-cluster"]),
     mayBootstrap:
       !isReadReplica && !flags["adopt-etcd-data"] && flags["initial-cluster-state"] === "new",

@@ -106,7 +106,7 @@ function createMover(
     env,
     dataDir: member.dataDirectory,
     localId: member.identity.memberId,
-    localUrls: config.flags["initial-advertise-peer-urls"].map(({ text }) => text),
+    localUrls: config.peerUrls,
     members: () =>
       core.state.cluster
         .members()
@@ -222,9 +222,9 @@ export class Daemon {
     await this.#openAutoJoin();
     const limits = this.#limits;
     await this.#listen(tls);
-    if (config.tracing !== undefined) {
+    if (config.flags["enable-distributed-tracing"]) {
       const { Tracing } = await import("./tracing/tracing.ts");
-      this.#tracing = await Tracing.open(config.tracing, env);
+      this.#tracing = await Tracing.open(config.flags, env);
     }
     const member = await (this.#autoJoin?.start((state) => this.#startMember(state)) ??
       this.#startMember(initialState && (() => initialState)));
@@ -254,7 +254,7 @@ export class Daemon {
           this.#options,
           limits,
         ),
-        advertisedPeerURLs: config.flags["initial-advertise-peer-urls"].map(({ text }) => text),
+        advertisedPeerURLs: config.peerUrls,
         instanceId: this.#instanceId,
         isForceIgnored: this.#options.isForceIgnored || undefined,
         moves: mover.details,
@@ -540,7 +540,7 @@ export class Daemon {
       dialer: this.#dialer,
       env,
       identity,
-      localUrls: config.flags["initial-advertise-peer-urls"].map((url) => url.text),
+      localUrls: config.peerUrls,
       reached,
       leaderPriority: config.flags["leader-priority"],
       requestTimeoutMs: requestTimeoutMs(settings),

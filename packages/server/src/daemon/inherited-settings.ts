@@ -37,7 +37,6 @@ export class InheritedSettings implements LocalSettings {
   readonly #env: Pick<Env, "fs" | "log">;
   readonly #joined: JoinedSettings | undefined;
   readonly #savedFlags: Flags;
-  readonly #peerUrls: readonly string[];
 
   /** `config` has just been parsed from `input`. */
   constructor(config: Config, input: ConfigInput, env: Pick<Env, "fs" | "log">) {
@@ -46,7 +45,6 @@ export class InheritedSettings implements LocalSettings {
     this.#env = env;
     this.#joined = readJoined(config.dataDir, input.readSaved);
     this.#savedFlags = { ...this.#joined?.flags, ...this.#joined?.newerFlags };
-    this.#peerUrls = config.flags["initial-advertise-peer-urls"].map(({ text }) => text);
   }
 
   isStale(): boolean {
@@ -70,7 +68,7 @@ export class InheritedSettings implements LocalSettings {
     );
     const neededFlags = fileFlags(this.#config).filter((flag) => !this.#isExplicit(flag));
     if (entries.length + neededFlags.length === 0) return undefined;
-    return { peerUrls: this.#peerUrls, flags: Object.fromEntries(entries), neededFlags };
+    return { peerUrls: this.#config.peerUrls, flags: Object.fromEntries(entries), neededFlags };
   }
 
   async share(): Promise<SettingsResponse> {
@@ -149,7 +147,7 @@ export class InheritedSettings implements LocalSettings {
   /** The member's own earlier values come first, so that a replacement changes no more than a restart. */
   #chooseFlags({ flags, saved }: SettingsResponse): Flags {
     const known = flagsInScope("shared", "host", "saved");
-    const hasMoved = !areSameUrls(saved?.peerUrls ?? [], this.#peerUrls);
+    const hasMoved = !areSameUrls(saved?.peerUrls ?? [], this.#config.peerUrls);
     const entries = Object.entries({ ...flags, ...saved?.flags }).filter(
       ([flag]) =>
         known.includes(flag) && !this.#isSet(flag) && !(hasMoved && flag.endsWith("-urls")),

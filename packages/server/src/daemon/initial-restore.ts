@@ -57,9 +57,8 @@ export async function restoreInitial(
   token: string,
   workDirectory: string,
 ): Promise<void> {
-  const { flags, name, dataDir, storageEngine } = config;
+  const { flags, name, dataDir, peerUrls, storageEngine } = config;
   const { log } = env;
-  const peerUrls = flags["initial-advertise-peer-urls"].map(({ text }) => text);
   const warn = (message: string): void => log.warn(message);
   const { backup, identities, ...source } = await open(config, warn);
   const { point } = await restoreBackup(backup, {

@@ -18,10 +18,7 @@ export function listenAddresses(
   urls: readonly MemberUrl[],
   { secure, fs, protocols }: ListenOptions,
 ): ListenAddress[] {
-  const ports = new Map<string, MemberUrl[]>();
-  for (const url of urls) {
-    ports.set(addressKey(url), [...(ports.get(addressKey(url)) ?? []), url]);
-  }
+  const ports = Map.groupBy(urls, addressKey);
   return [...ports.values()].map((group) => ({
     url: group.map(({ text }) => text).join(","),
     hostname: group[0]!.hostname,

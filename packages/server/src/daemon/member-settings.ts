@@ -73,7 +73,7 @@ export function bootstrapOptions(config: Config, env: Env): BootstrapSettings {
   return {
     name: config.name,
     isReadReplica: flags["read-replica"],
-    advertisePeerURLs: flags["initial-advertise-peer-urls"].map((url) => url.text),
+    advertisePeerURLs: config.peerUrls,
     initialCluster: parseInitialCluster(flags["initial-cluster"]),
     initialClusterState: flags["initial-cluster-state"] === "existing" ? "existing" : "new",
     memberId: joined && BigInt(`0x${joined.memberId}`),
@@ -115,9 +115,7 @@ export class UrlResolver {
    * or if the name does not resolve within 30 seconds.
    */
   resolve(url: string): Promise<string> {
-    const resolved = this.#resolved.get(url) ?? this.#resolve(url);
-    this.#resolved.set(url, resolved);
-    return resolved;
+    return this.#resolved.getOrInsertComputed(url, () => this.#resolve(url));
   }
 
   async #resolve(url: string): Promise<string> {

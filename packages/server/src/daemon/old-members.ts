@@ -49,7 +49,7 @@ export class OldMembers {
       log: env.log,
       clusterId: member.identity.clusterId,
       cluster: host,
-      localUrls: config.flags["initial-advertise-peer-urls"].map(({ text }) => text),
+      localUrls: config.peerUrls,
       source: () => this.#readSource(),
       trustedCas: () => tls.peers?.trust().authorities ?? [],
       restoredMs: () => tls.pki?.policy("peer").restoredMs?.(),

@@ -30,15 +30,13 @@ function describeTrust(tls: TlsConfig | undefined, { crlFile }: TlsSettings) {
   if (tls === undefined) return { cas: NONE, crl: NONE };
   const trust = tls.trust();
   const { authorities, revoked } = trust;
-  const summary = summaries.get(trust) ?? {
+  return summaries.getOrInsertComputed(trust, () => ({
     cas: summarize(
       authorities.map(({ fingerprint256 }) => fingerprint256),
       "CA",
     ),
     crl: crlFile !== "" && revoked.size === 0 ? "empty" : summarize(revoked, "revocation"),
-  };
-  summaries.set(trust, summary);
-  return summary;
+  }));
 }
 
 function describeTokens({ authToken }: Config, publicKey: string | undefined): SecurityDetails {

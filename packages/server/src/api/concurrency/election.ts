@@ -1,5 +1,4 @@
 import {
-  type CampaignRequest,
   CampaignResponse,
   Election,
   EtcdError,
@@ -13,7 +12,7 @@ import {
   updateInQueue,
 } from "@kvorum/proto";
 import type { KvInterface, MemberInterface } from "../../member/interfaces.ts";
-import { type Call, type MethodRegistration, openEnded } from "../../transport/rpc/service.ts";
+import { type MethodRegistration, openEnded } from "../../transport/rpc/service.ts";
 import { ResponseHeaders } from "../response-headers.ts";
 import {
   type ResponseStream,
@@ -36,7 +35,9 @@ export function electionMethods(member: MemberInterface): MethodRegistration[] {
       handle(
         Election.campaign,
         withoutErrorCodes((scoped, request, call) =>
-          campaign(new WaitQueue(scoped, EtcdErrors.electionNotLeader, acquired), request, call),
+          new WaitQueue(scoped, EtcdErrors.electionNotLeader, acquired)
+            .acquire(request, call.signal)
+            .then(toCampaignResponse),
         ),
       ),
     ),
@@ -64,14 +65,6 @@ export function electionMethods(member: MemberInterface): MethodRegistration[] {
       withoutErrorCodes((scoped, { leader }) => resign(scoped, leader)),
     ),
   ];
-}
-
-function campaign(
-  queue: WaitQueue,
-  request: CampaignRequest,
-  { signal }: Call,
-): Promise<CampaignResponse> {
-  return queue.acquire(request, signal).then(toCampaignResponse);
 }
 
 /** As in etcd, the header comes from the transaction that added the candidate's key. */

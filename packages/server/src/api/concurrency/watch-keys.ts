@@ -1,3 +1,4 @@
+import { addAbortListener } from "node:events";
 import { WatchCreateRequest, type WatchResponse } from "@kvorum/proto";
 import { isLazy, type LongMessage } from "../../base/lib/long-message.ts";
 import { readEvents } from "../../base/lib/read-events.ts";
@@ -26,7 +27,7 @@ export async function* watchKeys(
       stop();
     },
   });
-  signal.addEventListener("abort", stop);
+  using _listener = addAbortListener(signal, stop);
   try {
     for (const watcher of watchers) {
       stream.create(WatchCreateRequest.create(watcher), () => undefined);
@@ -49,7 +50,6 @@ export async function* watchKeys(
       stream.resume();
     }
   } finally {
-    signal.removeEventListener("abort", stop);
     stream.close();
   }
 }

@@ -8,12 +8,9 @@ import { canonicalHost, canonicalUrl, isLoopbackHost } from "@kvorum/proto";
 import { isFromBrowser } from "../../transport/rpc/browser-request.ts";
 import { getClient } from "../../transport/rpc/client.ts";
 import { sendResponse } from "../../transport/rpc/http1-response.ts";
+import { sendText } from "./client-http.ts";
 
 const ANY = "*";
-const TEXT_TYPE = {
-  "content-type": "text/plain; charset=utf-8",
-  "x-content-type-options": "nosniff",
-};
 const CORS_HEADERS = {
   "access-control-allow-methods": "POST, GET, OPTIONS, PUT, DELETE",
   "access-control-allow-headers": "accept, content-type, authorization",
@@ -83,7 +80,7 @@ export function withHostAndCorsChecks(
 function refuse(request: IncomingMessage, response: ServerResponse, refusal: Refusal): void {
   const [status, reason] = refusal;
   request.resume();
-  sendResponse(response, status, TEXT_TYPE, `${reason}\n`);
+  sendText(response, status, `${reason}\n`);
 }
 
 function checkWhitelist(request: IncomingMessage, { hosts }: AccessRules): Refusal | undefined {

@@ -61,7 +61,7 @@ const TEXT_HEADERS = {
   "x-content-type-options": "nosniff",
 };
 
-function sendText(response: ServerResponse, status: number, text: string): void {
+export function sendText(response: ServerResponse, status: number, text: string): void {
   sendResponse(response, status, TEXT_HEADERS, text);
 }
 
@@ -84,15 +84,10 @@ async function health(
   sendText(response, 503, `${body}\n`);
 }
 
-/** The checks that a path runs. `type` is `livez` or `readyz`. */
-interface CheckSelection {
-  readonly type: string;
-  readonly checks: Checks;
-}
-
 async function checks(
   { member, health: counts }: ClientHttpOptions,
-  { type, checks: selected }: CheckSelection,
+  type: string,
+  selected: Checks,
   response: ServerResponse,
   query: URLSearchParams,
 ): Promise<void> {
@@ -123,8 +118,7 @@ function monitoringRoutes(options: ClientHttpOptions): Map<string, Route> {
   ]);
   for (const [type, allChecks] of Object.entries({ livez: LIVEZ, readyz: READYZ })) {
     const serve = (path: string, selected: Checks): void => {
-      const selection = { type, checks: selected };
-      routes.set(path, (response, query) => checks(options, selection, response, query));
+      routes.set(path, (response, query) => checks(options, type, selected, response, query));
     };
     serve(`/${type}`, allChecks);
     for (const [name, check] of Object.entries(allChecks)) {

@@ -16,6 +16,7 @@ import {
   type StopReport,
 } from "@kvorum/proto";
 import type { Clock } from "../../base/env/env.ts";
+import { withTimeout } from "../../base/env/with-timeout.ts";
 import { toError } from "../../base/lib/error-code.ts";
 import type { MemberInterface, PeerRequests } from "../../member/interfaces.ts";
 import { isFromBrowser } from "../../transport/rpc/browser-request.ts";
@@ -105,12 +106,8 @@ export class DiagnosisHandler implements PathHandler {
 
   #askPeer(id: bigint): Promise<LocalReport | undefined> {
     const { clock, getPeer } = this.#options;
-    return new Promise((resolve) => {
-      const timer = clock.setTimer(PEER_TIMEOUT_MS, () => resolve(undefined));
-      void Promise.resolve(getPeer(id)?.diagnose())
-        .then(resolve, () => resolve(undefined))
-        .finally(() => timer.cancel());
-    });
+    const report = Promise.resolve(getPeer(id)?.diagnose()).catch(() => undefined);
+    return withTimeout(clock, PEER_TIMEOUT_MS, report, () => undefined);
   }
 
   /** With `member`, relays that member's report to a client that cannot reach it. */
@@ -153,16 +150,11 @@ export class DiagnosisHandler implements PathHandler {
   #read(): Promise<string | undefined> {
     const { member, clock } = this.#options;
     if (member.leaderId === 0n) return Promise.resolve(EtcdErrors.noLeader.message);
-    return new Promise((resolve) => {
-      const timer = clock.setTimer(READ_TIMEOUT_MS, () => resolve("no response"));
-      void member
-        .memberList(true)
-        .then(
-          () => resolve(undefined),
-          (error: unknown) => resolve(toError(error).message),
-        )
-        .finally(() => timer.cancel());
-    });
+    const failure = member.memberList(true).then(
+      () => undefined,
+      (error: unknown) => toError(error).message,
+    );
+    return withTimeout(clock, READ_TIMEOUT_MS, failure, () => "no response");
   }
 }
 

@@ -23,17 +23,16 @@ export class HealthCounts {
 
   recordCheck(type: string, name: string, isOk: boolean): void {
     const path = `${type}/${name}`;
-    const counts = this.#checks.get(path) ?? {
+    const counts = this.#checks.getOrInsert(path, {
       type,
       name,
       succeeded: 0,
       failed: 0,
       isLastOk: isOk,
-    };
+    });
     counts.isLastOk = isOk;
     if (isOk) counts.succeeded += 1;
     else counts.failed += 1;
-    this.#checks.set(path, counts);
   }
 
   metrics(): MetricFamily[] {

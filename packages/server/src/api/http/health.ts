@@ -2,7 +2,8 @@
  * Member health in etcd's format: `/health` for load balancers, and `/livez` and `/readyz` with individual
  * checks for orchestrators. Every check queries the member; results are never cached.
  */
-import { AlarmRequest, AlarmType, isError, type MemberFault, RangeRequest } from "@kvorum/proto";
+import { AlarmRequest, AlarmType, type MemberFault, RangeRequest } from "@kvorum/proto";
+import { toError } from "../../base/lib/error-code.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 
 export interface HealthReport {
@@ -70,7 +71,7 @@ export async function checkHealth(
     if (!serializable) await member.checkLinearizable();
     await probeRead(member);
   } catch (error) {
-    return unhealthy(`RANGE ERROR:${isError(error) ? error.message : String(error)}`);
+    return unhealthy(`RANGE ERROR:${toError(error).message}`);
   }
   return HEALTHY;
 }
@@ -126,7 +127,7 @@ export async function runChecks(
     } catch (error) {
       ok = false;
       onResult(name, false);
-      lines += `[-]${name} failed: ${isError(error) ? error.message : String(error)}\n`;
+      lines += `[-]${name} failed: ${toError(error).message}\n`;
     }
   }
   return { ok, lines };

@@ -79,12 +79,10 @@ class Interner {
 
   /** Returns the id of `name`. Calls `onNew` if the id was just assigned. */
   intern(name: string, onNew: (number: number) => void = () => undefined): number {
-    const id = this.#ids.get(name);
-    if (id !== undefined) return id;
-    const number = this.#ids.size + 1;
-    this.#ids.set(name, number);
-    onNew(number);
-    return number;
+    return this.#ids.getOrInsertComputed(name, () => {
+      onNew(this.#ids.size + 1);
+      return this.#ids.size + 1;
+    });
   }
 
   get names(): string[] {

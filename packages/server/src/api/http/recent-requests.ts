@@ -77,12 +77,10 @@ export class RecentRequests implements Interceptor {
 
   #getService({ path }: Call): ServiceCalls {
     const name = `grpc.Recv.${path.slice(1, path.lastIndexOf("/"))}`;
-    let service = this.#services.get(name);
-    if (service === undefined) {
-      service = { active: new Map(), finished: BUCKET_NAMES.map(() => []) };
-      this.#services.set(name, service);
-    }
-    return service;
+    return this.#services.getOrInsertComputed(name, () => ({
+      active: new Map(),
+      finished: BUCKET_NAMES.map(() => []),
+    }));
   }
 
   #formatOverview(): string[] {

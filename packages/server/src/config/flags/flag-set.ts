@@ -39,7 +39,7 @@ export class FlagSet {
 
   constructor(definitions: Definitions) {
     this.#definitions = definitions;
-    for (const flag of definitions.values()) this.#values.set(flag.name, parseDefault(flag));
+    for (const flag of definitions.values()) this.#values.set(flag.name, parseValue(flag));
   }
 
   /** The names of the flags set on the command line, in the environment or in a file. */
@@ -63,7 +63,7 @@ export class FlagSet {
 
   isDefault(name: string): boolean {
     const flag = this.#definition(name);
-    return flagValuesEqual(this.#values.get(name), parseDefault(flag));
+    return flagValuesEqual(this.#values.get(name), parseValue(flag));
   }
 
   get<K extends FlagKind>(name: string, kind: K): FlagValueByKind[K] {
@@ -85,7 +85,7 @@ export class FlagSet {
   /** Restores the default. */
   unset(name: string): void {
     this.#rawValues.delete(name);
-    this.#values.set(name, parseDefault(this.#definition(name)));
+    this.#values.set(name, parseValue(this.#definition(name)));
   }
 
   /** Sets a list given as separate items, which may contain commas. */
@@ -163,7 +163,7 @@ export class FlagSet {
  * An invalid value gets etcd's "parse error" for an etcd flag, and a description of the expected syntax for a Kvorum
  * extension.
  */
-function parseValue(flag: FlagDefinition, text: string): FlagValue {
+function parseValue(flag: FlagDefinition, text = flag.default): FlagValue {
   try {
     return parseFlagValue(flag.kind, convertUnits(flag, text), flag.valid);
   } catch (error) {
@@ -171,10 +171,6 @@ function parseValue(flag: FlagDefinition, text: string): FlagValue {
     if (!(error instanceof ValueError) || expected === undefined) throw error;
     throw new ValueError(`${expected} is expected`);
   }
-}
-
-function parseDefault(flag: FlagDefinition): FlagValue {
-  return parseValue(flag, flag.default);
 }
 
 function unknownFlag(name: string): Error {

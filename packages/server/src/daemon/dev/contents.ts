@@ -84,12 +84,8 @@ export async function readSnapshotContents(
       sets.roles.addTexts(name, describeRole(name, Role.decode(value).keyPermission).grantsDigest);
     }
   };
-  const source = await FileSource.open(fs, path);
-  try {
-    await walkSnapshot(source, visit);
-  } finally {
-    await source.close();
-  }
+  await using source = await FileSource.open(fs, path);
+  await walkSnapshot(source, visit);
   for (const crc of live.values()) sets.keys.add(crc);
   return { ...sets, revision, compactRevision, hash, isAuthEnabled };
 }

@@ -89,11 +89,7 @@ export async function startDev(argv: readonly string[]): Promise<{ stop(): Promi
   if (stray !== undefined) throw new ValueError(`--${stray.name} requires --restore`);
   const members = await startCluster(await memberOptions(flags));
   process.stdout.write(banner(members, flags.get("data-dir", "string")));
-  return {
-    stop: async () => {
-      await Promise.all(members.map((member) => member.stop()));
-    },
-  };
+  return { stop: async () => members[Symbol.asyncDispose]() };
 }
 
 async function memberOptions(flags: FlagSet): Promise<MemberOptions[]> {

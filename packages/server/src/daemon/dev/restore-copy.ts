@@ -138,7 +138,7 @@ async function compare(
   { point, backup }: RestoredData,
 ) {
   const { createClient } = await import("@kvorum/client");
-  const client = createClient({
+  using client = createClient({
     endpoints: [access.endpoint],
     tls: {
       ca: await readFile(access.cacert),
@@ -147,19 +147,15 @@ async function compare(
     },
     failFast: true,
   });
-  try {
-    // The restored rate limits would delay or reject the reads.
-    for (const { limit } of (await client.call(Traffic.limitList, {})).limits) {
-      await client.call(Traffic.limitUnset, { target: limit?.target });
-    }
-    const difference = findDifference(expected, await readServedContents(client));
-    if (difference !== undefined) {
-      throw new Error(
-        `the restored member differs from ${point.source}, because ${difference}: use another backup`,
-      );
-    }
-  } finally {
-    client.close();
+  // The restored rate limits would delay or reject the reads.
+  for (const { limit } of (await client.call(Traffic.limitList, {})).limits) {
+    await client.call(Traffic.limitUnset, { target: limit?.target });
+  }
+  const difference = findDifference(expected, await readServedContents(client));
+  if (difference !== undefined) {
+    throw new Error(
+      `the restored member differs from ${point.source}, because ${difference}: use another backup`,
+    );
   }
   const { leases, users, roles } = expected;
   const { comparedHashes } = backup;

@@ -31,10 +31,8 @@ export async function loadConfigInput(
     hostName: hostname(),
     resolveJoin,
     exists: existsSync,
-    readFile: (path) => {
-      if (!files.has(path)) files.set(path, readFileSync(path === STDIN ? 0 : path));
-      return files.get(path)!;
-    },
+    readFile: (path) =>
+      files.getOrInsertComputed(path, () => readFileSync(path === STDIN ? 0 : path)),
     listWorkingDirectory: () => readdirSync("."),
     readSaved: (path) => (existsSync(path) ? readFileSync(path) : undefined),
     loadYaml: () => {

@@ -55,13 +55,13 @@ export async function enableAuth(
       flags: {
         ...config.flags,
         "dry-run": false,
+        "enable-distributed-tracing": false,
         "initial-cluster-state": "new",
         "listen-client-urls": [url],
         "listen-client-http-urls": [],
         "listen-metrics-urls": [],
         "listen-peer-urls": [],
       },
-      tracing: undefined,
       backup: { ...config.backup, url: undefined },
     },
     env,
@@ -79,10 +79,7 @@ export async function enableAuth(
   });
   const configure = async (): Promise<undefined> => {
     await runner.start();
-    await updatePeerUrls(
-      client,
-      config.flags["initial-advertise-peer-urls"].map(({ text }) => text),
-    );
+    await updatePeerUrls(client, [...config.peerUrls]);
     if (settings.length > 0) await client.call(Settings.change, { set: settings });
     await shareNames(client, config, sans, env);
     await addAdmin(client);

@@ -2,7 +2,7 @@
 import { chmod, rmdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { pemToUtf8 } from "@kvorum/proto/text";
-import { readFile, tryStat, writeFully } from "../../base/env/file-io.ts";
+import { readFile, tryStat, writeFully, CREATE_NEW, withFile } from "../../base/env/file-io.ts";
 import type { FileSystem } from "../../base/env/file-system.ts";
 import { createPrivateDirectory } from "../../base/env/private-directory.ts";
 import { ValueError } from "../../base/lib/value-error.ts";
@@ -26,15 +26,12 @@ export async function writeText(
 ): Promise<void> {
   const temporary = `${path}.tmp`;
   await fs.remove(temporary);
-  const file = await fs.open(temporary, { access: "read-write", create: "exclusive" });
   try {
-    try {
+    await withFile(fs, temporary, CREATE_NEW, async (file) => {
       await writeFully(file, Buffer.from(text), 0);
       await chmod(temporary, mode);
       await file.sync();
-    } finally {
-      await file.close();
-    }
+    });
     await fs.rename(temporary, path);
   } catch (error) {
     await fs.remove(temporary);

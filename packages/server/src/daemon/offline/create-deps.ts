@@ -31,6 +31,7 @@ export async function createGuardedDeps(
   return guardFreeSpace(createEnv(logLevel), engine);
 }
 
+/** Opens a backup archive at a `file://` or `s3://` URL. Rejects if the URL or the identities are malformed. */
 export async function openArchiveReader(
   url: string,
   options: ArchiveOptions,

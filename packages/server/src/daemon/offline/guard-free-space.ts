@@ -45,10 +45,8 @@ function guardFile(file: File, guard: FreeSpaceGuard): File {
 /** Creates an environment and engines whose writes are guarded. A member must not use them. */
 export function guardFreeSpace(unguarded: Env, engineName?: StorageEngine): RestoreDeps {
   const guards = new Map<string, FreeSpaceGuard>();
-  const guardOf = (directory: string): FreeSpaceGuard => {
-    if (!guards.has(directory)) guards.set(directory, createGuard(directory));
-    return guards.get(directory)!;
-  };
+  const guardOf = (directory: string): FreeSpaceGuard =>
+    guards.getOrInsertComputed(directory, createGuard);
   const fs = wrap(unguarded.fs, {
     async open(path, options) {
       const file = await unguarded.fs.open(path, options);

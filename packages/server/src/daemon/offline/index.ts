@@ -7,11 +7,7 @@ import { createNodeEnv } from "../../base/env/node-env.ts";
 import type { MoveOptions, MoveResult } from "../../features/move/record-moves.ts";
 import type { TlsHost } from "../../features/secure/tls-host.ts";
 import type { IssuedClientCertificate } from "../../features/pki/issuer.ts";
-import type {
-  ArchiveOptions,
-  BackupArchive,
-  RestoredState,
-} from "../../features/backup/restore/api.ts";
+import type { ArchiveOptions, RestoredState } from "../../features/backup/restore/api.ts";
 import type {
   Ancestry,
   AncestryOptions,
@@ -27,7 +23,7 @@ import type {
   ArchiveComparison,
   ArchivedWrites,
 } from "../../features/rescue/offline/compare-archive.ts";
-import { createDeps, createGuardedDeps, openArchiveReader } from "./create-deps.ts";
+import { createDeps, createGuardedDeps } from "./create-deps.ts";
 import type { RecoverableData } from "../../features/rescue/offline/find-survivors.ts";
 import type { DataLocation } from "../../store/state/opened-directory.ts";
 import type { RestoreOptions } from "../../member/snapshot-restore/snapshot-source.ts";
@@ -39,6 +35,8 @@ import type { FindOptions, FoundBackup, FoundSnapshot } from "./find-backup.ts";
 import type { PlainOptions } from "./plain-snapshot.ts";
 
 export * from "./age.ts";
+export { openArchiveReader as openArchive } from "./create-deps.ts";
+export type { ArchiveReader as BackupArchive } from "../../features/backup/restore/archive-reader.ts";
 export type { FoundBackup, FoundSnapshot } from "./find-backup.ts";
 export { dumpWal, type WalDumpItem } from "../../consensus/wal/dump-wal.ts";
 export { openObject, type OpenedObject } from "./objects.ts";
@@ -161,11 +159,6 @@ export async function compareSnapshots(before: string, after: string): Promise<F
 export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
   const { restoreInto } = await import("../../member/snapshot-restore/snapshot-source.ts");
   return restoreInto(await createGuardedDeps("warn", options.storageEngine), options);
-}
-
-/** Opens a backup archive at a `file://` or `s3://` URL. Rejects if the URL or the identities are malformed. */
-export function openArchive(url: string, options: ArchiveOptions): Promise<BackupArchive> {
-  return openArchiveReader(url, options);
 }
 
 /** Loads a snapshot file into temporary files in an existing directory. Throws like `restoreSnapshot`. */

@@ -13,7 +13,7 @@ import {
   formatKeys,
   notAfterMs,
   parseCertificates,
-  parseKeys,
+  tryParseKeys,
 } from "../../features/pki/certificates.ts";
 import { type Keystore, readManagedKeystore } from "../../features/pki/keystore.ts";
 import { CA_KEY_FILE, ManagedFiles } from "../../features/pki/managed-files.ts";
@@ -102,12 +102,8 @@ async function openKeystore(dataDir: string, env: SignerEnv): Promise<Keystore> 
 }
 
 function readKeys(pem: string, name: string): KeyObject[] {
-  try {
-    const keys = parseKeys(pem);
-    if (keys.length > 0) return keys;
-  } catch {
-    // OpenSSL's message would not help an operator.
-  }
+  const keys = tryParseKeys(pem);
+  if (keys.length > 0) return keys;
   throw new ValueError(
     `${name} is neither a CA backup nor a CA key in PEM: use a file from kvorumctl cert save-ca`,
   );

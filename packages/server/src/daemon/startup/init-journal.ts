@@ -2,8 +2,10 @@
  * Records an unfinished `kvorum init` in the data directory. The record keeps the member from starting without auth,
  * and tells a rerun what to undo.
  */
+import { toText } from "@kvorum/proto";
 import { readFile, replaceFile, tryStat } from "../../base/env/file-io.ts";
 import type { FileSystem } from "../../base/env/file-system.ts";
+import { isStrings, tryParseJson } from "../../base/lib/json.ts";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
 
 const JOURNAL_FILE = "init.json";
@@ -31,22 +33,15 @@ export async function readJournal(
 ): Promise<InitJournal | undefined> {
   if (!(await hasJournal(fs, dataDir))) return undefined;
   const path = `${dataDir}/${JOURNAL_FILE}`;
-  const journal = parseJournal(Buffer.from(await readFile(fs, path)).toString());
-  if (journal !== undefined) return journal;
+  const journal = tryParseJson(toText(await readFile(fs, path))) as InitJournal | undefined;
+  const texts = [
+    journal?.walDir,
+    journal?.contextsFile,
+    journal?.context,
+    journal?.adminCertificate,
+  ];
+  if (isStrings(texts) && typeof journal?.isRestored === "boolean") return journal;
   throw new StartError(`${path} was not written by kvorum init: move it out of the data directory`);
-}
-
-function parseJournal(text: string): InitJournal | undefined {
-  try {
-    const journal = JSON.parse(text) as InitJournal;
-    const { isRestored, walDir, contextsFile, context, adminCertificate } = journal;
-    const hasTexts = [walDir, contextsFile, context, adminCertificate].every(
-      (value) => typeof value === "string",
-    );
-    return hasTexts && typeof isRestored === "boolean" ? journal : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 export function writeJournal(fs: FileSystem, dataDir: string, journal: InitJournal): Promise<void> {

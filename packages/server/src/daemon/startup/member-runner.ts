@@ -125,12 +125,11 @@ export class MemberRunner {
   #join(admission: Admission): Promise<void> {
     this.#admission = admission;
     this.#config = admission.config;
-    const urls = this.#config.flags["initial-advertise-peer-urls"].map(({ text }) => text);
     this.#options.env.clock.setTimer(FIRST_CONTACT_TIMEOUT_MS, () => {
       if (!this.#isUnreached || this.#isStopping) return;
       const remedy =
         "open that port to the other members, or correct --initial-advertise-peer-urls";
-      const problem = `no leader has connected to this member at ${urls.join(", ")}`;
+      const problem = `no leader has connected to this member at ${admission.config.peerUrls.join(", ")}`;
       this.#onStopped(new StartError(`${problem}: ${remedy}`));
     });
     this.#watchForOldPeers();

@@ -59,7 +59,7 @@ export async function observe(
   const ask = (peers: readonly PeerAddress[]) => askForMembers(context, peers, clusterId);
   const own = directory.stored
     ? undefined
-    : await ask([{ name: "", peerURLs: getLocalUrls(context) }]);
+    : await ask([{ name: "", peerURLs: context.config.peerUrls }]);
   // Between `member update` and their restarts, members listen at URLs that neither the list nor the new flags have.
   const reached = await ReachedUrls.read(context.env, context.config.dataDir);
   const members =
@@ -74,10 +74,6 @@ export async function observe(
   };
 }
 
-function getLocalUrls({ config }: StartupContext): string[] {
-  return config.flags["initial-advertise-peer-urls"].map(({ text }) => text);
-}
-
 function getListedPeers({ config }: StartupContext): PeerAddress[] {
   const listed = parseInitialCluster(config.flags["initial-cluster"]);
   return listed.filter(({ name }) => name !== config.name);
@@ -90,7 +86,7 @@ function observeOthers(
   localId: bigint,
   reached?: ReachedUrls,
 ): Promise<PeerState[]> {
-  const known = [...members.flatMap(({ peerURLs }) => peerURLs), ...getLocalUrls(context)];
+  const known = [...members.flatMap(({ peerURLs }) => peerURLs), ...context.config.peerUrls];
   const unknown = getListedPeers(context).filter(({ peerURLs }) => !sharesUrl(peerURLs, known));
   const others = [...members.filter(({ id }) => id !== localId), ...unknown];
   return observePeers(
@@ -129,8 +125,7 @@ async function observeSource(
   if (config.flags.shadow !== "") {
     const { observeShadowTarget } = await import("../../features/migration/add-shadow.ts");
     const target = await observeShadowTarget(context);
-    const urls = getLocalUrls(context);
-    const others = target.members.filter(({ peerURLs }) => !areSameUrls(peerURLs, urls));
+    const others = target.members.filter(({ peerURLs }) => !areSameUrls(peerURLs, config.peerUrls));
     return { source: { kind: "shadow", target }, peers: await observePeers(context, others) };
   }
   // The service reveals the other members only to one that has registered, which is a change.

@@ -163,8 +163,7 @@ function planListed(
 }
 
 function planShadow(config: Config, target: ShadowTarget, peers: readonly PeerState[]): StartPlan {
-  const urls = config.flags["initial-advertise-peer-urls"].map(({ text }) => text);
-  const owner = target.members.find(({ peerURLs }) => areSameUrls(peerURLs, urls));
+  const owner = target.members.find(({ peerURLs }) => areSameUrls(peerURLs, config.peerUrls));
   if (owner !== undefined && (!owner.isLearner || owner.name !== "")) {
     throw new StartError(
       `${labelPeer(owner)} has this member's peer URL: choose another --initial-advertise-peer-urls`,

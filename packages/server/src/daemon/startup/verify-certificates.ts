@@ -1,12 +1,13 @@
 /** Tests a member's certificates in real handshakes: with itself, and with the peers that dial it. */
 import { createServer } from "node:http";
 import { connectTls, type ConnectTlsOptions } from "@kvorum/proto/tls";
+import { withTimeout } from "../../base/env/with-timeout.ts";
 import { listenAddresses } from "../listen-addresses.ts";
 import { findLoopbackAddress } from "../../base/env/free-ports.ts";
 import { isSecureUrl, isSocketUrl, type MemberUrl } from "../../base/lib/member-url.ts";
 import { parseHex } from "../../member/peer/identity.ts";
 import { HEADERS } from "../../member/peer/protocol.ts";
-import { listen, type Listener } from "../../transport/rpc/listener.ts";
+import { listen } from "../../transport/rpc/listener.ts";
 import type { TlsListenerConfig } from "../../transport/rpc/tls.ts";
 import { describeTlsError, failureReason } from "../../transport/tls/rejection-log.ts";
 import type { TlsConfig } from "../../transport/tls/tls-config.ts";
@@ -113,17 +114,12 @@ export async function verifyInbound(
     onRejected: ({ socket, reason }) => (rejection = failureReason(socket, reason) ?? rejection),
   };
   const options = { fs: env.fs, secure, protocols: ["http/1.1"] };
-  const listeners: Listener[] = [];
-  const timer = env.clock.setTimer(REDIAL_MS + timeoutMs, () => done.resolve());
-  try {
-    for (const address of listenAddresses(config.flags["listen-peer-urls"], options)) {
-      listeners.push(await listen(address, (socket) => server.emit("connection", socket.unref())));
-    }
-    await done.promise;
-  } finally {
-    timer.cancel();
-    await Promise.all(listeners.map((listener) => listener.close()));
+  await using cleanup = new AsyncDisposableStack();
+  for (const address of listenAddresses(config.flags["listen-peer-urls"], options)) {
+    const listener = await listen(address, (socket) => server.emit("connection", socket.unref()));
+    cleanup.defer(() => listener.close());
   }
+  await withTimeout(env.clock, REDIAL_MS + timeoutMs, done.promise, () => undefined);
   if (missing.size === 0) return [ok("the running peers connect to this member")];
   const text = `${[...missing.values()].map(labelPeer).join(", ")} cannot connect to this member`;
   const remedy =

@@ -9,12 +9,7 @@ import type { FileSystem } from "../../base/env/file-system.ts";
 import { toError } from "../../base/lib/error-code.ts";
 import { joinHostPort } from "../../base/lib/member-url.ts";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
-import {
-  hasLiveListener,
-  listen,
-  ListenError,
-  type Listener,
-} from "../../transport/rpc/listener.ts";
+import { hasLiveListener, listen, ListenError } from "../../transport/rpc/listener.ts";
 import { checkEngine } from "../../store/storage/engines.ts";
 import { type Finding, obstacle, ok, type StartupContext, warning } from "./context.ts";
 import type { DirectoryState } from "./observe-directory.ts";
@@ -151,30 +146,29 @@ export async function verifyListeners(
 ): Promise<Finding[]> {
   const groups = [config.flags["listen-peer-urls"], clientListenUrls(config)];
   const addresses = groups.flatMap((urls) => listenAddresses(urls, { fs, secure: undefined }));
-  const listeners: Listener[] = [];
+  await using listeners = new AsyncDisposableStack();
   const findings: Finding[] = [];
-  try {
-    for (const address of addresses) {
-      const { url, socketPath } = address;
-      try {
-        if (socketPath !== "" && (await hasLiveListener(socketPath))) {
-          throw new ListenError(address, Object.assign(new Error(), { code: "EADDRINUSE" }));
-        }
-        if (socketPath !== "") await checkWritable(socketPath, "URL", dirname(socketPath));
-        else listeners.push(await listen(address, (socket) => socket.destroy()));
-        findings.push(ok(`${url} is available`));
-      } catch (error) {
-        const isInUse = error instanceof ListenError && error.code === "EADDRINUSE";
-        const isHeld =
-          socketPath === "" ? user?.listeners?.some((held) => overlaps(held, address)) : undefined;
-        if (!isInUse || user === undefined || isHeld === false) throw error;
-        const text = `${url} is held by the running member`;
-        const finding = isHeld ? ok(text) : warning(`${text}, or by another process`);
-        findings.push({ ...finding, facts: { heldUrl: url } });
+  for (const address of addresses) {
+    const { url, socketPath } = address;
+    try {
+      if (socketPath !== "" && (await hasLiveListener(socketPath))) {
+        throw new ListenError(address, Object.assign(new Error(), { code: "EADDRINUSE" }));
       }
+      if (socketPath !== "") await checkWritable(socketPath, "URL", dirname(socketPath));
+      else {
+        const listener = await listen(address, (socket) => socket.destroy());
+        listeners.defer(() => listener.close());
+      }
+      findings.push(ok(`${url} is available`));
+    } catch (error) {
+      const isInUse = error instanceof ListenError && error.code === "EADDRINUSE";
+      const isHeld =
+        socketPath === "" ? user?.listeners?.some((held) => overlaps(held, address)) : undefined;
+      if (!isInUse || user === undefined || isHeld === false) throw error;
+      const text = `${url} is held by the running member`;
+      const finding = isHeld ? ok(text) : warning(`${text}, or by another process`);
+      findings.push({ ...finding, facts: { heldUrl: url } });
     }
-  } finally {
-    await Promise.all(listeners.map((listener) => listener.close()));
   }
   for (const held of user?.listeners ?? []) {
     if (addresses.some((address) => overlaps(address, held))) continue;

@@ -6,7 +6,6 @@ import { type ExportResult, ExportResultCode } from "@opentelemetry/core";
 import { OTLPTraceExporter } from "@opentelemetry/exporter-trace-otlp-grpc";
 import { resourceFromAttributes } from "@opentelemetry/resources";
 import {
-  AlwaysOffSampler,
   BatchSpanProcessor,
   ParentBasedSampler,
   type ReadableSpan,
@@ -14,7 +13,7 @@ import {
   TraceIdRatioBasedSampler,
   TracerProvider,
 } from "@opentelemetry/sdk-trace";
-import type { TracingSettings } from "../../config/tracing-settings.ts";
+import type { FlagValues } from "../../config/flags/flags.ts";
 import type { Clock, Env, Log } from "../../base/env/env.ts";
 import { setGrpcProxy } from "../../base/env/grpc-proxy.ts";
 import { sleep } from "../../base/env/sleep.ts";
@@ -40,13 +39,16 @@ export class Tracing {
   readonly #clock: Clock;
   readonly #log: Log;
 
-  static async open(settings: TracingSettings, env: Env): Promise<Tracing> {
-    await configureProxy(settings.address);
-    return new Tracing(settings, env);
+  static async open(flags: FlagValues, env: Env): Promise<Tracing> {
+    await configureProxy(flags["distributed-tracing-address"]);
+    return new Tracing(flags, env);
   }
 
-  private constructor(settings: TracingSettings, { clock, log }: Env) {
-    const { address, instanceId, samplesPerMillion, serviceName } = settings;
+  private constructor(flags: FlagValues, { clock, log }: Env) {
+    const address = flags["distributed-tracing-address"];
+    const serviceName = flags["distributed-tracing-service-name"];
+    const instanceId = flags["distributed-tracing-instance-id"];
+    const samplesPerMillion = flags["distributed-tracing-sampling-rate"];
     this.#clock = clock;
     this.#log = log;
     const collector = new OTLPTraceExporter({ url: `http://${address}` });
@@ -57,10 +59,7 @@ export class Tracing {
         ...(instanceId === "" ? {} : { "service.instance.id": instanceId }),
       }),
       sampler: new ParentBasedSampler({
-        root:
-          samplesPerMillion === 0
-            ? new AlwaysOffSampler()
-            : new TraceIdRatioBasedSampler(samplesPerMillion / MILLION),
+        root: new TraceIdRatioBasedSampler(samplesPerMillion / MILLION),
       }),
       spanProcessors: [new BatchSpanProcessor({ exporter })],
     });

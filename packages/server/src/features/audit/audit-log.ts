@@ -4,6 +4,7 @@
  */
 import type { Clock, Log, Timer } from "../../base/env/env.ts";
 import { formatTimestamp } from "../../base/env/timestamp.ts";
+import { withTimeout } from "../../base/env/with-timeout.ts";
 import { counter, gauge, labels, type MetricFamily } from "../../base/metrics/metric-family.ts";
 import { TokenBucket } from "../../transport/rpc/http2/token-bucket.ts";
 import type { WriteResult } from "./audit-file.ts";
@@ -98,9 +99,7 @@ export class AuditLog {
     if (this.#closed !== undefined) return this.#closed.promise;
     const { clock, log, sink } = this.#options;
     const closed = this.#finish();
-    const timer = clock.setTimer(CLOSE_TIMEOUT_MS, () => closed.resolve());
-    await closed.promise;
-    timer.cancel();
+    await withTimeout(clock, CLOSE_TIMEOUT_MS, closed.promise, closed.resolve);
     this.#isSinkClosed = true;
     sink.close();
     if (this.#queue.length > 0) {

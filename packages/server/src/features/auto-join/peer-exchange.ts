@@ -3,6 +3,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { TLSSocket } from "node:tls";
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import { getCommonName } from "@kvorum/proto/go";
+import { isString, isStrings } from "../../base/lib/json.ts";
 import { HEADERS, PATHS as PEER_PATHS, readBody } from "../../member/peer/protocol.ts";
 import { ANY_MEMBER_ID, getMemberName, getPurpose } from "../../base/lib/certificate-purpose.ts";
 import { joinHostPort, parseUrlList } from "../../base/lib/member-url.ts";
@@ -118,22 +119,20 @@ function getCredential({ socket }: IncomingMessage): PeerCredential | undefined 
 function decodeAdmitRequest(body: Buffer): AdmitRequest {
   const fields = (JSON.parse(body.toString()) ?? {}) as Record<keyof AdmitRequest, unknown>;
   const { requestId, name, token, clusterId, peerUrls, isReadReplica, capabilities } = fields;
-  const isText = (value: unknown): value is string => typeof value === "string";
   if (
-    !(isText(requestId) && isText(name) && isText(token) && isText(clusterId)) ||
-    !(Array.isArray(peerUrls) && peerUrls.every(isText) && peerUrls.length <= URLS_MAX) ||
+    !(isString(requestId) && isString(name) && isString(token) && isString(clusterId)) ||
+    !(isStrings(peerUrls) && peerUrls.length <= URLS_MAX) ||
     name === ""
   ) {
     throw invalidArgument("malformed request to join");
   }
-  const urls = parseUrlList(peerUrls.join(",")).map(({ text }) => text);
   return {
     requestId,
     name,
     token,
     clusterId,
-    peerUrls: urls,
+    peerUrls: parseUrlList(peerUrls.join(",")).map(({ text }) => text),
     isReadReplica: isReadReplica === true,
-    capabilities: Array.isArray(capabilities) ? capabilities.filter(isText) : [],
+    capabilities: Array.isArray(capabilities) ? capabilities.filter(isString) : [],
   };
 }

@@ -8,7 +8,7 @@ import { type InitialMember, parseInitialCluster } from "../../base/lib/initial-
 import { DiscoveryError, type InitialCluster } from "../../member/bootstrap/bootstrap.ts";
 import { computeMemberId, formatId } from "../../store/membership/member.ts";
 import { CertificateError } from "../../transport/tls/certificate-error.ts";
-import { readContents, toCertificates } from "../../transport/tls/certificate-files.ts";
+import { readCertificates } from "../../transport/tls/certificate-files.ts";
 import { FullClusterError, Registry } from "./registry.ts";
 
 /** Rejects with DiscoveryError. */
@@ -20,7 +20,12 @@ export async function discoverByService(
   env.log.info("Bootstrapping cluster using v3 discovery.");
   const memberId = computeMemberId(localMember.peerURLs, settings.token);
   try {
-    const registered = await register(settings, { ...localMember, id: formatId(memberId) }, env);
+    using client = await openServiceClient(settings, env.fs);
+    const urls = localMember.peerURLs.map((url) => `${localMember.name}=${url}`).join(",");
+    const registered = await new Registry(client, { ...settings, env }).join(
+      formatId(memberId),
+      urls,
+    );
     const members = registered.flatMap(parseRegistration);
     const self = members.find(
       ({ peerURLs }) => computeMemberId(peerURLs, settings.token) === memberId,
@@ -39,23 +44,9 @@ export async function checkRegistration(
   { peerURLs }: InitialMember,
   env: Env,
 ): Promise<void> {
-  const client = await openServiceClient(settings, env.fs);
+  using client = await openServiceClient(settings, env.fs);
   const id = formatId(computeMemberId(peerURLs, settings.token));
-  await new Registry(client, { ...settings, env }).check(id).finally(() => client.close());
-}
-
-async function register(
-  settings: ServiceDiscovery,
-  { id, name, peerURLs }: InitialMember & { readonly id: string },
-  env: Env,
-): Promise<readonly string[]> {
-  const client = await openServiceClient(settings, env.fs);
-  try {
-    const registry = new Registry(client, { ...settings, env });
-    return await registry.join(id, peerURLs.map((url) => `${name}=${url}`).join(","));
-  } finally {
-    client.close();
-  }
+  await new Registry(client, { ...settings, env }).check(id);
 }
 
 /** Parses each registration separately, because different members may share a name. */
@@ -80,10 +71,8 @@ async function tlsOptions(settings: ServiceDiscovery, fs: FileSystem): Promise<T
       `KeyFile and CertFile must both be present[key: ${keyFile}, cert: ${certFile}]`,
     );
   }
-  const served = { certFile: "", keyFile: "", crlFile: "" };
-  const files = { ...served, dialCertFile: certFile, dialKeyFile: keyFile, trustedCaFile };
-  const { dialPair, ca } = toCertificates(await readContents(fs, files), files);
-  return { ...dialPair, ca, insecureSkipVerify: skipsVerification };
+  const { serverPair, ca } = await readCertificates(fs, { certFile, keyFile, trustedCaFile });
+  return { ...serverPair, ca, insecureSkipVerify: skipsVerification };
 }
 
 /** The client connects lazily. Rejects with CertificateError if the TLS files are unusable. */

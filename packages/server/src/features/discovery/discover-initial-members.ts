@@ -13,12 +13,13 @@ import type { InitialMember } from "../../base/lib/initial-cluster.ts";
 /** Rejects with DiscoveryError. */
 export async function discoverInitialMembers(
   settings: DiscoverySettings,
-  { name, flags }: Config,
+  config: Config,
   env: Env,
 ): Promise<InitialCluster> {
+  const { name, flags } = config;
   const peerUrls = flags["initial-advertise-peer-urls"];
   if (settings.kind === "dns") return discoverByDns(settings, { name, peerUrls }, env.log);
-  return discoverByService(settings, getRegistration({ name, flags }), env);
+  return discoverByService(settings, getRegistration(config), env);
 }
 
 /** Rejects if the service would refuse this member. Changes nothing. */
@@ -26,11 +27,11 @@ export function checkService(settings: ServiceDiscovery, config: Config, env: En
   return checkRegistration(settings, getRegistration(config), env);
 }
 
-function getRegistration({ name, flags }: Pick<Config, "name" | "flags">): InitialMember {
+function getRegistration({ name, flags, peerUrls }: Config): InitialMember {
   if (flags["initial-cluster-state"] === "existing") {
     throw new DiscoveryError(
       "discovery URL should not be set when joining existing initial cluster",
     );
   }
-  return { name, peerURLs: flags["initial-advertise-peer-urls"].map((url) => url.text) };
+  return { name, peerURLs: peerUrls };
 }

@@ -11,6 +11,7 @@
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { sleep } from "../../base/env/sleep.ts";
+import { withTimeout } from "../../base/env/with-timeout.ts";
 import { Mutex } from "../../base/lib/mutex.ts";
 import { failedPrecondition } from "../../base/lib/status-errors.ts";
 import type { Backend } from "../../store/storage/backend.ts";
@@ -177,9 +178,6 @@ export class Eraser {
 
   #withTimeout<T>(work: Promise<T>, timeoutMs: number, reason: string): Promise<T> {
     const { clock } = this.#options.opened.state;
-    return new Promise((resolve, reject) => {
-      const timer = clock.setTimer(timeoutMs, () => reject(failedPrecondition(reason)));
-      void work.then(resolve, reject).finally(() => timer.cancel());
-    });
+    return withTimeout(clock, timeoutMs, work, () => Promise.reject(failedPrecondition(reason)));
   }
 }

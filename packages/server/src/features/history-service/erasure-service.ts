@@ -16,6 +16,7 @@ import {
   ResponseHeader,
 } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
+import { withTimeout } from "../../base/env/with-timeout.ts";
 import type { GetCaller } from "../../store/auth/caller.ts";
 import type { Log } from "../../base/env/env.ts";
 import { toError } from "../../base/lib/error-code.ts";
@@ -102,17 +103,13 @@ export class ErasureService {
     const key = `${step.phase} ${step.index} ${step.force}`;
     const running = this.#steps.get(key) ?? this.#start(key, step);
     const finished = running.then(() => true);
-    return new Promise((resolve, reject) => {
-      let hasResponded = false;
-      const timer = this.#options.state.clock.setTimer(POLL_MS, () => {
-        hasResponded = true;
-        resolve(false);
-      });
-      void finished.then(resolve, reject).finally(() => {
-        timer.cancel();
-        // Discard a result that this poll delivered, so that repeating the request after a failure restarts the step.
-        if (!hasResponded) this.#discard(key, running);
-      });
+    let hasResponded = false;
+    return withTimeout(this.#options.state.clock, POLL_MS, finished, () => {
+      hasResponded = true;
+      return false;
+    }).finally(() => {
+      // Discard a result that this poll delivered, so that repeating the request after a failure restarts the step.
+      if (!hasResponded) this.#discard(key, running);
     });
   }
 

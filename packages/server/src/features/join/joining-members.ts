@@ -133,8 +133,7 @@ export class JoiningMembers {
     }
     for (const learner of learners.filter(({ id }) => this.findRecord(id) !== undefined)) {
       const { id, name } = learner;
-      const times = this.#times.get(id) ?? { progressMs: nowMs, connectedMs: nowMs };
-      this.#times.set(id, times);
+      const times = this.#times.getOrInsert(id, { progressMs: nowMs, connectedMs: nowMs });
       if (isConnected(id)) times.connectedMs = nowMs;
       if (!driver.isLeader) continue;
       if (catchUps.isGaining(id)) times.progressMs = nowMs;

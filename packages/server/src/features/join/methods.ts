@@ -7,6 +7,7 @@ import {
   PreflightResponse,
   type Setting,
   WithdrawResponse,
+  type MethodDefinition,
 } from "@kvorum/proto";
 import type { Clock } from "../../base/env/env.ts";
 import { failedPrecondition } from "../../base/lib/status-errors.ts";
@@ -73,47 +74,35 @@ function createJoinerMethods(
   { service: { admissions }, joinConfig, clock }: InvitationMethodsOptions,
 ): MethodRegistration[] {
   const { complete } = new ResponseHeaders(member);
+  const handle = <Request, Response extends Parameters<typeof complete>[0]>(
+    method: MethodDefinition<Request, Response>,
+    handler: (request: Request) => Promise<Response>,
+  ) => unary(method, handler, complete);
   return [
-    unary(
-      Invitations.greet,
-      async () => {
-        const authority = await joinConfig.caCert();
-        return GreetResponse.create({ authority, time: Math.floor(clock.wallMs()) });
-      },
-      complete,
-    ),
-    unary(
-      Invitations.preflight,
-      async (request) => {
-        await requireSupport(member, request);
-        const peerUrls = await admissions.preflight(request, joinConfig);
-        const neededFlags = [...(await joinConfig.neededFlags())];
-        return PreflightResponse.create({
-          settings: settingsFor(request, joinConfig),
-          neededFlags,
-          peerUrls,
-          readReplica: request.readReplica,
-        });
-      },
-      complete,
-    ),
-    unary(
-      Invitations.join,
-      async (request) => {
-        await requireSupport(member, request);
-        const response = await admissions.join(request, joinConfig);
-        return { ...response, settings: settingsFor(request, joinConfig) };
-      },
-      complete,
-    ),
-    unary(
-      Invitations.withdraw,
-      async (request) => {
-        await admissions.withdraw(request, joinConfig);
-        return WithdrawResponse.create();
-      },
-      complete,
-    ),
+    handle(Invitations.greet, async () => {
+      const authority = await joinConfig.caCert();
+      return GreetResponse.create({ authority, time: Math.floor(clock.wallMs()) });
+    }),
+    handle(Invitations.preflight, async (request) => {
+      await requireSupport(member, request);
+      const peerUrls = await admissions.preflight(request, joinConfig);
+      const neededFlags = [...(await joinConfig.neededFlags())];
+      return PreflightResponse.create({
+        settings: settingsFor(request, joinConfig),
+        neededFlags,
+        peerUrls,
+        readReplica: request.readReplica,
+      });
+    }),
+    handle(Invitations.join, async (request) => {
+      await requireSupport(member, request);
+      const response = await admissions.join(request, joinConfig);
+      return { ...response, settings: settingsFor(request, joinConfig) };
+    }),
+    handle(Invitations.withdraw, async (request) => {
+      await admissions.withdraw(request, joinConfig);
+      return WithdrawResponse.create();
+    }),
   ];
 }
 

@@ -11,7 +11,7 @@ import {
   StartError,
 } from "../../member/bootstrap/bootstrap.ts";
 import { formatId } from "../../store/membership/member.ts";
-import { readContents, toCertificates } from "../../transport/tls/certificate-files.ts";
+import { readCertificates } from "../../transport/tls/certificate-files.ts";
 
 export interface ShadowOptions {
   readonly config: Config;
@@ -47,11 +47,10 @@ async function readTls(
   { fs }: Env,
 ): Promise<TlsOptions | undefined> {
   if (!flags.shadow.includes("https:")) return undefined;
-  const { "shadow-cert-file": certFile, "shadow-key-file": keyFile } = flags;
+  const certFile = flags["shadow-cert-file"] || clientTls.certFile;
+  const keyFile = flags["shadow-key-file"] || clientTls.keyFile;
   const trustedCaFile = clientTls.trustedCaFile || peerTls.trustedCaFile;
-  const own = { ...clientTls, dialCertFile: "", dialKeyFile: "", crlFile: "", trustedCaFile };
-  const files = certFile === "" ? own : { ...own, certFile, keyFile };
-  const { serverPair, ca } = toCertificates(await readContents(fs, files), files);
+  const { serverPair, ca } = await readCertificates(fs, { certFile, keyFile, trustedCaFile });
   return { ...serverPair, ca };
 }
 
@@ -87,7 +86,7 @@ async function withClient<T>(
 ): Promise<T> {
   const { shadow, "shadow-password": password } = config.flags;
   const { createClient, passwordToken } = await import("@kvorum/client");
-  const client = createClient({
+  using client = createClient({
     endpoints: shadow.split(","),
     tls: await readTls(config, env),
     failFast: true,
@@ -106,8 +105,6 @@ async function withClient<T>(
     throw new StartError(
       `cannot add a shadow member through ${shadow}: ${reason}${remedy ? `: ${remedy}` : ""}`,
     );
-  } finally {
-    client.close();
   }
 }
 
@@ -116,7 +113,7 @@ async function addLearner(
   { config, env, hasLog }: ShadowOptions,
 ): Promise<BootstrapState> {
   const { clock, log } = env;
-  const urls = config.flags["initial-advertise-peer-urls"].map(({ text }) => text);
+  const urls = [...config.peerUrls];
 
   const { header, members } = await client.cluster.memberList();
   const isLocal = ({ peerURLs, isLearner, name }: Member): boolean =>

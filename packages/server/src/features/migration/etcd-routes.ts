@@ -51,7 +51,7 @@ export interface EtcdRoutesOptions {
 }
 
 /** Resolves to the body, or to undefined for an empty response. A string is JSON. */
-type Handler = (request: IncomingMessage) => Promise<string | Uint8Array | undefined>;
+type Handler = (request: IncomingMessage) => string | Promise<string | Uint8Array | undefined>;
 
 class Refusal extends Error {
   readonly status: number;
@@ -68,18 +68,14 @@ export class EtcdRoutes implements PeerExtension {
 
   constructor(options: EtcdRoutesOptions) {
     const { host, clock } = options;
-    const json =
-      (read: () => string): Handler =>
-      () =>
-        Promise.resolve().then(read);
     this.#options = options;
     this.#handlers = new Map<string, Handler>([
-      [`GET ${PATHS.members}`, json(() => this.#members())],
-      [`GET ${PATHS.version}`, json(() => this.#version())],
-      [`GET ${ETCD_PATHS.downgrade}`, json(() => "false")],
+      [`GET ${PATHS.members}`, () => this.#members()],
+      [`GET ${PATHS.version}`, () => this.#version()],
+      [`GET ${ETCD_PATHS.downgrade}`, () => "false"],
       [
         `GET ${ETCD_PATHS.probing}`,
-        json(() => JSON.stringify({ OK: true, Now: formatTimestamp(clock.wallMs()) })),
+        () => JSON.stringify({ OK: true, Now: formatTimestamp(clock.wallMs()) }),
       ],
       [`GET ${PATHS.hashKV}`, refuseHash],
       [`POST ${ETCD_PATHS.pipeline}`, (request) => this.#receiveMessage(request)],

@@ -250,10 +250,9 @@ export class MixedMember implements MixedRole {
     const { state, store } = this.#opened;
     const { metadata } = snapshot!;
     const path = `${store.dataDirectory}/member/${SNAPSHOT_FILE}`;
-    let source: FileSource | undefined;
     try {
       await withFile(fs, path, OVERWRITE, (file) => writeChunks(file, chunks));
-      source = await FileSource.open(fs, path);
+      await using source = await FileSource.open(fs, path);
       const header = await readDatabaseHeader(source);
       // The entries in between would be applied twice.
       if (header.index > metadata.index) {
@@ -266,7 +265,6 @@ export class MixedMember implements MixedRole {
       this.#options.env.log.warn("failed to receive a snapshot from etcd", { error });
       throw error;
     } finally {
-      await source?.close();
       await fs.remove(path);
     }
     // A shadow member's backup continues, after a gap.

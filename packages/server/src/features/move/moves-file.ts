@@ -5,6 +5,7 @@
 import { readFile, replaceFile } from "../../base/env/file-io.ts";
 import type { FileSystem } from "../../base/env/file-system.ts";
 import { errorCode } from "../../base/lib/error-code.ts";
+import { isId, isString, isStrings } from "../../base/lib/json.ts";
 import { ValueError } from "../../base/lib/value-error.ts";
 
 /** Written by the command. */
@@ -38,13 +39,9 @@ export interface MemberList {
   readonly members: readonly ListedMember[];
 }
 
-const isStrings = (value: unknown): boolean =>
-  Array.isArray(value) && value.every((item) => typeof item === "string");
-
 function isMove(move: Partial<Move> | null): boolean {
-  const { id, memberId = "", peerURLs, formerHosts } = move ?? {};
-  const hasIds = typeof id === "string" && /^[0-9a-f]{1,16}$/.test(memberId);
-  return hasIds && isStrings(peerURLs) && isStrings(formerHosts);
+  const { id, memberId, peerURLs, formerHosts } = move ?? {};
+  return isString(id) && isId(memberId) && isStrings(peerURLs) && isStrings(formerHosts);
 }
 
 export class MoveFiles {
@@ -66,7 +63,7 @@ export class MoveFiles {
     if (!Array.isArray(moves) || !moves.every(isMove)) throw this.#corruptError(MOVES_FILE);
     const finished = moves.length === 0 ? [] : ((await this.read(FINISHED_FILE)) ?? []);
     if (!isStrings(finished)) throw this.#corruptError(FINISHED_FILE);
-    return { moves, finished: finished as string[] };
+    return { moves, finished };
   }
 
   /** Returns undefined if the file does not exist. */

@@ -20,6 +20,15 @@ export function parseKeys(pem: string): KeyObject[] {
   return (pem.match(PRIVATE_KEY) ?? []).map((block) => createPrivateKey(block));
 }
 
+/** Returns no keys if one is encrypted or malformed, because the library's error would not help an operator. */
+export function tryParseKeys(pem: string): KeyObject[] {
+  try {
+    return parseKeys(pem);
+  } catch {
+    return [];
+  }
+}
+
 export function formatKeys(keys: readonly KeyObject[]): string {
   return keys.map((key) => key.export({ type: "pkcs8", format: "pem" }).toString()).join("");
 }

@@ -35,16 +35,9 @@ export class ClientExpiry {
   /** Returns the function to call when the connection closes. */
   add(certificate: PresentedCertificate): () => void {
     this.#replaceOlder(certificate);
-    const uses = this.#uses.get(certificate.name) ?? new Map<string, Use>();
-    const key = keyOf(certificate);
-    const use = uses.get(key) ?? {
-      ...certificate,
-      connections: 0,
-      isReplaced: false,
-      closedAtMs: 0,
-    };
-    uses.set(key, use);
-    this.#uses.set(use.name, uses);
+    const uses = this.#uses.getOrInsert(certificate.name, new Map());
+    const unused = { ...certificate, connections: 0, isReplaced: false, closedAtMs: 0 };
+    const use = uses.getOrInsert(keyOf(certificate), unused);
     this.#closed.delete(use);
     use.connections++;
     use.isReplaced = false;

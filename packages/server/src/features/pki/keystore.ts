@@ -18,8 +18,8 @@ import {
   includesCertificate,
   notAfterMs,
   parseCertificates,
-  parseKeys,
   uniqueCertificates,
+  tryParseKeys,
 } from "./certificates.ts";
 import {
   CA_KEY_FILE,
@@ -310,12 +310,7 @@ function parseState(text: string): PkiState {
 }
 
 function readKeys(pem: string, path: string): KeyObject[] {
-  let keys: KeyObject[] = [];
-  try {
-    keys = parseKeys(pem);
-  } catch {
-    // Reported below, because OpenSSL's message would not help an operator.
-  }
+  const keys = tryParseKeys(pem);
   if (keys.length > 0) return keys;
   throw new CertificateError(`${path} does not contain an unencrypted private key in PEM format`);
 }

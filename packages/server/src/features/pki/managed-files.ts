@@ -4,6 +4,7 @@
  */
 import { resolve } from "node:path";
 import { pemToUtf8 } from "@kvorum/proto/text";
+import { tryParseJson } from "../../base/lib/json.ts";
 import { JOINED_DIR, CA_KEY_FLAG, savedFileName } from "../../config/joined-settings.ts";
 import { readFile, replaceFile, tryStat } from "../../base/env/file-io.ts";
 import type { FileSystem } from "../../base/env/file-system.ts";
@@ -67,16 +68,11 @@ export class ManagedFiles {
   /** Completes an interrupted update. Call it before the files are read. */
   async recover(): Promise<void> {
     const journal = await this.read(JOURNAL_FILE);
-    if (journal !== "") await this.#apply(this.#parseJournal(journal));
-  }
-
-  #parseJournal(text: string): FileUpdate {
-    try {
-      return JSON.parse(text) as FileUpdate;
-    } catch {
-      // The parser's message would quote the file, which holds private keys.
-      throw new CertificateError(`${this.path(JOURNAL_FILE)} is corrupt: remove it`);
-    }
+    if (journal === "") return;
+    // The parser's message would quote the file, which holds private keys.
+    const files = tryParseJson(journal) as FileUpdate | undefined;
+    if (!files) throw new CertificateError(`${this.path(JOURNAL_FILE)} is corrupt: remove it`);
+    await this.#apply(files);
   }
 
   async #apply(files: FileUpdate): Promise<void> {

@@ -11,7 +11,12 @@ import { callPeer } from "../../member/peer/peer-client.ts";
 import { bodyOrThrow } from "../../member/peer/peer-error.ts";
 import { PATHS, STATUS_MISMATCH } from "../../member/peer/protocol.ts";
 import type { TlsConfig } from "../../transport/tls/tls-config.ts";
-import type { PeerOperations, PkiCluster, PkiMember } from "./peer-protocol.ts";
+import {
+  type PeerOperations,
+  type PkiCluster,
+  type PkiMember,
+  OPERATIONS,
+} from "./peer-protocol.ts";
 
 /** The time for the peer's own work, in addition to an election timeout for the network. */
 const MARGIN_MS = 2_000;
@@ -80,19 +85,11 @@ export function connectToPeer(
   const connected = options.connectedUrl?.(peer.id);
   if (connected !== undefined) urls.unshift(connected);
   const member = { ...peer, peerURLs: [...new Set(urls)] };
-  const bind =
-    <Name extends keyof PeerOperations>(name: Name) =>
-    (request: unknown) =>
-      callMember(member, { name, request }, options) as ReturnType<PeerOperations[Name]>;
-  return {
-    sync: bind("sync"),
-    request: bind("request"),
-    install: bind("install"),
-    storeKeys: bind("storeKeys"),
-    checkSigner: bind("checkSigner"),
-    signInvitation: bind("signInvitation"),
-    signJoiner: bind("signJoiner"),
-  };
+  const bind = (name: keyof PeerOperations) => (request: unknown) =>
+    callMember(member, { name, request }, options);
+  return Object.fromEntries(
+    OPERATIONS.map((name) => [name, bind(name)]),
+  ) as unknown as PeerOperations;
 }
 
 async function callMember(

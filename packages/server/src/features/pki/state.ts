@@ -3,6 +3,7 @@
  * while expired certificates prevent a quorum, and a restored backup must not bring back CAs that it has no keys for.
  */
 import type { KeyHolder, RotationPhase } from "@kvorum/proto";
+import { isId } from "../../base/lib/json.ts";
 
 /** The latest CA rotation. Certificates are in PEM. */
 export interface Rotation {
@@ -63,9 +64,6 @@ export function toState(value: unknown): PkiState {
   if (!isValid) throw new RangeError("invalid certificate state");
   return { rotation, holders };
 }
-
-const isId = (value: unknown): boolean =>
-  typeof value === "string" && /^[0-9a-f]{1,16}$/.test(value);
 
 function isHolder(holder: Partial<Holder> | null): boolean {
   return isId(holder?.id) && typeof holder?.name === "string" && typeof holder.ca === "string";

@@ -161,20 +161,16 @@ export class RescueMonitor {
 
   async #run(): Promise<void> {
     const { env, transport } = this.#options;
-    let polling: Promise<void> | undefined;
+    let polling: Promise<unknown> | undefined;
     while (!this.#isStopped) {
       const peers = this.#peers().map(({ id }) => id);
       this.#links.sample(peers, (id) => transport.activeSince(id));
       if (this.#isUnsaved) void this.#save();
-      polling ??= this.#poll().finally(() => {
+      polling ??= Promise.all([this.#pollPeers(), this.#pollExcluded()]).finally(() => {
         polling = undefined;
       });
       await sleep(env.clock, POLL_MS);
     }
-  }
-
-  async #poll(): Promise<void> {
-    await Promise.all([this.#pollPeers(), this.#pollExcluded()]);
   }
 
   async #pollPeers(): Promise<void> {

@@ -4,6 +4,7 @@
  */
 import { readFile, replaceFile, tryStat } from "../../base/env/file-io.ts";
 import type { FileSystem } from "../../base/env/file-system.ts";
+import { tryParseJson } from "../../base/lib/json.ts";
 import { isRescue, type Rescue } from "../../store/membership/rescue.ts";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
 
@@ -24,21 +25,14 @@ export const NO_RESCUES: RescueRecord = { rescues: [], dismissed: [] };
 export async function readRescueRecord(fs: FileSystem, dataDir: string): Promise<RescueRecord> {
   const path = `${dataDir}/member/${FILE}`;
   if ((await tryStat(fs, path)) === undefined) return NO_RESCUES;
-  const record = parseRecord(Buffer.from(await readFile(fs, path)).toString());
-  if (record !== undefined) return record;
+  const record = tryParseJson(Buffer.from(await readFile(fs, path)).toString());
+  const { rescues, dismissed } = (record ?? {}) as Record<string, unknown>;
+  if (Array.isArray(rescues) && rescues.every(isRescue) && Array.isArray(dismissed)) {
+    return { rescues, dismissed: dismissed.map(String) };
+  }
   throw new StartError(
     `${path} is corrupt: make sure that the members that a rescue excluded are stopped, then delete the file`,
   );
-}
-
-function parseRecord(text: string): RescueRecord | undefined {
-  try {
-    const { rescues, dismissed } = JSON.parse(text) as Record<string, unknown[]>;
-    if (rescues?.every(isRescue) !== true || dismissed === undefined) return undefined;
-    return { rescues, dismissed: dismissed.map(String) };
-  } catch {
-    return undefined;
-  }
 }
 
 export function writeRescueRecord(

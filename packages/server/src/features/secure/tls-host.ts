@@ -18,7 +18,7 @@ import { replaceFile, tryStat } from "../../base/env/file-io.ts";
 import { findLoopbackAddress } from "../../base/env/free-ports.ts";
 import { createPrivateDirectory } from "../../base/env/private-directory.ts";
 import { getCertificateDates, getValidityError } from "../../transport/tls/certificate-dates.ts";
-import { readChain, readContents, toCertificates } from "../../transport/tls/certificate-files.ts";
+import { readChain, readCertificates } from "../../transport/tls/certificate-files.ts";
 import { isValidFor } from "../../transport/tls/certificate-names.ts";
 import { generateCa } from "../pki/bootstrap.ts";
 import {
@@ -81,16 +81,7 @@ async function checkOwnCertificates(
   hosts: readonly string[],
   { fs, clock }: Pick<Env, "fs" | "clock">,
 ): Promise<void> {
-  const files = {
-    certFile,
-    keyFile,
-    trustedCaFile,
-    dialCertFile: "",
-    dialKeyFile: "",
-    crlFile: "",
-  };
-  const contents = await readContents(fs, files);
-  const { serverPair, ca } = toCertificates(contents, files);
+  const { serverPair, ca } = await readCertificates(fs, { certFile, keyFile, trustedCaFile });
   const chain = readChain(serverPair?.cert);
   const leaf = chain[0]!;
   const missing = hosts.filter((host) => !isValidFor(leaf, host));
@@ -139,10 +130,7 @@ export class TlsHost {
       );
     }
     if (
-      members
-        .map(({ id }) => id)
-        .sort()
-        .join() !== expected.memberIds.toSorted().join()
+      new Set(members.map(({ id }) => id)).symmetricDifference(new Set(expected.memberIds)).size > 0
     ) {
       throw new ValueError(
         "this member lists other members than the endpoint: check the member list",

@@ -9,7 +9,7 @@ import {
   SettingState,
 } from "@kvorum/proto";
 import type { Clock, Log } from "../../base/env/env.ts";
-import { sleep } from "../../base/env/sleep.ts";
+import { withTimeout } from "../../base/env/with-timeout.ts";
 import { toError } from "../../base/lib/error-code.ts";
 import { failedPrecondition } from "../../base/lib/status-errors.ts";
 import { checkAccess } from "../../store/archive/check-archive.ts";
@@ -54,12 +54,11 @@ async function checkBackupChange(
     const { url } = values;
     if (url === undefined) return;
     target = await source.open({ ...values, url });
-    const timeout = sleep(clock, WAIT_MS).then(() => {
+    await withTimeout(clock, WAIT_MS, checkAccess(target, backup, memberId), () => {
       throw new Error(
         `${url.text} did not respond in ${WAIT_MS / 1000}s; check the URL and the network`,
       );
     });
-    await Promise.race([checkAccess(target, backup, memberId), timeout]);
   } catch (error) {
     const reason = `the settings are unchanged, because this member cannot archive with them: ${toError(error).message}`;
     throw failedPrecondition(reason);

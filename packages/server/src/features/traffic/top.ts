@@ -83,8 +83,7 @@ export function reportTop(
 
 function addWatchers({ connections }: TrafficControl, tables: UsageTables): void {
   const add = ({ rows }: UsageTable, name: string, watchers: number): void => {
-    if (!rows.has(name)) rows.set(name, new UsageRow());
-    rows.get(name)!.watchers += watchers;
+    rows.getOrInsertComputed(name, () => new UsageRow()).watchers += watchers;
   };
   const streams = [...connections.values()].flatMap((connection) =>
     [...connection.watchStreams].map((stream) => ({ connection, stream })),

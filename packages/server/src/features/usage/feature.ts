@@ -13,6 +13,7 @@ import { scopedServerStream } from "../../api/caller-scope.ts";
 import { ResponseHeaders } from "../../api/response-headers.ts";
 import { waitForWritable } from "../../api/wait-for-writable.ts";
 import type { Clock } from "../../base/env/env.ts";
+import { withTimeout } from "../../base/env/with-timeout.ts";
 import { bytesToKey } from "../../base/lib/bytes.ts";
 import { CorruptionError } from "../../base/lib/corruption-error.ts";
 import type { Feature, FeatureHost } from "../../member/feature.ts";
@@ -87,10 +88,7 @@ function scanMethod(member: MemberInterface, { state, reads }: FeatureHost): Met
 }
 
 function failIfStalled(writable: Promise<void>, clock: Clock): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const timer = clock.setTimer(STALL_MS, () =>
-      reject(new EtcdError(GrpcCode.Aborted, "kvorum: the client has stopped reading the scan")),
-    );
-    writable.finally(() => timer.cancel()).then(resolve, reject);
+  return withTimeout(clock, STALL_MS, writable, () => {
+    throw new EtcdError(GrpcCode.Aborted, "kvorum: the client has stopped reading the scan");
   });
 }

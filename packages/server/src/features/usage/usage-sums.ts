@@ -59,13 +59,10 @@ export class UsageSums {
   }
 
   #getSum(sums: Map<string, Sum>, name: string): Sum {
-    let sum = sums.get(name);
-    if (sum === undefined) {
-      sum = UsageSum.create({ name: keyToBytes(name) });
-      sums.set(name, sum);
+    return sums.getOrInsertComputed(name, () => {
       this.#batchBytes += SUM_BYTES + name.length;
-    }
-    return sum;
+      return UsageSum.create({ name: keyToBytes(name) });
+    });
   }
 
   #getDirectory(key: string): string {

@@ -5,19 +5,12 @@ import { pemToUtf8 } from "@kvorum/proto/text";
 import type { FileSystem } from "../../base/env/file-system.ts";
 import { readFile } from "../../base/env/file-io.ts";
 import { errorCode, toError } from "../../base/lib/error-code.ts";
+import type { TlsSettings } from "../../config/tls-settings.ts";
 import { type CertificateDates, getCertificateDates } from "./certificate-dates.ts";
 import { CertificateError } from "./certificate-error.ts";
 
 /** File paths. An empty string means that the file is not configured. */
-export interface CertificateFiles {
-  readonly certFile: string;
-  readonly keyFile: string;
-  /** The certificate and key for outgoing connections. If unset, `certFile` and `keyFile` are used. */
-  readonly dialCertFile: string;
-  readonly dialKeyFile: string;
-  readonly trustedCaFile: string;
-  readonly crlFile: string;
-}
+export type CertificateFiles = Pick<TlsSettings, FileName>;
 
 const FILE_NAMES = [
   "certFile",
@@ -226,4 +219,13 @@ export function toCertificates(
   checkUsable(dialPair, ca, [files.dialCertFile, files.trustedCaFile]);
   const dates = collectDates(contents, files, caCertificates);
   return { serverPair, dialPair, ca, caCertificates, dates };
+}
+
+/** Reads and validates one key pair and a CA file, for a single use. */
+export async function readCertificates(
+  fs: FileSystem,
+  paths: Pick<CertificateFiles, "certFile" | "keyFile" | "trustedCaFile">,
+): Promise<Pick<Certificates, "serverPair" | "ca">> {
+  const files = { ...paths, dialCertFile: "", dialKeyFile: "", crlFile: "" };
+  return toCertificates(await readContents(fs, files), files);
 }

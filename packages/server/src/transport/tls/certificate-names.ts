@@ -80,21 +80,15 @@ function matchesName(dnsName: string, host: string): boolean {
   return pattern.startsWith("*.") ? name.endsWith(pattern.slice(1)) : name === pattern;
 }
 
-async function lookupAddresses(name: string): Promise<string[]> {
-  try {
-    return (await lookUp(name)).map(({ address }) => address);
-  } catch {
-    return []; // A name without an address matches no client.
-  }
-}
-
 /**
  * Reports whether one of the names resolves to `address`. Forward lookups go first: members dial these names,
  * so they are known to work, whereas a reverse lookup can be slow if no server responds.
  */
 async function resolvesTo(dnsNames: readonly string[], address: string): Promise<boolean> {
   for (const name of dnsNames.filter((name) => !name.startsWith("*."))) {
-    if ((await lookupAddresses(name)).includes(address)) return true;
+    // A name without an address matches no client.
+    const found = await lookUp(name).catch(() => []);
+    if (found.some((one) => one.address === address)) return true;
   }
   const matchesAnyName = (host: string): boolean =>
     dnsNames.some((name) => matchesName(name, host));

@@ -7,6 +7,7 @@ import * as asn1 from "@peculiar/asn1-x509";
 import { Integer } from "asn1js";
 import { formatTimestamp } from "../../base/env/timestamp.ts";
 import { CertificateError } from "./certificate-error.ts";
+import { createKeyPair } from "./key-types.ts";
 import { createSigner } from "./signer.ts";
 import * as x509 from "./x509.ts";
 
@@ -164,4 +165,15 @@ export function createCertificate(fields: CertificateFields, issuerKey: KeyObjec
     signatureValue: signer.sign(tbsCertificate),
   });
   return toPem(certificate, "CERTIFICATE");
+}
+
+/** Creates a key and a self-signed certificate. It is a CA, so that clients can trust it as one. */
+export async function createSelfSigned(
+  name: x509.Name,
+  fields: Omit<CertificateFields, "issuer" | "subject" | "isCa">,
+): Promise<{ readonly pem: string; readonly privateKey: KeyObject }> {
+  const { publicKey, privateKey } = await createKeyPair();
+  const subject = createIdentity(name, publicKey);
+  const pem = createCertificate({ ...fields, subject, issuer: subject, isCa: true }, privateKey);
+  return { pem, privateKey };
 }

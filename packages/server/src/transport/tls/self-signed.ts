@@ -3,7 +3,6 @@ import type { Env } from "../../base/env/env.ts";
 import { replaceFile, tryStat } from "../../base/env/file-io.ts";
 import { createPrivateDirectory } from "../../base/env/private-directory.ts";
 import type { CertificateFiles } from "./certificate-files.ts";
-import { createKeyPair } from "./key-types.ts";
 
 const YEAR_MS = 365 * 24 * 3600 * 1000;
 const SERIAL_BYTES = 16;
@@ -25,24 +24,15 @@ export async function ensureSelfSigned(
   const pair = { certFile: `${directory}/cert.pem`, keyFile: `${directory}/key.pem` };
   const existing = await Promise.all([pair.certFile, pair.keyFile].map((p) => tryStat(env.fs, p)));
   if (!existing.includes(undefined)) return pair;
-  const { createCertificate, createIdentity, createName } = await import("./certificate.ts");
-  const { publicKey, privateKey } = await createKeyPair();
+  const { createName, createSelfSigned } = await import("./certificate.ts");
   const notBeforeMs = env.clock.wallMs();
-  const identity = createIdentity(createName("O", "kvorum"), publicKey);
-  const certificate = createCertificate(
-    {
-      serial: env.random.bytes(SERIAL_BYTES),
-      issuer: identity,
-      subject: identity,
-      notBeforeMs,
-      notAfterMs: notBeforeMs + options.validityYears * YEAR_MS,
-      hosts: options.hosts,
-      usages: ["server", "client"],
-      // Lets clients use the file as their trusted CA.
-      isCa: true,
-    },
-    privateKey,
-  );
+  const { pem: certificate, privateKey } = await createSelfSigned(createName("O", "kvorum"), {
+    serial: env.random.bytes(SERIAL_BYTES),
+    notBeforeMs,
+    notAfterMs: notBeforeMs + options.validityYears * YEAR_MS,
+    hosts: options.hosts,
+    usages: ["server", "client"],
+  });
   const key = privateKey.export({ type: "pkcs8", format: "pem" });
   await createPrivateDirectory(env.fs, directory);
   await replaceFile(env.fs, directory, "key.pem", Buffer.from(key));

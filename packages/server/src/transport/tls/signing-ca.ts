@@ -5,12 +5,7 @@ import { formatTimestamp } from "../../base/env/timestamp.ts";
 import { describeCa, findAncestors, hasNameConstraints } from "./ca-chain.ts";
 import type { CertificateFields } from "./certificate.ts";
 import { CertificateError } from "./certificate-error.ts";
-import {
-  createKeyPair,
-  describeKey,
-  getSignatureScheme,
-  SUPPORTED_KEY_TYPES,
-} from "./key-types.ts";
+import { describeKey, getSignatureScheme, SUPPORTED_KEY_TYPES } from "./key-types.ts";
 import type { ConstrainedNames } from "./name-constraints.ts";
 
 const SERIAL_BYTES = 16;
@@ -101,43 +96,27 @@ export class SigningCa {
     options: { readonly commonName: string; readonly validityMs: number },
     env: CaEnv,
   ): Promise<SigningCa> {
-    const { createCertificate, createIdentity, createName } = await import("./certificate.ts");
-    const { publicKey, privateKey } = await createKeyPair();
-    const identity = createIdentity(createName("CN", options.commonName), publicKey);
+    const { createName, createSelfSigned } = await import("./certificate.ts");
     const nowMs = env.clock.wallMs();
-    const pem = createCertificate(
-      {
-        serial: env.random.bytes(SERIAL_BYTES),
-        issuer: identity,
-        subject: identity,
-        notBeforeMs: nowMs - BACKDATE_MS,
-        notAfterMs: nowMs + options.validityMs,
-        hosts: [],
-        usages: [],
-        isCa: true,
-      },
-      privateKey,
-    );
+    const { pem, privateKey } = await createSelfSigned(createName("CN", options.commonName), {
+      serial: env.random.bytes(SERIAL_BYTES),
+      notBeforeMs: nowMs - BACKDATE_MS,
+      notAfterMs: nowMs + options.validityMs,
+      hosts: [],
+      usages: [],
+    });
     return new SigningCa(new X509Certificate(pem), privateKey, env);
   }
 
   /** Returns a certificate in PEM. Rejects with `CertificateError` if the CA has expired or a name is invalid or forbidden. */
   async sign(request: SigningRequest): Promise<string> {
     const { createIdentity, createName } = await import("./certificate.ts");
-    const {
-      publicKey,
-      commonName,
-      hosts,
-      uris = [],
-      directoryNames = [],
-      usages,
-      notAfterMs = Infinity,
-    } = request;
+    const { publicKey, commonName, hosts, notAfterMs = Infinity } = request;
     this.checkValidity();
     const violation = await this.findViolation({ hosts, commonName });
     if (violation !== undefined) throw new CertificateError(violation);
     const subject = createIdentity(createName("CN", commonName), publicKey);
-    return this.#issue({ subject, hosts, uris, directoryNames, usages, notAfterMs, isCa: false });
+    return this.#issue({ ...request, subject, notAfterMs, isCa: false });
   }
 
   /**

@@ -7,6 +7,7 @@ import {
   type TlsOptions,
   type TLSSocket,
 } from "node:tls";
+import type { MemberDetails } from "@kvorum/proto";
 import { verifyHost } from "@kvorum/proto/net";
 import { verifyChain } from "@kvorum/proto/tls";
 import type { TlsSettings } from "../../config/tls-settings.ts";
@@ -19,7 +20,7 @@ import {
 import { clientAddress } from "../rpc/client-address.ts";
 import type { DialOptions } from "../rpc/dial-options.ts";
 import type { HandshakeRejection, SecureClient, TlsListenerConfig } from "../rpc/tls.ts";
-import { type CertificateUse, daysLeft, getValidityError } from "./certificate-dates.ts";
+import { daysLeft, getValidityError } from "./certificate-dates.ts";
 import { type CertificatePair, type Certificates, readChain } from "./certificate-files.ts";
 import { checkAddress, isAllowed, isValidFor } from "./certificate-names.ts";
 import {
@@ -54,14 +55,6 @@ function allowsServerAuth({ keyUsage }: X509Certificate): boolean {
   return (keyUsage as string[] | undefined)?.some((one) => SERVER_USAGES.includes(one)) ?? true;
 }
 
-export interface CertificateExpiry {
-  readonly side: TlsSettings["side"];
-  readonly use: CertificateUse;
-  /** Whole days; negative once it has expired. */
-  readonly daysLeft: number;
-  readonly renews?: true;
-}
-
 /** Connects a listener to cluster state that the certificate files lack, such as removals and renewals. */
 export interface CertificatePolicy {
   isRemoved(memberId: bigint): boolean;
@@ -88,7 +81,6 @@ export class TlsConfig implements TlsListenerConfig {
   readonly #certificates: CertificateReloader;
   readonly #rejections: RejectionLog;
   readonly #policy: CertificatePolicy | undefined;
-  readonly #trusted: () => readonly X509Certificate[];
   readonly #checkRevocation: (certificate: ChainLink) => Error | undefined;
   /** The trusted CAs and the revoked serial numbers. It returns the same object until the files change. */
   readonly trust: () => Trust;
@@ -124,7 +116,6 @@ export class TlsConfig implements TlsListenerConfig {
       authorities: caCertificates,
     }));
     this.trust = latest;
-    this.#trusted = () => latest().authorities;
     this.#checkRevocation = (certificate) => {
       const { revoked, authorities } = latest();
       return checkRevocation(certificate, revoked, authorities);
@@ -156,15 +147,7 @@ export class TlsConfig implements TlsListenerConfig {
     env: TlsEnv,
     policy?: CertificatePolicy,
   ): Promise<TlsConfig> {
-    const { clock, fs, log } = env;
-    const isRenewedOnSchedule = (): boolean => policy?.isRenewedOnSchedule() === true;
-    const certificates = await CertificateReloader.open(settings, {
-      clock,
-      fs,
-      log,
-      isRenewedOnSchedule,
-      isRenewed: () => policy?.isRenewed() === true,
-    });
+    const certificates = await CertificateReloader.open(settings, { ...env, ...policy });
     const { side, certFile, trustedCaFile } = settings;
     env.log.info(`starting with ${side} TLS`, { cert: certFile, "trusted-ca": trustedCaFile });
     return new TlsConfig(settings, certificates, env, policy);
@@ -177,7 +160,7 @@ export class TlsConfig implements TlsListenerConfig {
     if (denial !== undefined) this.onCertificateRejected?.(denial);
   }
 
-  certificateExpiries(): CertificateExpiry[] {
+  certificateExpiries(): MemberDetails["certificates"] {
     const { side } = this.#settings;
     const nowMs = this.clock.wallMs();
     return this.#certificates.dates.map((dates) => {
@@ -213,7 +196,7 @@ export class TlsConfig implements TlsListenerConfig {
     const isMember =
       purpose?.kind === "member" &&
       (purpose.memberId === memberId || isValidFor(certificate, host));
-    if (!isMember || !this.#trusted().some((ca) => isIssuedBy(certificate, ca))) {
+    if (!isMember || !this.trust().authorities.some((ca) => isIssuedBy(certificate, ca))) {
       return new Error(
         `x509: certificate has expired or is not valid for ${host}, and is not one that the cluster renews`,
       );

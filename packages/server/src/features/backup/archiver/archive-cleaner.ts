@@ -90,7 +90,10 @@ export class ArchiveCleaner {
     const wasBelow = this.#heldBytes < HELD_BYTES_MAX / 2;
     this.#held.set(object.name, unpooled(frames));
     this.#heldBytes += frames.length + HELD_OVERHEAD_BYTES;
-    this.#trim(HELD_BYTES_MAX);
+    for (const name of this.#held.keys()) {
+      if (this.#heldBytes <= HELD_BYTES_MAX) break;
+      this.#release(name);
+    }
     return wasBelow && this.#heldBytes >= HELD_BYTES_MAX / 2;
   }
 
@@ -216,13 +219,6 @@ export class ArchiveCleaner {
     const large = logs.findLast(({ bytes }) => bytes >= SMALL_BYTES);
     for (const name of this.#held.keys()) {
       if (large !== undefined && name < large.name) this.#release(name);
-    }
-  }
-
-  #trim(bytesMax: number): void {
-    for (const name of this.#held.keys()) {
-      if (this.#heldBytes <= bytesMax) return;
-      this.#release(name);
     }
   }
 

@@ -14,6 +14,7 @@ import {
 } from "@kvorum/proto";
 import { lowDiskBytes, lowDiskClearBytes } from "../../../base/env/disk-space-monitor.ts";
 import type { DiskSpace, FileSystem } from "../../../base/env/file-system.ts";
+import { withTimeout } from "../../../base/env/with-timeout.ts";
 import { formatId } from "../../../store/membership/member.ts";
 import type { StateMachine } from "../../../store/state/state-machine.ts";
 import type { DiskBudget, Transport } from "../../../member/interfaces.ts";
@@ -216,10 +217,7 @@ export class RestoreSpace {
       ANSWER_TIMEOUT_MS_MIN,
       ANSWER_TIMEOUTS * electionTimeoutMs(settings),
     );
-    return new Promise((resolve) => {
-      const timer = state.clock.setTimer(timeoutMs, () => resolve(undefined));
-      void request.then(resolve, () => resolve(undefined)).finally(() => timer.cancel());
-    });
+    return withTimeout(state.clock, timeoutMs, request, () => undefined).catch(() => undefined);
   }
 
   #name(id: bigint): string {

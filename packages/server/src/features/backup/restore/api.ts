@@ -146,18 +146,3 @@ export interface PlannedPrune {
   readonly watchMs: number;
   readonly execute: () => Promise<void>;
 }
-
-export interface BackupArchive {
-  readonly url: string;
-  /** Oldest first. Rejects if the location holds no archive. */
-  timelines(): Promise<TimelineSummary[]>;
-  /** Also rejects if the snapshot is encrypted and no identity matches. A preview may have no identity at all. */
-  plan(target: RestoreTarget, options?: { readonly isPreview?: boolean }): Promise<PlannedRestore>;
-  /** Builds a member's data directory. A failure leaves nothing behind, as with `restoreSnapshot`. */
-  restoreDataDir(plan: PlannedRestore, options: DataDirOptions): Promise<RestoredPoint>;
-  load(plan: PlannedRestore, options: ReplayOptions): Promise<RestoredState>;
-  /** Replays the archive and records the outcome in it. If it is read-only, a warning says so. */
-  verify(options: VerifyOptions): Promise<TimelineVerification[]>;
-  planPrune(options: PruneOptions): Promise<PlannedPrune>;
-  close(): void;
-}

@@ -31,7 +31,6 @@ import {
 } from "../../../member/snapshot-restore/restore.ts";
 import type {
   ArchiveProgress,
-  BackupArchive,
   DataDirOptions,
   PlannedPrune,
   PlannedRestore,
@@ -99,7 +98,7 @@ function countProgress({ advance }: ArchiveProgress, total: number): (bytes: num
   };
 }
 
-export class ArchiveReader implements BackupArchive {
+export class ArchiveReader {
   readonly url: string;
   readonly #source: ArchiveSource;
   readonly #catalog: Catalog;
@@ -113,10 +112,12 @@ export class ArchiveReader implements BackupArchive {
     void stayAlive(this.#closed.promise);
   }
 
+  /** Oldest first. Rejects if the location holds no archive. */
   async timelines(): Promise<TimelineSummary[]> {
     return summarize(await this.#list());
   }
 
+  /** Also rejects if the snapshot is encrypted and no identity matches. A preview may have no identity at all. */
   async plan(
     requested: RestoreTarget,
     options: { readonly isPreview?: boolean } = {},
@@ -147,6 +148,7 @@ export class ArchiveReader implements BackupArchive {
     };
   }
 
+  /** Builds a member's data directory. A failure leaves nothing behind, as with `restoreSnapshot`. */
   async restoreDataDir(planned: PlannedRestore, options: DataDirOptions): Promise<RestoredPoint> {
     const { point } = await restoreMember(this.restoreSource(planned, options), {
       ...options,
@@ -201,6 +203,7 @@ export class ArchiveReader implements BackupArchive {
     });
   }
 
+  /** Replays the archive and records the outcome in it. If it is read-only, a warning says so. */
   async verify(options: VerifyOptions): Promise<TimelineVerification[]> {
     const { timeline: id, isLatestOnly, workDirectory } = options;
     const all = await this.#list();

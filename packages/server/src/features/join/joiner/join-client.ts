@@ -109,15 +109,13 @@ export class JoinClient {
       // An invitation lists all client URLs, and its secret must reach only members with the pinned CA.
       if (tls !== undefined && caFingerprint !== "" && endpoint.startsWith("http:")) continue;
       const options = { endpoints: [endpoint], tls, failFast: true, commandTimeoutMs: TIMEOUT_MS };
-      const client = createClient(options);
+      using client = createClient(options);
       try {
         const request = { ...fields, time: Math.floor(env.clock.wallMs()) };
         return await client.call(method, request, { retry: "nonRepeatable" });
       } catch (error) {
         if (isVerdict(error) || isBusy(error)) throw error;
         errors.push(toError(error));
-      } finally {
-        client.close();
       }
     }
     throw errors.reduce((best, error) => (rank(error) < rank(best) ? error : best));
@@ -147,7 +145,7 @@ const isUnavailable = (error: unknown): boolean => isTransient(error, "learner")
 
 /** Passes the reason as `cause`, which the logger appends to the message. */
 function joinError(error: unknown): StartError {
-  const isUnimplemented = error instanceof EtcdError && error.code === GrpcCode.Unimplemented;
+  const isUnimplemented = hasCode(error, GrpcCode.Unimplemented);
   const isUnreachable = error instanceof EtcdError && error.cause instanceof UnreachableError;
   const cause = isUnimplemented ? NO_INVITATIONS : isUnreachable ? error.cause : error;
   return new StartError("cannot join the cluster", { cause });

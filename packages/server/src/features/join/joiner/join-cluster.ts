@@ -2,6 +2,7 @@
  * `kvorum --join`: asks a running cluster to add this host as a member, and stores the response in the data
  * directory. The member then starts like any other member that joins an existing cluster.
  */
+import { once } from "node:events";
 import { createConnection } from "node:net";
 import { JoinResponse, Member, type PreflightResponse } from "@kvorum/proto";
 import { TCP_OPTIONS } from "@kvorum/proto/net";
@@ -211,18 +212,13 @@ async function findRoute(endpoints: readonly string[]): Promise<Route> {
   throw new StartError(`no member of the cluster can be reached (${failures.join("; ")})`);
 }
 
-function routeTo(endpoint: string): Promise<Route> {
+async function routeTo(endpoint: string): Promise<Route> {
   const { hostname: host, port } = parseUrl(endpoint);
-  return new Promise((resolve, reject) => {
-    const socket = createConnection({ host, port: Number(port), ...TCP_OPTIONS });
-    socket.setTimeout(CONNECT_TIMEOUT_MS, () => socket.destroy(new Error("connection timed out")));
-    socket.once("error", reject);
-    socket.once("connect", () => {
-      resolve({
-        address: socket.localAddress ?? host,
-        remoteAddress: socket.remoteAddress ?? host,
-      });
-      socket.destroy();
-    });
-  });
+
+  const socket = createConnection({ host, port: Number(port), ...TCP_OPTIONS });
+  socket.setTimeout(CONNECT_TIMEOUT_MS, () => socket.destroy(new Error("connection timed out")));
+  await once(socket, "connect");
+  const { localAddress: address = host, remoteAddress = host } = socket;
+  socket.destroy();
+  return { address, remoteAddress };
 }

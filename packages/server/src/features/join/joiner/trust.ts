@@ -1,13 +1,13 @@
 /** Verifies that the responding cluster is the one that issued the token, before any secret is sent. */
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { createClient, type TlsOptions } from "@kvorum/client";
-import { type GreetResponse, Invitations, isError } from "@kvorum/proto";
+import { type GreetResponse, Invitations } from "@kvorum/proto";
 import type { Config } from "../../../config/config.ts";
 import type { Env } from "../../../base/env/env.ts";
-import { errorCode } from "../../../base/lib/error-code.ts";
+import { toError } from "../../../base/lib/error-code.ts";
 import type { JoinToken } from "../../../base/lib/join-token.ts";
 import { StartError } from "../../../member/bootstrap/bootstrap.ts";
-import { readContents, toCertificates } from "../../../transport/tls/certificate-files.ts";
+import { readChain, readCertificates } from "../../../transport/tls/certificate-files.ts";
 import { getFingerprint } from "../../../transport/tls/fingerprint.ts";
 
 const TIMEOUT_MS = 15_000;
@@ -54,42 +54,26 @@ async function fetchCa(
   pair: Pick<TlsOptions, "cert" | "key">,
 ): Promise<GreetResponse> {
   const tls = { ...pair, insecureSkipVerify: true };
-  const client = createClient({ endpoints, tls, failFast: true, commandTimeoutMs: TIMEOUT_MS });
+  using client = createClient({ endpoints, tls, failFast: true, commandTimeoutMs: TIMEOUT_MS });
   let response: GreetResponse | undefined;
-  let failure: unknown;
-  try {
-    for (const endpoint of endpoints) {
-      try {
-        response = await client.call(Invitations.greet, {}, { retry: "repeatable", endpoint });
-        if (findPinnedCa(response.authority, caFingerprint) !== undefined) break;
-      } catch (error) {
-        failure = error;
-      }
+  let cause: unknown;
+  for (const endpoint of endpoints) {
+    try {
+      response = await client.call(Invitations.greet, {}, { retry: "repeatable", endpoint });
+      if (findPinnedCa(response.authority, caFingerprint) !== undefined) break;
+    } catch (error) {
+      // The client reports the reason for a connection failure as the `cause` of its error.
+      cause = toError(error).cause ?? error;
     }
-  } finally {
-    client.close();
   }
   if (response !== undefined) return response;
-  throw new StartError("cannot join the cluster", { cause: unwrapCause(failure) });
-}
-
-/** The client reports the reason for a connection failure as the `cause` of its error. */
-function unwrapCause(failure: unknown): unknown {
-  return isError(failure) ? (failure.cause ?? failure) : failure;
+  throw new StartError("cannot join the cluster", { cause });
 }
 
 /** Returns only the certificate with this fingerprint. The rest of the unverified response must not be trusted. */
 export function findPinnedCa(bundle: string, fingerprint: string): string | undefined {
-  for (const pem of bundle.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ??
-    []) {
-    try {
-      const certificate = new X509Certificate(pem);
-      if (getFingerprint(certificate) === fingerprint) return certificate.toString();
-    } catch (error) {
-      if (errorCode(error) === undefined) throw error;
-    }
-  }
-  return undefined;
+  const cas = readChain(Buffer.from(bundle));
+  return cas.find((ca) => getFingerprint(ca) === fingerprint)?.toString();
 }
 
 /** Returns the client certificate in the token, with the token's secret as its private key. */
@@ -108,7 +92,7 @@ function tokenKeyPair({ certificate, secret }: JoinToken): Pick<TlsOptions, "cer
 /** Uses the certificates that the operator supplied, and presents them to the cluster as well. */
 async function configuredTls({ clientTls, peerTls }: Config, { fs }: Env): Promise<TlsOptions> {
   const trustedCaFile = clientTls.trustedCaFile || peerTls.trustedCaFile;
-  const files = { ...clientTls, dialCertFile: "", dialKeyFile: "", crlFile: "", trustedCaFile };
-  const { serverPair, ca } = toCertificates(await readContents(fs, files), files);
+  const { certFile, keyFile } = clientTls;
+  const { serverPair, ca } = await readCertificates(fs, { certFile, keyFile, trustedCaFile });
   return { ...serverPair, ca };
 }

@@ -59,15 +59,13 @@ async function stage(options: ConversionTarget, member: EtcdMember): Promise<voi
   const [storeDir, logDir] = [`${options.dataDir}/member/${STAGED}`, `${options.walDir}/${STAGED}`];
   const clear = (): Promise<unknown> => Promise.all([fs.remove(storeDir), fs.remove(logDir)]);
   await clear();
-  const source = await FileSource.open(fs, member.databasePath);
+  await using source = await FileSource.open(fs, member.databasePath);
   try {
     await writeStore(options, `${storeDir}/${storeName(1)}`, source, member);
     await writeLog(options.env, logDir, member);
   } catch (error) {
     await clear();
     throw error;
-  } finally {
-    await source.close();
   }
 }
 

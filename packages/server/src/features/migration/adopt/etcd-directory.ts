@@ -66,15 +66,11 @@ const keepsChanging = (path: string): StartError =>
 /** bbolt reuses no page of a transaction before it has committed the next one. */
 async function readHeader(fs: FileSystem, path: string): Promise<DatabaseHeader> {
   for (let attempt = 0; attempt < HEADER_ATTEMPTS; attempt++) {
-    const source = await FileSource.open(fs, path);
-    try {
-      const { txid } = (await ImageReader.open(source)).meta;
-      const header = readDatabaseHeader(source);
-      await Promise.allSettled([header]);
-      if ((await ImageReader.open(source)).meta.txid === txid) return await header;
-    } finally {
-      await source.close();
-    }
+    await using source = await FileSource.open(fs, path);
+    const { txid } = (await ImageReader.open(source)).meta;
+    const header = readDatabaseHeader(source);
+    await Promise.allSettled([header]);
+    if ((await ImageReader.open(source)).meta.txid === txid) return await header;
   }
   throw keepsChanging(path);
 }

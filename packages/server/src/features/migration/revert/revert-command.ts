@@ -115,10 +115,8 @@ export async function unlessLocked(path: string, use: () => Promise<unknown>): P
 
 /** Resolves to undefined if the file cannot be read, as when etcd is writing it. */
 async function readHeader(fs: FileSystem, path: string): Promise<DatabaseHeader | undefined> {
-  const source = await FileSource.open(fs, path);
-  const header = await readDatabaseHeader(source).catch(() => undefined);
-  await source.close();
-  return header;
+  await using source = await FileSource.open(fs, path);
+  return await readDatabaseHeader(source).catch(() => undefined);
 }
 
 async function keepEtcdData(context: Context): Promise<void> {

@@ -72,13 +72,9 @@ function extend({ count, crc }: Digest, entries: readonly BucketEntry[]): Digest
 /** Compares all of etcd's new database with the store that it replaces. Rejects with `StartError` or `CorruptionError`. */
 async function verifyDatabase(fs: FileSystem, path: string, view: FrozenView): Promise<void> {
   const written = new Map<string, Digest>();
-  const source = await FileSource.open(fs, path);
-  try {
-    for await (const [name, entries] of readImage(source)) {
-      written.set(name, extend(written.get(name) ?? EMPTY, entries));
-    }
-  } finally {
-    await source.close();
+  await using source = await FileSource.open(fs, path);
+  for await (const [name, entries] of readImage(source)) {
+    written.set(name, extend(written.get(name) ?? EMPTY, entries));
   }
   for (const bucket of await etcdBuckets(view)) {
     // The export omits Kvorum's records of this bucket.

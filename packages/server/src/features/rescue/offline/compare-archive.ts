@@ -66,9 +66,7 @@ export async function compareWithArchive(
   survivor: Survivor,
 ): Promise<ArchivedWrites> {
   // A backoff between retries is a timer, which would not keep the process alive.
-  const result = compare(source, survivor);
-  await stayAlive(result.then(() => undefined));
-  return result;
+  return stayAlive(compare(source, survivor));
 }
 
 async function compare(source: ArchiveSource, survivor: Survivor): Promise<ArchivedWrites> {

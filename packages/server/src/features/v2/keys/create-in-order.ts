@@ -105,8 +105,7 @@ export class SequenceNumbers {
 
   /** Runs a request that may allocate numbers in the directory. */
   async withDirectory<T>(path: string, request: () => Promise<T>): Promise<T> {
-    const directory = this.#directories.get(path) ?? { requests: 0, last: 0 };
-    this.#directories.set(path, directory);
+    const directory = this.#directories.getOrInsert(path, { requests: 0, last: 0 });
     directory.requests++;
     try {
       return await request();

@@ -74,8 +74,7 @@ class Listing {
     let directory = this.root;
     for (const name of names) {
       if (!isValidName(name)) return;
-      const child = directory.directories.get(name) ?? emptyDirectory();
-      directory.directories.set(name, child);
+      const child = directory.directories.getOrInsertComputed(name, emptyDirectory);
       directory = child;
       directory.first ??= this.#chargeNode(kv);
     }

@@ -43,11 +43,6 @@ export function ignorePermissionDenied<T>(
   return ignoreError(EtcdErrors.permissionDenied, request);
 }
 
-/** Returns undefined if a lease with this id already exists. */
-export function ignoreLeaseExists<T>(grant: () => T | AsyncResult<T>): Promise<T | undefined> {
-  return ignoreError(EtcdErrors.leaseExists, grant);
-}
-
 export async function ignoreError<T>(
   status: EtcdStatus,
   request: () => T | AsyncResult<T>,

@@ -4,16 +4,18 @@ import {
   type LeaseGrantResponse,
   LeaseRevokeRequest,
   LeaseTimeToLiveRequest,
+  EtcdErrors,
 } from "@kvorum/proto";
 import type { Clock } from "../../../base/env/env.ts";
 import { formatTimestamp } from "../../../base/env/timestamp.ts";
+import { withTimeout } from "../../../base/env/with-timeout.ts";
 import { bytesToKey } from "../../../base/lib/bytes.ts";
 import type { AsyncResult } from "../../../base/lib/reply.ts";
 import type { Slicer } from "../../../base/lib/steps.ts";
 import { UNSLICED } from "../../../base/lib/sliced-text.ts";
 import type { MemberInterface } from "../../../member/interfaces.ts";
 import { isNodeLease } from "./lease-id.ts";
-import { ignorePermissionDenied, ignoreLeaseExists } from "./member-errors.ts";
+import { ignorePermissionDenied, ignoreError } from "./member-errors.ts";
 
 /** The TTL fields of a node. Empty if it never expires; `ttl` is omitted if it would be 0. */
 export interface TtlFields {
@@ -69,21 +71,11 @@ export class NodeTtls {
     const lookups = Promise.all(
       Array.from({ length: Math.min(pending.length, CONCURRENT_LOOKUPS_MAX) }, worker),
     );
-    await (this.#isLocal ? this.#waitWithTimeout(lookups) : lookups);
+    if (this.#isLocal) {
+      await withTimeout(this.#clock, LOCAL_READ_WAIT_MS, lookups, () => {}).catch(() => undefined);
+    } else await lookups;
     pending.length = 0;
     return remaining;
-  }
-
-  /** Resolves when the promise settles, or after `LOCAL_READ_WAIT_MS` at the latest. */
-  #waitWithTimeout(lookups: Promise<unknown>): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = this.#clock.setTimer(LOCAL_READ_WAIT_MS, resolve);
-      const settle = (): void => {
-        timer.cancel();
-        resolve();
-      };
-      lookups.then(settle, settle);
-    });
   }
 
   /** v2 rounds the remaining TTL up, whereas v3 rounds it down. */
@@ -130,7 +122,8 @@ export class NodeTtls {
     const TTL = Math.min(Math.max(1, seconds), SECONDS_MAX);
     const grant = (ID: bigint): AsyncResult<LeaseGrantResponse> =>
       this.#leases.leaseGrant(LeaseGrantRequest.create({ TTL, ID }));
-    const granted = (await ignoreLeaseExists(() => grant(preferredId))) ?? (await grant(0n));
+    const granted =
+      (await ignoreError(EtcdErrors.leaseExists, () => grant(preferredId))) ?? (await grant(0n));
     return { id: granted.ID, seconds: granted.TTL };
   }
 

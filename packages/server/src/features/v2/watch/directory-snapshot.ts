@@ -18,12 +18,7 @@ export class DirectorySnapshot {
    * cannot be read.
    */
   count(path: string): Promise<number> {
-    let count = this.#counts.get(path);
-    if (count === undefined) {
-      count = this.#read(path);
-      this.#counts.set(path, count);
-    }
-    return count;
+    return this.#counts.getOrInsertComputed(path, () => this.#read(path));
   }
 
   /** Returns the topmost node that was removed together with the deleted node at `path`. */
