@@ -3,9 +3,6 @@ import { statfs } from "node:fs";
 import { promisify } from "node:util";
 
 const MIB = 1024 * 1024;
-/** If `f_bsize` is at most this value, `f_frsize` is assumed to equal it (see `fragmentSize`). */
-const USUAL_BLOCK_BYTES = 4096;
-const STAT_TIMEOUT_MS = 5_000;
 
 export interface DiskSpace {
   readonly totalBytes: number;
@@ -20,40 +17,10 @@ export function lowDiskBytes({ totalBytes }: DiskSpace): number {
 }
 
 export async function measureDisk(path: string): Promise<DiskSpace> {
-  const stats = await promisify(statfs)(path);
-  const unit = await fragmentSize(path, stats);
-  return { totalBytes: stats.blocks * unit, freeBytes: stats.bavail * unit };
-}
-
-interface BlockSizes {
-  readonly bsize: number;
-  /** Only recent releases of Node.js report this field. */
-  readonly frsize?: number;
-}
-
-const sizeByPath = new Map<string, Promise<number | undefined>>();
-
-/**
- * Returns `f_frsize`, the unit of the block counts of `statfs`. On Linux, `f_bsize` is the preferred transfer
- * size, which FUSE and virtiofs volumes may report as hundreds of times larger.
- */
-async function fragmentSize(path: string, { bsize, frsize }: BlockSizes): Promise<number> {
-  if (frsize !== undefined && frsize > 0) return frsize;
-  if (process.platform !== "linux" || bsize <= USUAL_BLOCK_BYTES) return bsize;
-  if (!sizeByPath.has(path)) sizeByPath.set(path, runStat(path));
-  return (await sizeByPath.get(path)) ?? bsize;
-}
-
-/** Runs `stat` of coreutils or busybox. Resolves to undefined if it is missing or fails. */
-async function runStat(path: string): Promise<number | undefined> {
-  try {
-    const { execFile } = await import("node:child_process");
-    const args = ["-f", "-c", "%S", "--", path];
-    const { stdout } = await promisify(execFile)("stat", args, { timeout: STAT_TIMEOUT_MS });
-    return Number(stdout) || undefined;
-  } catch {
-    return undefined;
-  }
+  const { frsize, blocks, bavail } = await promisify(statfs)(path);
+  // The counts are in units of `f_frsize`. On Linux, `f_bsize` is the preferred transfer size, which FUSE and virtiofs
+  // volumes may report as hundreds of times larger.
+  return { totalBytes: blocks * frsize, freeBytes: bavail * frsize };
 }
 
 /** Returns a clause for an error if a smaller history would free `missingBytes`, and otherwise "". */

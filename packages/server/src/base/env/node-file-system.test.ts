@@ -64,11 +64,3 @@ test("free space uses frsize, not bsize", async (t) => {
   const space = await new NodeFileSystem().space(directory);
   assert.deepEqual(space, { totalBytes: 4096, freeBytes: 1024 });
 });
-
-test("free space is correct when statfs omits frsize", {
-  skip: process.platform !== "linux" && "the two sizes differ only on Linux",
-}, async (t) => {
-  const directory = injectResult(t, "statfs", { bsize: 64 * MIB, blocks: 8, bavail: 1 });
-  const { freeBytes } = await new NodeFileSystem().space(directory);
-  assert.ok(freeBytes > 0 && freeBytes <= fs.statfsSync(directory).bsize, `${freeBytes} bytes`);
-});

@@ -1,1 +1,0 @@
-export { formatTime, formatTimestamp, formatZonedTime } from "@kvorum/proto/time";
