@@ -8,30 +8,14 @@ export class LocalMutex {
   /** Runs `work` after all earlier callers have finished. Throws if the scope is done first. */
   async run<Result>(scope: CallScope, work: () => Promise<Result>): Promise<Result> {
     const previous = this.#tail;
-    const done = new AbortController();
-    this.#tail = Promise.all([previous, waitForAbort(done.signal)]).then(() => undefined);
+    const done = Promise.withResolvers<void>();
+    this.#tail = Promise.all([previous, done.promise]).then(() => undefined);
     try {
-      await waitWithinScope(previous, scope);
+      await scope.race(previous).catch(() => undefined);
       scope.throwIfDone();
       return await work();
     } finally {
-      done.abort();
+      done.resolve();
     }
   }
-}
-
-function waitForAbort(signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    signal.addEventListener("abort", () => resolve(), { once: true });
-  });
-}
-
-function waitWithinScope(previous: Promise<void>, scope: CallScope): Promise<void> {
-  return new Promise((resolve) => {
-    const unsubscribe = scope.onEnd(resolve);
-    void previous.then(() => {
-      unsubscribe();
-      resolve();
-    });
-  });
 }
