@@ -35,6 +35,18 @@ export function badFeature(message: string, options?: CtlErrorOptions): CtlError
   return new CtlError(ExitCode.badFeature, message, options);
 }
 
+export function invalidInput(message: string, hint?: string): CtlError {
+  return new CtlError(ExitCode.invalidInput, message, { hint });
+}
+
+export function ioError(message: string, options?: CtlErrorOptions): CtlError {
+  return new CtlError(ExitCode.io, message, options);
+}
+
+export function interruptedError(message: string, options?: CtlErrorOptions): CtlError {
+  return new CtlError(ExitCode.interrupted, message, options);
+}
+
 export function exitCodeOf(error: unknown): number {
   return error instanceof CtlError ? error.exitCode : ExitCode.error;
 }

@@ -35,6 +35,8 @@ export function formatWatchError(error: unknown): string {
 
 /** Returns etcdctl's message for an RPC error. */
 export function formatError(error: unknown): string {
+  // A failure while disposing takes precedence, as one in a `finally` block does.
+  if (error instanceof SuppressedError) return formatError(error.error);
   if (!(error instanceof EtcdError)) return error instanceof Error ? error.message : String(error);
   if (error.message.startsWith(PROTECTED_PREFIX_MESSAGE)) return error.message;
   const isMapped = error.status !== undefined && !UNMAPPED_ERRORS.has(error.status);

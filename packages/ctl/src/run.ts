@@ -302,6 +302,7 @@ async function dispatch(root: CommandSpec, run: Run, words: readonly string[]): 
 }
 
 function describeError(error: unknown): { message: string; code: number; usage: string } {
+  if (error instanceof SuppressedError) return describeError(error.error);
   if (error instanceof CtlError) return { message: error.message, code: error.exitCode, usage: "" };
   if (error instanceof UsageError) {
     return { message: error.message, code: ExitCode.error, usage: error.usage };

@@ -53,3 +53,8 @@ export class EtcdError extends Error {
 
 /** The start of the message that rejects a delete under a protected prefix. */
 export const PROTECTED_PREFIX_MESSAGE = "kvorum: the protected prefix";
+
+/** Reports whether `error` is one of these API errors. */
+export function hasStatus(error: unknown, ...statuses: readonly EtcdStatus[]): boolean {
+  return error instanceof EtcdError && statuses.some((status) => error.is(status));
+}

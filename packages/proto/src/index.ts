@@ -1,5 +1,6 @@
 /** The etcd v3 API: messages, services and errors, request builders, and helpers that the other packages share. */
 export * from "./address.ts";
+export * from "./attempt.ts";
 export * from "./backoff.ts";
 export * from "./member-details.ts";
 export * from "./pipeline-window.ts";

@@ -168,3 +168,15 @@ export class GuardedWriter<S extends Step> {
     this.#onWritten(steps);
   }
 }
+
+/** Sends one guarded operation, and returns the revision after it. */
+export async function writeIfUnchanged(
+  store: Store,
+  guard: Guard,
+  operation: RequestOp,
+): Promise<number> {
+  const writer = new GuardedWriter<Step>(store);
+  await writer.add({ guards: [guard], operations: [operation] });
+  await writer.finish();
+  return writer.revision;
+}

@@ -3,12 +3,11 @@
  * command asks for it. Locks, elections, semaphores, groups and queue claims all rest on such keys. Their names prove
  * nothing, because any key that is put with a lease if absent is a lock, so every key of a lease counts.
  */
-import { type KeyValue, toBuffer } from "@kvorum/proto";
+import { EtcdErrors, hasStatus, type KeyValue, toBuffer } from "@kvorum/proto";
 import { fromBytes } from "@kvorum/proto/go";
 import type { CommandContext } from "../command.ts";
 import { prefixRange } from "../input/key-range.ts";
 import { readPages, type Store } from "../keyspace/pages.ts";
-import { isPermissionDenied } from "./read-keys.ts";
 import type { SkippedKeys } from "./skipped-keys.ts";
 
 const SLASH = 0x2f;
@@ -105,7 +104,7 @@ export class LeaseRule {
       }
     } catch (error) {
       // The prefix can lie outside the range that is restored.
-      if (!isPermissionDenied(error)) throw error;
+      if (!hasStatus(error, EtcdErrors.permissionDenied)) throw error;
     }
     return false;
   }

@@ -1,9 +1,8 @@
 /** Plans the changes that restore a key range to its state at a revision. */
-import type { KeyValue } from "@kvorum/proto";
+import type { KeyRange, KeyValue } from "@kvorum/proto";
 import type { ProgressBar } from "../io/progress.ts";
-import type { KeyRange } from "../input/key-range.ts";
 import { readPages, type Store } from "../keyspace/pages.ts";
-import { type Difference, diffRanges, hasSameValue } from "../history/diff-ranges.ts";
+import { type Difference, diffRanges, flattenPages, hasSameValue } from "../history/diff-ranges.ts";
 import type { History, HistoryPage } from "../history/history.ts";
 import { IncompleteRanges } from "../history/incomplete-ranges.ts";
 import { ConcurrentModificationError } from "./guarded-writer.ts";
@@ -52,9 +51,7 @@ export interface WriteBackRequest extends Omit<UndoRequest, "history" | "revisio
 function createMatcher(
   pages: AsyncIterable<HistoryPage>,
 ): (difference: Difference) => Promise<boolean> {
-  const versions = (async function* () {
-    for await (const { kvs } of pages) yield* kvs;
-  })();
+  const versions = flattenPages(pages);
   let next: IteratorResult<KeyValue, void> | undefined;
   return async ({ key, before: current }) => {
     next ??= await versions.next();

@@ -4,12 +4,18 @@
  * always false. The server validates their size and the permissions of both branches, and changes nothing.
  */
 import { compare, deleteOp } from "@kvorum/client";
-import { type Compare, EtcdError, type RequestOp, TxnRequest } from "@kvorum/proto";
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import {
+  type Compare,
+  EtcdError,
+  EtcdErrors,
+  hasStatus,
+  type RequestOp,
+  TxnRequest,
+} from "@kvorum/proto";
+import { invalidInput } from "../ctl-error.ts";
 import { formatKey } from "../printers/format-key.ts";
 import { nextKey, type Store } from "../keyspace/pages.ts";
-import { permissionDeniedError, isPermissionDenied } from "./read-keys.ts";
+import { permissionDeniedError } from "./read-keys.ts";
 import { buildTxnRequest } from "./guarded-writer.ts";
 import { type Plan, toStep } from "./plan.ts";
 import { sendWithSplitting, isTooLarge, OPERATIONS_MAX } from "./txn-size.ts";
@@ -50,7 +56,7 @@ export async function checkSize({ client, call }: Store, { largest }: Plan): Pro
     const text =
       `${name} is too large: its value is ${value?.length ?? 0} bytes and its request is ${bytes} bytes; ` +
       `nothing was changed; shrink the value, or raise --max-request-bytes on ${target}`;
-    throw new CtlError(ExitCode.invalidInput, text);
+    throw invalidInput(text);
   }
 }
 
@@ -65,7 +71,7 @@ async function canDelete(
     );
     return true;
   } catch (error) {
-    if (isPermissionDenied(error)) return false;
+    if (hasStatus(error, EtcdErrors.permissionDenied)) return false;
     throw error;
   }
 }

@@ -149,8 +149,7 @@ async function printDocument(
       batches: fieldBatches(context, plan, decoder),
     });
   }
-  const batches: Fields[][] = [];
-  for await (const batch of fieldBatches(context, plan, decoder)) batches.push(batch);
+  const batches = await Array.fromAsync(fieldBatches(context, plan, decoder));
   return print(planReport(plan, written, batches.flat()));
 }
 

@@ -1,6 +1,5 @@
 import { getOp } from "@kvorum/client";
-import { type KeyValue, EtcdError, EtcdErrors } from "@kvorum/proto";
-import type { KeyRange } from "../input/key-range.ts";
+import { hasStatus, type KeyRange, type KeyValue, EtcdErrors } from "@kvorum/proto";
 import { PinnedReader, type Store } from "../keyspace/pages.ts";
 import { RequestWindow } from "./request-window.ts";
 import { sendWithSplitting, OPERATIONS_MAX } from "./txn-size.ts";
@@ -42,7 +41,7 @@ export async function readKeysForPlan(
   try {
     return await readKeys(store, keys);
   } catch (error) {
-    if (!isPermissionDenied(error)) throw error;
+    if (!hasStatus(error, EtcdErrors.permissionDenied)) throw error;
     if (keys.length === 1) throw permissionDeniedError("read", keys[0]!);
     const half = Math.ceil(keys.length / 2);
     const first = await readKeysForPlan(store, keys.slice(0, half));
@@ -55,13 +54,10 @@ export async function isRangeEmpty(store: Store, range: KeyRange): Promise<boole
   try {
     return (await new PinnedReader(store).count(range)) === 0;
   } catch (error) {
-    if (isPermissionDenied(error)) return false;
+    if (hasStatus(error, EtcdErrors.permissionDenied)) return false;
     throw error;
   }
 }
-
-export const isPermissionDenied = (error: unknown): boolean =>
-  error instanceof EtcdError && error.is(EtcdErrors.permissionDenied);
 
 /** Adds the key, which the server's error omits. The message starts with etcd's text, which scripts match. */
 export function permissionDeniedError(verb: "read" | "write", key: Uint8Array): CtlError {

@@ -12,7 +12,7 @@ import { type ProgressBar, withProgressBar } from "../io/progress.ts";
 import { trapSignals } from "../io/signals.ts";
 import { confirmDeletion } from "../io/confirm.ts";
 import { formatKeyCount } from "../printers/format-key.ts";
-import { retryOnCompaction, type Store } from "../keyspace/pages.ts";
+import { readHeader, retryOnCompaction, type Store } from "../keyspace/pages.ts";
 import { Output } from "../printers/output.ts";
 import type { Report } from "../report.ts";
 import { chooseDecoder, DECODE_FLAG_NAMES } from "../session/choose-decoder.ts";
@@ -27,13 +27,7 @@ import { type BackoffOptions, withBackoff } from "../keyspace/back-off.ts";
 import { checkProtections } from "./protections.ts";
 import { pause } from "../io/pause.ts";
 import { OPERATIONS_MAX } from "./txn-size.ts";
-import {
-  findUndoHint,
-  formatUndoHint,
-  readPreviousRevision,
-  type UndoScope,
-  type UndoHint,
-} from "./undo-hint.ts";
+import { findUndoHint, formatUndoHint, type UndoScope, type UndoHint } from "./undo-hint.ts";
 
 export interface BulkChange {
   /** Builds the plan and must not write. It is called again with a new plan if its read revision is compacted. */
@@ -139,7 +133,9 @@ async function write(
   const { io, print } = context;
   io.ignoreClosedPipes?.();
   const previous =
-    undo && plan.bounds && (await readPreviousRevision(withBackoff(store, backoff), plan));
+    undo &&
+    plan.bounds &&
+    (await readHeader(withBackoff(store, backoff), plan.bounds.first)).revision;
   // A process that is killed between two transactions prints nothing more.
   if (undo?.isAlwaysPrinted === true && plan.length > OPERATIONS_MAX) {
     io.err(`The keys' current state is revision ${previous}\n`);

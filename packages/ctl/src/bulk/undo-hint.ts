@@ -1,7 +1,6 @@
 /** Builds the `undo` command that reverts a bulk change. */
 import { fromBytes } from "@kvorum/proto/go";
 import { kvorumctl } from "../advice/suggested-command.ts";
-import type { Store } from "../keyspace/pages.ts";
 import type { Plan } from "./plan.ts";
 import type { WriteOutcome } from "./write-plan.ts";
 
@@ -19,15 +18,6 @@ export interface UndoHint {
 }
 
 export const EMPTY_PREFIX_WARNING = "Warning: the prefix is empty, so it covers all keys";
-
-/**
- * Call this just before writing a plan that has changes. The writes' own responses do not suffice, because
- * the first one may be lost.
- */
-export async function readPreviousRevision({ client, call }: Store, plan: Plan): Promise<number> {
-  const request = { key: plan.bounds!.first, countOnly: true };
-  return (await call((options) => client.kv.range(request, options))).header!.revision;
-}
 
 export function commonPrefix(first: Uint8Array, last: Uint8Array): string {
   const length = first.findIndex((byte, position) => byte !== last[position]);

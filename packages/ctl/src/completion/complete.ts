@@ -13,14 +13,18 @@ import {
   type ResourceKind,
 } from "../grammar/command-spec.ts";
 import { findCommand } from "../grammar/find-command.ts";
-import { scanArguments, toFlagValues } from "../grammar/scan-arguments.ts";
+import { scanArguments, type ScannedArguments, toFlagValues } from "../grammar/scan-arguments.ts";
 import type { Io } from "../io/io.ts";
+import { resultWithin } from "../io/pause.ts";
 import { openSession, type OpenSession } from "../session/session.ts";
 import { isPrintable } from "./shell-line.ts";
 
 const LOOKUP_TIMEOUT_MS = 1000;
 
 type Connect = typeof openSession;
+
+const scan = (path: CommandPath, words: readonly string[]): ScannedArguments =>
+  scanArguments(allFlags(path), words, { isExtensionCommand: isExtensionCommand(path) });
 
 /** The word being completed: a flag value or an argument. */
 interface CompletionTarget {
@@ -56,9 +60,7 @@ function findTarget(root: CommandSpec, words: readonly string[]): CompletionTarg
     };
   }
   const { completes = [], commands = [], selectors } = leafCommand(path);
-  const { args } = scanArguments(allFlags(path), precedingArgs, {
-    isExtensionCommand: isExtensionCommand(path),
-  });
+  const { args } = scan(path, precedingArgs);
   const isFlag = text.startsWith("-");
   const usesGrammar = isFlag || (commands.length > 0 && args.length === 0);
   if (selectors !== undefined && !isFlag) {
@@ -100,11 +102,7 @@ function lookUp(
 ) {
   let session: Promise<OpenSession> | undefined;
   const open = (): Promise<OpenSession> => {
-    const flags = allFlags(path);
-    const flagValues = toFlagValues(
-      flags,
-      scanArguments(flags, precedingArgs, { isExtensionCommand: isExtensionCommand(path) }),
-    );
+    const flagValues = toFlagValues(allFlags(path), scan(path, precedingArgs));
     session ??= connect(path, flagValues, quietIo(io));
     return session;
   };
@@ -122,19 +120,9 @@ async function lookUpWithTimeout(
   target: CompletionTarget,
   connect: Connect,
 ): Promise<readonly string[]> {
-  let timer: NodeJS.Timeout | undefined;
-  const timeout = new Promise<readonly string[]>((resolve) => {
-    timer = setTimeout(() => resolve([]), LOOKUP_TIMEOUT_MS);
-  });
   const { names, close } = lookUp(io, target, connect);
-  try {
-    return await Promise.race([names, timeout]);
-  } catch {
-    return []; // The command reports the error when it runs.
-  } finally {
-    clearTimeout(timer);
-    close();
-  }
+  // The command reports an error when it runs.
+  return (await resultWithin(LOOKUP_TIMEOUT_MS, names).finally(close)) ?? [];
 }
 
 /** Returns completions for the last of `words`, a command line without the program name. */

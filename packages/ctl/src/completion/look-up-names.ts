@@ -1,10 +1,17 @@
 /** Looks up the names of existing keys, members, leases, users, roles and contexts for completion. */
-import { Auth, BACKUP_SETTINGS, CLUSTER_SETTINGS } from "@kvorum/proto";
+import {
+  Auth,
+  BACKUP_SETTINGS,
+  CLUSTER_SETTINGS,
+  contextsPath,
+  type KeyRange,
+  prefixEnd,
+} from "@kvorum/proto";
 import { fromBytes } from "@kvorum/proto/go";
-import { contextsPath, readContexts } from "../contexts/context-file.ts";
+import { readContexts } from "../contexts/context-file.ts";
 import type { ResourceKind } from "../grammar/command-spec.ts";
 import type { Io } from "../io/io.ts";
-import { type KeyRange, prefixEnd, prefixRange } from "../input/key-range.ts";
+import { prefixRange } from "../input/key-range.ts";
 import { DirectorySplitter } from "../keyspace/directories.ts";
 import { nextKey, PinnedReader } from "../keyspace/pages.ts";
 import { hexId, leaseId } from "../printers/table-data.ts";

@@ -48,23 +48,12 @@ export async function readAuthentication(
   return login === undefined ? {} : { login, authToken: createTokenSource(login, flags) };
 }
 
-export async function authTokenSource(
-  flags: FlagValues,
-  io: Io,
-  prompt?: string,
-): Promise<ClientOptions["authToken"]> {
-  return (await readAuthentication(flags, io, prompt)).authToken;
-}
-
 /** Returns the client's RPC logger for `--debug`. */
 async function createDebugLog(flags: FlagValues, io: Io): Promise<ClientOptions["log"]> {
   if (!flags.bool("debug")) return undefined;
   const { logLine } = await import("../io/log.ts");
-  return (level, message, fields) => {
-    const entries = Object.entries(fields).map(([name, value]) => [name, String(value)]);
-    const stringFields = Object.fromEntries(entries) as Record<string, string>;
-    logLine(io, level === "warn" ? "warn" : "info", message, stringFields);
-  };
+  return (level, message, fields) =>
+    logLine(io, level === "warn" ? "warn" : "info", message, fields);
 }
 
 /** Returns the endpoints discovered through `--discovery-srv`, falling back to `--endpoints`. */

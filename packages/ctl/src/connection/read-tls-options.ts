@@ -2,6 +2,7 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { readFile } from "node:fs/promises";
+import { attempt } from "@kvorum/proto";
 import { pemToUtf8 } from "@kvorum/proto/text";
 import type { TlsCertificates, TlsOptions } from "@kvorum/client";
 import { CtlError, Explanation } from "../ctl-error.ts";
@@ -40,11 +41,8 @@ const containsKey = ({ content }: TlsFile): boolean =>
 const pem = (content: Buffer): string => content.toString("latin1");
 
 function parseCertificate({ content }: TlsFile): X509Certificate | undefined {
-  try {
-    return new X509Certificate(content);
-  } catch {
-    return undefined; // The library's details do not help operators.
-  }
+  // The library's details do not help operators.
+  return attempt(() => new X509Certificate(content));
 }
 
 /** Explains why a file contains no usable PEM certificate, and how to fix it. */
@@ -108,11 +106,7 @@ function checkCaFile(file: TlsFile): void {
 export function rereadTlsFiles(flags: FlagValues): TlsCertificates {
   const [ca, cert, key] = ["cacert", "cert", "key"].map((name) => {
     const path = flags.string(name);
-    try {
-      return path !== "" && statSync(path).isFile() ? pemToUtf8(readFileSync(path)) : undefined;
-    } catch {
-      return undefined;
-    }
+    return attempt(() => (statSync(path).isFile() ? pemToUtf8(readFileSync(path)) : undefined));
   });
   return { ca, cert, key };
 }

@@ -3,11 +3,11 @@
  * context. Flags and environment variables override its settings, but cannot redirect it to another cluster.
  */
 import { parseEndpoint } from "@kvorum/client";
-import { canonicalUrl, withScheme } from "@kvorum/proto";
+import { canonicalUrl, contextsPath, withScheme } from "@kvorum/proto";
 import { defaultValue, type FlagValues } from "../grammar/flag-values.ts";
 import type { FlagSpec } from "../grammar/command-spec.ts";
 import { CONTEXT_FLAGS } from "../grammar/global-flags.ts";
-import { type Context, getContext, contextsPath, readContexts } from "./context-file.ts";
+import { type Context, getContext, readContexts } from "./context-file.ts";
 import { readRecord } from "./member-record.ts";
 
 /**

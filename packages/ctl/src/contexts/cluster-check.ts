@@ -122,8 +122,7 @@ export class ClusterCheck {
       await Promise.all(rivals.map((rival) => checkNoLaterRestore(settings, endpoint, rival)));
     };
     const key = [id, endpoint, ...rivals].join();
-    if (!this.#comparisons.has(key)) this.#comparisons.set(key, compare());
-    await this.#comparisons.get(key);
+    await this.#comparisons.getOrInsertComputed(key, compare);
   }
 
   async #verifyId(client: Client, endpoint: string, call: CallKind): Promise<void> {
@@ -170,18 +169,15 @@ export class ClusterCheck {
   }
 
   #identify(client: Client, endpoint: string, { hasChoice }: CallKind): Promise<void> {
-    const pending = this.#pending.get(client) ?? new Map<string, Promise<void>>();
+    const pending = this.#pending.getOrInsertComputed(client, () => new Map());
     const retry = hasChoice ? "nonRepeatable" : "repeatable";
     const options = { endpoint, retry, timeoutMs: this.#settings.timeoutMs } as const;
-    const result =
-      pending.get(endpoint) ??
+    return pending.getOrInsertComputed(endpoint, () =>
       client.cluster
         .readClusterId({ ...options, expectsEtcd: this.record.checksClusterId === false })
         .then(({ clusterId }) => void this.#reported.set(endpoint, clusterId))
-        .finally(() => pending.delete(endpoint));
-    pending.set(endpoint, result);
-    this.#pending.set(client, pending);
-    return result;
+        .finally(() => pending.delete(endpoint)),
+    );
   }
 
   /** Asks the recorded members for their cluster. It does not wait for one that refuses the connection. */

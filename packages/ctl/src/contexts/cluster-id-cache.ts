@@ -7,9 +7,10 @@
  * file is a cache, so errors are ignored.
  */
 import { readFileSync } from "node:fs";
+import { attempt, contextsPath } from "@kvorum/proto";
 import { AtomicFile } from "../io/atomic-file.ts";
 import { ENDPOINT_FLAGS } from "./choose-context.ts";
-import { type Context, contextsPath } from "./context-file.ts";
+import { type Context } from "./context-file.ts";
 
 type Ids = Readonly<Record<string, unknown>>;
 
@@ -35,11 +36,8 @@ function cacheKey({ flags }: Context, reporters: Reporters | "foreign"): string 
 }
 
 function read(path: string | undefined): Ids {
-  try {
-    return path === undefined ? {} : { ...(JSON.parse(readFileSync(path, "utf8")) as Ids) };
-  } catch {
-    return {};
-  }
+  if (path === undefined) return {};
+  return { ...attempt(() => JSON.parse(readFileSync(path, "utf8")) as Ids) };
 }
 
 function write(path: string, ids: Ids): void {

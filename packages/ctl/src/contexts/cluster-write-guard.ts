@@ -60,33 +60,26 @@ export class ClusterWriteGuard implements WriteGuard {
   }
 
   #check(endpoint: string): Promise<void> {
-    let check = this.#checks.get(endpoint);
-    if (check === undefined) {
-      check = this.#verifyEndpoint(endpoint).catch((error: unknown) => {
+    return this.#checks.getOrInsertComputed(endpoint, () =>
+      this.#verifyEndpoint(endpoint).catch((error: unknown) => {
         // Keep a refusal to write cached, but probe an endpoint again if it did not respond.
         if (!(error instanceof CtlError)) this.#checks.delete(endpoint);
         throw error;
-      });
-      this.#checks.set(endpoint, check);
-    }
-    return check;
+      }),
+    );
   }
 
   async #verifyEndpoint(endpoint: string): Promise<void> {
-    const probe = new Probe(this.#options, endpoint, { waitsForMember: true });
+    using probe = new Probe(this.#options, endpoint, { waitsForMember: true });
     let identity: Promise<Identity> | undefined;
     const target: Target = { probe, identity: () => (identity ??= this.#identify(probe)) };
-    try {
-      for (const cluster of this.#readOnly) {
-        const match = await cluster.matches(target);
-        if (match === "unknown") this.#warn(cluster.context, endpoint);
-        if (match === "no" || match === "unknown") continue;
-        if (await this.#isPermitted(target, match)) return;
-        if (cluster.hasEndpoint(endpoint)) throw readOnlyError(cluster.context.name);
-        throw sameClusterError(cluster.context, endpoint);
-      }
-    } finally {
-      probe.close();
+    for (const cluster of this.#readOnly) {
+      const match = await cluster.matches(target);
+      if (match === "unknown") this.#warn(cluster.context, endpoint);
+      if (match === "no" || match === "unknown") continue;
+      if (await this.#isPermitted(target, match)) return;
+      if (cluster.hasEndpoint(endpoint)) throw readOnlyError(cluster.context.name);
+      throw sameClusterError(cluster.context, endpoint);
     }
   }
 

@@ -7,7 +7,7 @@
  * tunnels, so they are rejected only if their cluster ID differs.
  */
 import type { ClientOptions } from "@kvorum/client";
-import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { EtcdErrors, hasStatus } from "@kvorum/proto";
 import { badArguments, type CtlError } from "../ctl-error.ts";
 import { formatError } from "../format-error.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
@@ -20,7 +20,7 @@ import { readCachedId } from "./cluster-id-cache.ts";
 import { readRecord, withLearnedEndpoints } from "./member-record.ts";
 import { credentialsFromVariables } from "./credentials.ts";
 import { leadsToCluster } from "./leads-to-cluster.ts";
-import { Probe } from "./probe.ts";
+import { probeAny } from "./probe.ts";
 
 export interface Conflict {
   readonly context: Context;
@@ -41,18 +41,13 @@ async function fetchClusterAddresses(conflict: Conflict, io: Io): Promise<readon
     options.authToken,
   );
   const timeoutMs = flags.milliseconds("command-timeout");
-  const probes = contextOptions.endpoints.map((endpoint) => new Probe(contextOptions, endpoint));
-  try {
-    const members = await Promise.any(probes.map((probe) => probe.members(timeoutMs)));
-    const urls = members.flatMap(({ clientURLs }) => clientURLs);
-    // Trust advertised loopback URLs only if the cluster runs on this host, not behind a tunnel or on another host.
-    const isOnThisHost = contextOptions.endpoints.some(
-      (address) => isLocal(address) && hasAddress(urls, address),
-    );
-    return [...contextOptions.endpoints, ...urls.filter((url) => isOnThisHost || !isLocal(url))];
-  } finally {
-    for (const probe of probes) probe.close();
-  }
+  const members = await probeAny(contextOptions, (probe) => probe.members(timeoutMs));
+  const urls = members.flatMap(({ clientURLs }) => clientURLs);
+  // Trust advertised loopback URLs only if the cluster runs on this host, not behind a tunnel or on another host.
+  const isOnThisHost = contextOptions.endpoints.some(
+    (address) => isLocal(address) && hasAddress(urls, address),
+  );
+  return [...contextOptions.endpoints, ...urls.filter((url) => isOnThisHost || !isLocal(url))];
 }
 
 function conflictError({ context, cliFlags }: Conflict, reason: string): CtlError {
@@ -72,8 +67,7 @@ const noMemberMessage = (endpoint: string): string =>
 function describeFailure(failure: unknown): string {
   const errors: readonly unknown[] = failure instanceof AggregateError ? failure.errors : [failure];
   const isTimeout = (error: unknown): boolean =>
-    error instanceof EtcdError &&
-    (error.is(EtcdErrors.contextCanceled) || error.is(EtcdErrors.contextDeadlineExceeded));
+    hasStatus(error, EtcdErrors.contextCanceled, EtcdErrors.contextDeadlineExceeded);
   const specific = errors.find((error) => !isTimeout(error));
   return specific === undefined ? "no response" : formatError(specific);
 }
@@ -84,12 +78,8 @@ async function fetchClusterId(
   timeoutMs: number,
 ): Promise<bigint | undefined> {
   const anonymous = { ...options, authToken: undefined };
-  const probes = options.endpoints.map((endpoint) => new Probe(anonymous, endpoint));
-  const identity = await Promise.any(probes.map((probe) => probe.identify(timeoutMs))).catch(
-    () => undefined,
-  );
-  for (const probe of probes) probe.close();
-  return identity?.clusterId;
+  const identity = probeAny(anonymous, (probe) => probe.identify(timeoutMs));
+  return (await identity.catch(() => undefined))?.clusterId;
 }
 
 async function checkClusterId(conflict: Conflict, io: Io): Promise<void> {

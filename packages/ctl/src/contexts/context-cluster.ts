@@ -6,6 +6,7 @@ import type { Identity } from "@kvorum/client";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
 import { clientOptions } from "../connection/client-options.ts";
+import { resultWithin } from "../io/pause.ts";
 import { hasAddress } from "./address.ts";
 import { contextEndpoints, withContextConnectionFlags } from "./choose-context.ts";
 import type { Context } from "./context-file.ts";
@@ -36,25 +37,6 @@ export interface Target {
 interface ProbeResult {
   readonly probe: Probe;
   readonly identity: Identity;
-}
-
-const orUndefined = <T>(promise: Promise<T>): Promise<T | undefined> =>
-  promise.catch(() => undefined);
-
-/**
- * Resolves to undefined on timeout or failure. This also limits steps that have no timeout of their own: SRV
- * lookups and diagnosing a connection failure.
- */
-async function withTimeout<T>(milliseconds: number, promise: Promise<T>): Promise<T | undefined> {
-  let timer: NodeJS.Timeout | undefined;
-  const timeout = new Promise<undefined>((resolve) => {
-    timer = setTimeout(() => resolve(undefined), Math.min(milliseconds, 2 ** 31 - 1));
-  });
-  try {
-    return await Promise.race([orUndefined(promise), timeout]);
-  } finally {
-    clearTimeout(timer);
-  }
 }
 
 /**
@@ -108,7 +90,7 @@ export class ContextCluster {
 
   /** Fetches the current cluster ID once and caches it. Resolves to undefined if no endpoint responds in time. */
   fetchLiveId(timeoutMs: number): Promise<bigint | undefined> {
-    this.#id ??= withTimeout(timeoutMs, this.#fetchId(timeoutMs));
+    this.#id ??= resultWithin(timeoutMs, this.#fetchId(timeoutMs));
     return this.#id;
   }
 
@@ -119,7 +101,7 @@ export class ContextCluster {
     const timeoutMs = cachedId === undefined ? PROBE_TIMEOUT_MS : CACHED_ID_PROBE_TIMEOUT_MS;
     const liveId = this.fetchLiveId(this.#flags.milliseconds("command-timeout") + timeoutMs);
     const identity = await target.identity();
-    const live = await withTimeout(timeoutMs, liveId);
+    const live = await resultWithin(timeoutMs, liveId);
     if (live === identity.clusterId) return this.#compare(target.probe, identity);
     // The first response may have come from another cluster at a former member's address.
     const record = readRecord(this.#io.env, this.context);
@@ -159,11 +141,10 @@ export class ContextCluster {
       if (identity.memberId !== memberId) throw new Error(`${probe.endpoint} is another member`);
       return probe;
     });
-    const contextProbe = await withTimeout(PROBE_TIMEOUT_MS, Promise.any(candidates));
+    const contextProbe = await resultWithin(PROBE_TIMEOUT_MS, Promise.any(candidates));
     if (contextProbe === undefined) return "probably";
-    return (await orUndefined(areDifferentMembers(contextProbe, target, memberId))) === true
-      ? "no"
-      : "yes";
+    const isOther = await areDifferentMembers(contextProbe, target, memberId).catch(() => false);
+    return isOther ? "no" : "yes";
   }
 
   /**
@@ -171,7 +152,7 @@ export class ContextCluster {
    * URLs are ignored: it responds, so it cannot be the server behind the context's unresponsive endpoints.
    */
   async #hasListedPeer(target: Probe, { memberId }: Identity): Promise<boolean> {
-    const members = (await orUndefined(target.members(PROBE_TIMEOUT_MS))) ?? [];
+    const members = await target.members(PROBE_TIMEOUT_MS).catch(() => []);
     const others = members.filter(({ ID }) => ID !== memberId);
     return others.some(({ clientURLs }) => clientURLs.some((url) => this.hasEndpoint(url)));
   }

@@ -3,7 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { type Contexts, contextsPath, readContexts } from "./context-file.ts";
+import { contextsPath } from "@kvorum/proto";
+import { type Contexts, readContexts } from "./context-file.ts";
 
 function read(t: TestContext, content: string | Buffer): Contexts {
   const directory = mkdtempSync(join(tmpdir(), "contexts-"));

@@ -16,9 +16,7 @@ import { badArguments, CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { FlagKind, FlagValue } from "../grammar/command-spec.ts";
 import { CONTEXT_FLAGS } from "../grammar/global-flags.ts";
-import { formatOsError } from "../io/os-error.ts";
-
-export { CONTEXT_NAME, contextsPath } from "@kvorum/proto";
+import { formatOsError, withOsError } from "../io/os-error.ts";
 
 export interface Context {
   readonly name: string;
@@ -140,20 +138,17 @@ export async function writeContexts(path: string, { current, all }: Contexts): P
     return [name, fields] as const;
   });
   const text = formatContextsFile({ current, contexts: new Map(contexts) });
-  await AtomicFile.write(resolveWritePath(path), (file) => file.append(text));
+  await AtomicFile.write(await resolveWritePath(path), (file) => file.append(text));
 }
 
 /** Resolves a symlink so that replacing the file preserves the link. Creates the parent directory of a new file. */
-function resolveWritePath(path: string): string {
+async function resolveWritePath(path: string): Promise<string> {
   try {
     return realpathSync(path);
   } catch {
     const directory = dirname(path);
-    try {
-      mkdirSync(directory, { recursive: true, mode: OWNER_ONLY });
-    } catch (error) {
-      throw new CtlError(ExitCode.io, formatOsError("mkdir", error, directory), { cause: error });
-    }
+    const options = { recursive: true, mode: OWNER_ONLY };
+    await withOsError("mkdir", directory, () => mkdirSync(directory, options));
     return path;
   }
 }

@@ -16,27 +16,26 @@ export interface KnownCluster {
 
 async function isRestoreOf(cluster: KnownCluster, endpoint: string): Promise<boolean> {
   const { id, endpoints, openProbe, timeoutMs } = cluster;
-  const rival = await openProbe(endpoint);
-  const others = await Promise.all(endpoints.filter((url) => url !== endpoint).map(openProbe));
-  try {
-    const { clusterId, raftTerm } = await rival.identify(timeoutMs);
-    if (clusterId === id || !isRestoredTerm(raftTerm)) return false;
-    const own = await Promise.any(
-      others.map(async (probe) => {
-        const identity = await probe.identify(timeoutMs);
-        if (identity.clusterId !== id) throw new Error("cluster ID mismatch");
-        return { ...identity, probe };
-      }),
-    );
-    if (!isLaterRestore(raftTerm, own.raftTerm)) return false;
-    const members = cluster.members ?? (await own.probe.members(timeoutMs).catch(() => undefined));
-    if (members === undefined) return true;
-    if (members.some(({ clientURLs }) => hasAddress(clientURLs, endpoint))) return true;
-    const sourceIds = await rival.readSourceMemberIds(timeoutMs);
-    return members.some(({ ID }) => sourceIds.includes(ID.toString(16)));
-  } finally {
-    for (const probe of [rival, ...others]) probe.close();
-  }
+  using stack = new DisposableStack();
+  const open = async (url: string): Promise<Probe> => stack.use(await openProbe(url));
+  const rival = await open(endpoint);
+  const others = await Promise.all(endpoints.filter((url) => url !== endpoint).map(open));
+
+  const { clusterId, raftTerm } = await rival.identify(timeoutMs);
+  if (clusterId === id || !isRestoredTerm(raftTerm)) return false;
+  const own = await Promise.any(
+    others.map(async (probe) => {
+      const identity = await probe.identify(timeoutMs);
+      if (identity.clusterId !== id) throw new Error("cluster ID mismatch");
+      return { ...identity, probe };
+    }),
+  );
+  if (!isLaterRestore(raftTerm, own.raftTerm)) return false;
+  const members = cluster.members ?? (await own.probe.members(timeoutMs).catch(() => undefined));
+  if (members === undefined) return true;
+  if (members.some(({ clientURLs }) => hasAddress(clientURLs, endpoint))) return true;
+  const sourceIds = await rival.readSourceMemberIds(timeoutMs);
+  return members.some(({ ID }) => sourceIds.includes(ID.toString(16)));
 }
 
 /** Resolves to undefined unless `endpoint` was restored later, at the address of a member or from the cluster's backup. */

@@ -22,13 +22,11 @@ export async function leadsToCluster(
   const cluster = new ContextCluster(context, flags, io);
   const timeoutMs = flags.milliseconds("command-timeout");
   const matches = endpoints.map(async (endpoint) => {
-    const probe = new Probe(options, endpoint.trim());
+    using probe = new Probe(options, endpoint.trim());
     try {
       return await cluster.matches({ probe, identity: () => probe.identify(timeoutMs) });
     } catch {
       return hasAddress(learned, endpoint) ? "probably" : "unknown";
-    } finally {
-      probe.close();
     }
   });
   const results = await Promise.all(matches).finally(() => cluster.close());

@@ -5,9 +5,10 @@
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { contextsPath } from "@kvorum/proto";
 import { AtomicFile } from "../io/atomic-file.ts";
 import { getStateHome } from "../io/state-home.ts";
-import { type Context, contextsPath } from "./context-file.ts";
+import { type Context } from "./context-file.ts";
 
 export interface MemberRecord {
   /** In hexadecimal. */

@@ -59,4 +59,18 @@ export class Probe {
   close(): void {
     this.#client.close();
   }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+}
+
+/** Sends a request to all of `options.endpoints`, and returns the first response. Rejects like `Promise.any`. */
+export async function probeAny<T>(
+  options: ClientOptions,
+  request: (probe: Probe) => Promise<T>,
+): Promise<T> {
+  using stack = new DisposableStack();
+  const probes = options.endpoints.map((endpoint) => stack.use(new Probe(options, endpoint)));
+  return await Promise.any(probes.map(request));
 }

@@ -24,10 +24,8 @@ async function ask<T>(
   endpoint: string,
   request: (probe: Probe) => Promise<T>,
 ): Promise<T | undefined> {
-  const probe = new Probe({ ...options, authToken: undefined }, endpoint);
-  return request(probe)
-    .catch(() => undefined)
-    .finally(() => probe.close());
+  using probe = new Probe({ ...options, authToken: undefined }, endpoint);
+  return await request(probe).catch(() => undefined);
 }
 
 async function readTerm(settings: ProbeSettings, endpoint: string): Promise<number | undefined> {

@@ -16,54 +16,49 @@ export type NamedMember = Member & Named;
 /** Returns the name that selects the member, which is empty if it is unknown. */
 export const nameOf = ({ name, addedName }: Named): string => addedName ?? name;
 
-export class AddedNames {
-  readonly #session: Session;
-  #prober: Prober | undefined;
+export const listNames = (members: readonly Named[]): string =>
+  members.map(({ name }) => name).join(", ");
 
-  constructor(session: Session, prober?: Prober) {
-    this.#session = session;
-    this.#prober = prober;
-  }
+/** Sets `addedName` where it is known. Sends no request if all members have started, and needs no quorum.*/
+export async function withAddedNames(
+  members: readonly Member[],
+  session: Session,
+  prober?: Prober,
+): Promise<readonly NamedMember[]> {
+  const unstarted = members.filter(({ name }) => name === "");
+  if (unstarted.length === 0) return members;
+  return withNames(members, await readNames(members, unstarted, session, prober));
+}
 
-  /** Sets `addedName` where it is known. Sends no request if all members have started, and needs no quorum. */
-  async annotate(members: readonly Member[]): Promise<readonly NamedMember[]> {
-    return withNames(members, await this.#read(members));
-  }
-
-  /** Asks every member, because some may be down or run etcd. */
-  async #read(members: readonly Member[]): Promise<readonly MemberName[] | undefined> {
-    const unstarted = members.filter(({ name }) => name === "");
-    if (unstarted.length === 0) return undefined;
-    const urls = new Set([
-      ...this.#session.endpoints,
-      ...members.flatMap(({ clientURLs }) => clientURLs),
-    ]);
-    const done = new AbortController();
-    setMaxListeners(0, done.signal);
-    const reads = [...urls].map(async (endpoint) => {
-      const response = await this.#getProber().probe(
-        endpoint,
-        async (client, options) => {
-          const { names } = await client.cluster.memberNames(options);
-          if (listsAll(names, unstarted)) return names;
-          // The linearizable read returns once this member has applied the addition.
-          await client.cluster.memberList(options);
-          return (await client.cluster.memberNames(options)).names;
-        },
-        done.signal,
-      );
-      const names = valueOf(response) ?? [];
-      if (!listsAll(names, unstarted)) throw new Error(`${endpoint} does not report the names`);
-      return names;
-    });
-    return Promise.any(reads)
-      .catch(() => undefined)
-      .finally(() => done.abort());
-  }
-
-  #getProber(): Prober {
-    return (this.#prober ??= new Prober(this.#session));
-  }
+/** Asks every member, because some may be down or run etcd. */
+function readNames(
+  members: readonly Member[],
+  unstarted: readonly Member[],
+  session: Session,
+  prober = new Prober(session),
+): Promise<readonly MemberName[] | undefined> {
+  const urls = new Set([...session.endpoints, ...members.flatMap(({ clientURLs }) => clientURLs)]);
+  const done = new AbortController();
+  setMaxListeners(0, done.signal);
+  const reads = [...urls].map(async (endpoint) => {
+    const response = await prober.probe(
+      endpoint,
+      async (client, options) => {
+        const { names } = await client.cluster.memberNames(options);
+        if (listsAll(names, unstarted)) return names;
+        // The linearizable read returns once this member has applied the addition.
+        await client.cluster.memberList(options);
+        return (await client.cluster.memberNames(options)).names;
+      },
+      done.signal,
+    );
+    const names = valueOf(response) ?? [];
+    if (!listsAll(names, unstarted)) throw new Error(`${endpoint} does not report the names`);
+    return names;
+  });
+  return Promise.any(reads)
+    .catch(() => undefined)
+    .finally(() => done.abort());
 }
 
 function listsAll(names: readonly MemberName[], members: readonly Member[]): boolean {

@@ -1,7 +1,6 @@
 /** Queries all members concurrently for the observations that the checks need. It never modifies the cluster. */
 import { parseEndpoint, type TlsOptions } from "@kvorum/client";
 import type { Member, ResponseHeader } from "@kvorum/proto";
-import { MILLISECOND } from "@kvorum/proto/go";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { Session } from "../session/session.ts";
@@ -22,7 +21,7 @@ import { type CallerCertificate, parseCallerCertificate } from "./caller-certifi
 import { agreement } from "./checks/agreement.ts";
 import { isQuotaAtRisk } from "./checks/storage.ts";
 import { abortIfCatchingUp } from "./abort-if-catching-up.ts";
-import { AddedNames } from "./added-names.ts";
+import { withAddedNames } from "./added-names.ts";
 import { compareRecords } from "./compare-records.ts";
 import { EndpointProber, type EndpointView } from "./endpoint-prober.ts";
 import { linksFromMetrics } from "./link-metrics.ts";
@@ -61,7 +60,7 @@ interface ObserveOptions {
 
 const SAMPLES_MAX = 3;
 
-const toAddress = (endpoint: string): string => parseEndpoint(endpoint, false).target;
+export const toAddress = (endpoint: string): string => parseEndpoint(endpoint, false).target;
 const headerOf = ({ status }: EndpointView): ResponseHeader | undefined => valueOf(status)?.header;
 
 export class Collector {
@@ -76,7 +75,7 @@ export class Collector {
     this.#callerCertificate = parseCallerCertificate(tls?.cert);
     this.#prober = new Prober(session);
     this.#endpoints = new EndpointProber(session, this.#prober, tls);
-    const timeoutMs = session.flags.number("command-timeout") / MILLISECOND;
+    const timeoutMs = session.flags.milliseconds("command-timeout");
     this.#readPage = (endpoint, path) =>
       path.startsWith("/debug/")
         ? this.#endpoints.readAsUser(endpoint, path)
@@ -102,7 +101,7 @@ export class Collector {
     checkPassword(configured);
     const list = await this.#listMembers(configured);
     const known = valueOf(list);
-    const naming = new AddedNames(this.#session, this.#prober).annotate(known?.members ?? []);
+    const naming = withAddedNames(known?.members ?? [], this.#session, this.#prober);
     const probed = await Promise.all(
       known === undefined
         ? configured.map((view) =>
@@ -362,4 +361,13 @@ function findUnknownEndpoints(
 
 export async function openCollector(session: Session): Promise<Collector> {
   return new Collector(session, await tlsOptions(session.flags));
+}
+
+/** Returns a session whose further clients, such as a collector's, use only these endpoints. */
+export function withEndpoints(session: Session, endpoints: readonly string[]): Session {
+  return {
+    ...session,
+    endpoints,
+    createExtraClient: (overrides) => session.createExtraClient({ endpoints, ...overrides }),
+  };
 }

@@ -3,7 +3,7 @@
  * because etcd shows them only to clients. Nobody can read etcd's password hashes, so a member reports missing ones.
  */
 import type { Client } from "@kvorum/client";
-import { Auth, EtcdError, EtcdErrors, Permission } from "@kvorum/proto";
+import { Auth, EtcdError, EtcdErrors, hasStatus, Permission } from "@kvorum/proto";
 import { step } from "../advice/step.ts";
 import { kvorumctl } from "../advice/suggested-command.ts";
 import { hexId } from "../printers/table-data.ts";
@@ -56,10 +56,7 @@ async function readRecords({ call }: Session, client: Client): Promise<Records> 
 }
 
 function ignoreDeleted(error: unknown): void {
-  const isDeleted =
-    error instanceof EtcdError &&
-    (error.is(EtcdErrors.userNotFound) || error.is(EtcdErrors.roleNotFound));
-  if (!isDeleted) throw error;
+  if (!hasStatus(error, EtcdErrors.userNotFound, EtcdErrors.roleNotFound)) throw error;
 }
 
 /** Returns the descriptions of the records that keep differing. `read` reads both members again. */
@@ -67,7 +64,7 @@ export async function findLastingDifferences(
   read: () => Promise<readonly [Records, Records]>,
 ): Promise<string[]> {
   const [own, other] = await read();
-  let names = [...new Set([...own.keys(), ...other.keys()])].filter(
+  let names = [...new Set(own.keys()).union(other)].filter(
     (name) => own.get(name) !== other.get(name),
   );
   for (let round = 1; round < ROUNDS && names.length > 0; round++) {
@@ -118,21 +115,12 @@ async function compareMember(
 
 /** Returns what the member itself knows to be missing from its data. */
 export function findLostRecords({ name: where, about }: MemberState): Finding[] {
-  const { hasV2Keys } = about?.migration ?? {};
-  const findings: Finding[] = [];
-  if (hasV2Keys === true) {
-    const next = [
-      "its log names them: copy them to the v3 API, and delete them through an etcd member",
-      "if this finding stays once they are deleted, restart this member",
-    ];
-    findings.push({
-      where,
-      severity: "critical",
-      problem: "lacks the v2 keys that etcd stores",
-      next,
-    });
-  }
-  return findings;
+  if (about?.migration?.hasV2Keys !== true) return [];
+  const next = [
+    "its log names them: copy them to the v3 API, and delete them through an etcd member",
+    "if this finding stays once they are deleted, restart this member",
+  ];
+  return [{ where, severity: "critical", problem: "lacks the v2 keys that etcd stores", next }];
 }
 
 /** Compares each migrating member with the etcd members, or with another Kvorum member if none is left. */

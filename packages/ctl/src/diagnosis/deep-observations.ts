@@ -1,6 +1,6 @@
 /** Collects the observations that `doctor` needs beyond those of `status`. They put some load on the members. */
 import { allKeys, type CallOptions, type Client } from "@kvorum/client";
-import { Auth, EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
+import { Auth, EtcdError, EtcdErrors, GrpcCode, hasStatus } from "@kvorum/proto";
 import { withOffline } from "../offline.ts";
 import {
   responsiveMembers,
@@ -61,13 +61,14 @@ async function observeMember(
 ): Promise<DeepObservations> {
   const { endpoint, deep, isReady } = member;
   if (!isReady) {
-    const [settings, lagging, hash, metricsAfterHash] = [
-      NOT_READY,
-      NOT_READY,
-      NOT_READY,
-      NOT_READY,
-    ];
-    return { clock: deep.clock, settings, lagging, hash, metricsAfterHash };
+    const unknown = NOT_READY;
+    return {
+      ...deep,
+      settings: unknown,
+      lagging: unknown,
+      hash: unknown,
+      metricsAfterHash: unknown,
+    };
   }
   const [vars, lagging, hash] = await Promise.all([
     fetchPage(endpoint, "/debug/vars"),
@@ -158,8 +159,8 @@ export async function requestAuthStatus(
       { ...options, withoutToken: true },
     );
   } catch (error) {
-    if (error instanceof EtcdError && error.is(EtcdErrors.authNotEnabled)) return false;
-    if (!(error instanceof EtcdError && error.is(EtcdErrors.authFailed))) throw error;
+    if (hasStatus(error, EtcdErrors.authNotEnabled)) return false;
+    if (!hasStatus(error, EtcdErrors.authFailed)) throw error;
   }
   return true;
 }

@@ -1,15 +1,14 @@
 /** Observes the member at one endpoint: as a client does if that works, and otherwise through its local view. */
 import { parseEndpoint, type TlsOptions } from "@kvorum/client";
 import {
-  EtcdError,
   EtcdErrors,
+  hasStatus,
   Health,
   PROBE_SERVICE,
   type Member,
   type MemberDetails,
   type StatusResponse,
 } from "@kvorum/proto";
-import { MILLISECOND } from "@kvorum/proto/go";
 import { hexId } from "../printers/table-data.ts";
 import type { Session } from "../session/session.ts";
 import {
@@ -137,7 +136,7 @@ export class EndpointProber {
           else await client.cluster.memberList({ ...options, linearizable: true });
         } catch (error) {
           // Permissions are checked after the quorum has confirmed the read.
-          if (!(error instanceof EtcdError && error.is(EtcdErrors.permissionDenied))) throw error;
+          if (!hasStatus(error, EtcdErrors.permissionDenied)) throw error;
         }
       },
       giveUp,
@@ -149,8 +148,7 @@ export class EndpointProber {
   /** The fallback to HTTP would send the password, and bypasses the session's check of the cluster, which this call triggers. */
   async #isForeign(endpoint: string, signal: AbortSignal): Promise<boolean> {
     if (this.#session.verifies?.(endpoint) !== true) return false;
-    const isMismatch = (error: unknown): boolean =>
-      error instanceof EtcdError && error.is(EtcdErrors.clusterIdMismatch);
+    const isMismatch = (error: unknown): boolean => hasStatus(error, EtcdErrors.clusterIdMismatch);
     const result = this.#prober.probe(
       endpoint,
       (client, options) =>
@@ -160,7 +158,7 @@ export class EndpointProber {
       signal,
     );
     // A member that has had no quorum since it started responds only over HTTP.
-    const limit = timeLimit(this.#session.flags.number("dial-timeout") / MILLISECOND);
+    const limit = timeLimit(this.#session.flags.milliseconds("dial-timeout"));
     return (await Promise.race([result.then(valueOf), limit])) === true;
   }
 
@@ -224,7 +222,7 @@ export class EndpointProber {
   }
 
   #requester(endpoint: string): PageRequester {
-    const timeoutMs = this.#session.flags.number("command-timeout") / MILLISECOND;
+    const timeoutMs = this.#session.flags.milliseconds("command-timeout");
     return (path, authorization) =>
       requestPage(endpoint, path, { tls: this.#tls, timeoutMs, authorization });
   }

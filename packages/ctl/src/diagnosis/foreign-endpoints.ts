@@ -21,7 +21,7 @@ export function startForeignSurvey({ openProbe, client, endpoints, call }: Sessi
   }
   const identify = (endpoint: string, view?: EndpointView): Promise<ForeignEndpoint[]> =>
     call(async ({ timeoutMs = 0 }) => {
-      const probe = await openProbe(endpoint);
+      using probe = await openProbe(endpoint);
       const status = view && valueOf(view.status);
       try {
         const [{ clusterId, memberId, raftTerm }, members] = await Promise.all([
@@ -46,8 +46,6 @@ export function startForeignSurvey({ openProbe, client, endpoints, call }: Sessi
         ];
       } catch {
         return [];
-      } finally {
-        probe.close();
       }
     });
   return async (views, ownId) => {

@@ -1,8 +1,8 @@
 /** Formats findings as text that is wrapped at 80 columns, and as JSON. */
+import { formatTime } from "@kvorum/proto/time";
 import { flattenStep, type Step } from "../advice/step.ts";
 import type { Style } from "../io/style.ts";
 import { formatKey } from "../printers/format-key.ts";
-import { formatTime } from "../printers/wall-time.ts";
 import { displayWidth } from "../printers/display-width.ts";
 import { type Finding, TOO_EARLY } from "./finding.ts";
 import { type Diagnosis, isHealthy } from "./diagnose.ts";

@@ -17,7 +17,7 @@ function linkState(links: readonly PeerLink[], id: bigint): "up" | "one-way" | "
 }
 
 /** Returns the other members' links to `member`. Only Kvorum reports them promptly enough. */
-function linksTo({ id }: MemberState, state: ClusterState): readonly PeerLink[] {
+export function linksTo({ id }: MemberState, state: ClusterState): readonly PeerLink[] {
   return responsiveMembers(state)
     .flatMap(([{ about }]) => about?.peers ?? [])
     .filter((link) => link.id === hexId(id));

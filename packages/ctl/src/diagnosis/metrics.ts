@@ -14,13 +14,11 @@ export class Metrics {
     for (const line of text.split("\n")) {
       const [, name, labels = "", value] = SAMPLE.exec(line) ?? [];
       if (name === undefined) continue;
-      const all = this.#samples.get(name) ?? [];
       const pairs = [...labels.matchAll(LABEL)].map(([, label, text]) => [label, text]);
-      all.push({
+      this.#samples.getOrInsert(name, []).push({
         labels: Object.fromEntries(pairs) as Record<string, string>,
         value: Number(value?.replace(/Inf$/, "Infinity")),
       });
-      this.#samples.set(name, all);
     }
   }
 

@@ -4,6 +4,7 @@ import { step } from "../advice/step.ts";
 import { kvorumctl } from "../advice/suggested-command.ts";
 import { formatAge } from "../printers/format-age.ts";
 import { formatKey } from "../printers/format-key.ts";
+import { listNames } from "./added-names.ts";
 import { findRecordedSettings } from "./recorded-settings.ts";
 import type { Diagnosis } from "./diagnose.ts";
 import type { Note } from "./finding.ts";
@@ -34,9 +35,6 @@ export function withNotes(diagnosis: Diagnosis, state: ClusterState): Diagnosis 
   return { ...diagnosis, gaps, notes };
 }
 
-const names = (items: readonly { readonly name: string }[]): string =>
-  items.map(({ name }) => name).join(", ");
-
 function truncate(kind: "block" | "limit", notes: readonly Note[]): readonly Note[] {
   if (notes.length <= NOTES_MAX + 1) return notes;
   const text = `${notes.length - NOTES_MAX} more ${kind}s are not shown`;
@@ -54,7 +52,7 @@ function blockNotes(all: readonly MemberRestraints[]): Note[] {
       return {
         kind: "block",
 
-        text: `${formatClient(group[0]!)} is blocked on ${names(group)} for another ${remaining}`,
+        text: `${formatClient(group[0]!)} is blocked on ${listNames(group)} for another ${remaining}`,
         next: [step`to end the block: ${kvorumctl("block unset", clientSelector(group[0]!))}`],
       };
     },
@@ -79,7 +77,7 @@ function limitNotes(all: readonly MemberRestraints[]): Note[] {
       return {
         kind: "limit",
 
-        text: `the limit on ${label === "" ? "all keys" : `${kind} ${label}`} is rejecting requests on ${names(group)} (${count} so far)`,
+        text: `the limit on ${label === "" ? "all keys" : `${kind} ${label}`} is rejecting requests on ${listNames(group)} (${count} so far)`,
         next: [
           step`to see its rates: ${kvorumctl("limit list")}`,
           ...(isPrintable ? [step`to remove it: ${kvorumctl("limit unset", [kind, label])}`] : []),

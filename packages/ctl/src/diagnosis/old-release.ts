@@ -15,11 +15,19 @@ export function refuseOldRelease(name: string, about: MemberDetails | undefined)
 }
 
 /** A failed status is ignored, because the command's own request reports the cause. */
-export async function refuseOldEndpoint({ client, call }: Store): Promise<void> {
+export async function refuseOldEndpoint(store: Store): Promise<void> {
+  refuseOldRelease("the endpoint", await tryReadDetails(store));
+}
+
+/** Returns undefined for etcd, and if the request fails. */
+export async function tryReadDetails(
+  { client, call }: Store,
+  endpoint?: string,
+): Promise<MemberDetails | undefined> {
   let about: MemberDetails | undefined;
   const onAbout = (details: MemberDetails): void => void (about = details);
-  await call((options) => client.maintenance.status(undefined, { ...options, onAbout })).catch(
+  await call((options) => client.maintenance.status(endpoint, { ...options, onAbout })).catch(
     () => undefined,
   );
-  refuseOldRelease("the endpoint", about);
+  return about;
 }

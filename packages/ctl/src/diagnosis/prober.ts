@@ -9,7 +9,7 @@ import {
   type NoLeaderError,
   UnreachableError,
 } from "@kvorum/client";
-import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, hasStatus } from "@kvorum/proto";
 import { connectionAdvice } from "../session/causes.ts";
 import type { Session } from "../session/session.ts";
 import { summarizeError } from "../session/error-summary.ts";
@@ -96,9 +96,7 @@ function toMissing(error: unknown, endpoint: string | undefined): Missing {
   }
   if (!(error instanceof EtcdError)) return { missing: summarizeError(error) };
   if (error.is(EtcdErrors.contextDeadlineExceeded)) return { missing: NO_RESPONSE };
-  const isDenied = [EtcdErrors.userEmpty, EtcdErrors.permissionDenied].some((status) =>
-    error.is(status),
-  );
+  const isDenied = hasStatus(error, EtcdErrors.userEmpty, EtcdErrors.permissionDenied);
   return {
     missing: summarizeError(error),
     advice: isDenied ? AUTHENTICATE_ADVICE : undefined,

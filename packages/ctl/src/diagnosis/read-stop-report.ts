@@ -1,18 +1,14 @@
 /** Asks a member on this host whether the quorum can spare it, which needs no credentials. */
 import { DIAGNOSIS_PATH, type StopReport } from "@kvorum/proto";
-import { MILLISECOND } from "@kvorum/proto/go";
 import { tlsOptions } from "../connection/client-options.ts";
+import { parseJson } from "../plain-json.ts";
 import type { Session } from "../session/session.ts";
 import { requestPage } from "./member-http.ts";
 import { valueOf } from "./observations.ts";
 
 function parseReport(text: string): StopReport | undefined {
-  try {
-    const report = JSON.parse(text) as StopReport;
-    return typeof report.remaining === "number" ? report : undefined;
-  } catch {
-    return undefined;
-  }
+  const report = parseJson(text) as StopReport | null | undefined;
+  return typeof report?.remaining === "number" ? report : undefined;
 }
 
 /** Resolves to undefined unless one of the endpoints is that member, on this host. */
@@ -23,7 +19,7 @@ export async function readStopReport(
 ): Promise<StopReport | undefined> {
   const options = {
     tls: await tlsOptions(flags),
-    timeoutMs: flags.number("command-timeout") / MILLISECOND,
+    timeoutMs: flags.milliseconds("command-timeout"),
   };
   const path = `${DIAGNOSIS_PATH}?stop=${encodeURIComponent(name)}${isWaiting ? "&wait" : ""}`;
   const pages = await Promise.all(

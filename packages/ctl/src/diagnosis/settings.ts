@@ -1,4 +1,5 @@
 /** Parses the settings that a member shows at /debug/vars. */
+import { parseJson } from "../plain-json.ts";
 import type { Observation } from "./observations.ts";
 
 interface Vars {
@@ -9,12 +10,8 @@ interface Vars {
 
 /** Parses the settings, keyed by flag name. etcd exposes only those on its command line. */
 export function parseSettings(text: string): Observation<ReadonlyMap<string, string>> {
-  let vars: Vars;
-  try {
-    vars = JSON.parse(text) as Vars;
-  } catch {
-    return { missing: "/debug/vars is not valid JSON" };
-  }
+  const vars = parseJson(text) as Vars | undefined;
+  if (vars === undefined) return { missing: "/debug/vars is not valid JSON" };
   const { cmdline = [], "kvorum.settings": all } = vars;
   if (all !== undefined) return { value: new Map(Object.entries(all)) };
   const flags = parseFlags(cmdline.slice(1));

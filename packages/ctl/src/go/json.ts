@@ -40,13 +40,10 @@ type Fields = readonly { readonly info: FieldInfo; readonly prefix: string }[];
 const fieldCache = new WeakMap<object, Fields>();
 
 function fieldsWithNames(type: MessageType<unknown>): Fields {
-  let fields = fieldCache.get(type);
-  if (fields === undefined) {
+  return fieldCache.getOrInsertComputed(type, () => {
     const known = type.fields().filter(({ number }) => number < EXTENSION_FIELD_MIN);
-    fields = known.map((info) => ({ info, prefix: `${jsonString(info.name)}:` }));
-    fieldCache.set(type, fields);
-  }
-  return fields;
+    return known.map((info) => ({ info, prefix: `${jsonString(info.name)}:` }));
+  });
 }
 
 function isZero(value: unknown): boolean {

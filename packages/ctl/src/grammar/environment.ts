@@ -22,9 +22,10 @@ const namesByFlag = new Map<string, VariableNames>();
 
 /** Returns a flag's variables in order of precedence. */
 export function variableNames({ name }: FlagSpec): VariableNames {
-  const names = namesByFlag.get(name) ?? [toEnvName(name, OWN_PREFIX), toEnvName(name)];
-  namesByFlag.set(name, names);
-  return names;
+  return namesByFlag.getOrInsertComputed(name, () => [
+    toEnvName(name, OWN_PREFIX),
+    toEnvName(name),
+  ]);
 }
 
 /** Returns the inherited flags that the command line leaves to a default from elsewhere. */

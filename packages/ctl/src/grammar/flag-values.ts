@@ -128,20 +128,20 @@ export class FlagValues {
   }
 
   bool(name: string): boolean {
-    return this.#get(name) === true;
+    return this.get(name) === true;
   }
 
   string(name: string): string {
-    return String(this.#get(name));
+    return String(this.get(name));
   }
 
   strings(name: string): readonly string[] {
-    const value = this.#get(name);
+    const value = this.get(name);
     return Array.isArray(value) ? (value as readonly string[]) : [];
   }
 
   number(name: string): number {
-    return Number(this.#get(name));
+    return Number(this.get(name));
   }
 
   /** Converts a duration, whose value is in nanoseconds. */
@@ -150,12 +150,12 @@ export class FlagValues {
   }
 
   bigint(name: string): bigint {
-    return BigInt(this.#get(name) as bigint | number);
+    return BigInt(this.get(name) as bigint | number);
   }
 
   /** Formats the value as Go does. */
   text({ name, kind }: FlagSpec): string {
-    return formatFlagValue(kind, this.#get(name));
+    return formatFlagValue(kind, this.get(name));
   }
 
   /** Returns a copy with the given flags set. */
@@ -172,7 +172,7 @@ export class FlagValues {
     );
   }
 
-  #get(name: string): FlagValue {
+  get(name: string): FlagValue {
     const value = this.#values.get(name);
     if (value === undefined) throw new Error(`the command has no flag --${name}`);
     return value;

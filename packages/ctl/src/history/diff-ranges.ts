@@ -13,7 +13,9 @@ type KeyValueEquals = (a: KeyValue, b: KeyValue) => boolean;
 
 export const hasSameValue: KeyValueEquals = (a, b) => Buffer.compare(a.value, b.value) === 0;
 
-async function* flattenPages(pages: AsyncIterable<Page>): AsyncGenerator<KeyValue, void, void> {
+export async function* flattenPages(
+  pages: AsyncIterable<Page>,
+): AsyncGenerator<KeyValue, void, void> {
   for await (const { kvs } of pages) yield* kvs;
 }
 
@@ -23,21 +25,18 @@ export async function* diffRanges(
   after: AsyncIterable<Page>,
   equals: KeyValueEquals = hasSameValue,
 ): AsyncGenerator<Difference, void, void> {
-  const [left, right] = [flattenPages(before), flattenPages(after)];
-  try {
-    let [a, b] = await Promise.all([left.next(), right.next()]);
-    while (a.done !== true || b.done !== true) {
-      const order =
-        a.done === true ? 1 : b.done === true ? -1 : Buffer.compare(a.value.key, b.value.key);
-      const oldKv = order <= 0 ? (a.value as KeyValue) : undefined;
-      const newKv = order >= 0 ? (b.value as KeyValue) : undefined;
-      if (oldKv === undefined || newKv === undefined || !equals(oldKv, newKv)) {
-        yield { key: (oldKv ?? newKv)!.key, before: oldKv, after: newKv };
-      }
-      if (order <= 0) a = await left.next();
-      if (order >= 0) b = await right.next();
+  await using left = flattenPages(before);
+  await using right = flattenPages(after);
+  let [a, b] = await Promise.all([left.next(), right.next()]);
+  while (a.done !== true || b.done !== true) {
+    const order =
+      a.done === true ? 1 : b.done === true ? -1 : Buffer.compare(a.value.key, b.value.key);
+    const oldKv = order <= 0 ? (a.value as KeyValue) : undefined;
+    const newKv = order >= 0 ? (b.value as KeyValue) : undefined;
+    if (oldKv === undefined || newKv === undefined || !equals(oldKv, newKv)) {
+      yield { key: (oldKv ?? newKv)!.key, before: oldKv, after: newKv };
     }
-  } finally {
-    await Promise.all([left.return(), right.return()]);
+    if (order <= 0) a = await left.next();
+    if (order >= 0) b = await right.next();
   }
 }

@@ -1,10 +1,15 @@
 /** History that is available through the etcd API: all changes since the last compaction, by revision only. */
-import { EtcdError, EtcdErrors, Event } from "@kvorum/proto";
+import { EtcdErrors, Event, hasStatus, type KeyRange } from "@kvorum/proto";
 import { WatchCompactedError } from "@kvorum/client";
 import { badFeature } from "../ctl-error.ts";
-import type { KeyRange } from "../input/key-range.ts";
 import { Spool } from "../input/spool.ts";
-import { type Page, type PageOptions, readPages, type Store } from "../keyspace/pages.ts";
+import {
+  type Page,
+  type PageOptions,
+  readHeader,
+  readPages,
+  type Store,
+} from "../keyspace/pages.ts";
 import {
   HistoryUnavailableError,
   type Change,
@@ -49,21 +54,17 @@ export class EtcdHistory implements History {
 
   async *changes(range: KeyRange, query: ChangeQuery = {}): AsyncGenerator<Change, void, void> {
     const { limit = Infinity } = query;
-    const newest = await this.#newestRevision(range);
+    const newest = (await readHeader(this.#store, range.key)).revision;
     const to = Math.min(query.to ?? newest, newest);
     // A watch delivers events oldest first, and there may be millions, so spool them and read them backward.
-    const spool = new Spool();
-    try {
-      await this.#collect(spool, range, { from: query.from, to });
-      let remaining = limit;
-      for await (const records of spool.readBackward()) {
-        for (const record of records) {
-          if (remaining-- === 0) return;
-          yield eventToChange(Event.decode(record));
-        }
+    await using spool = new Spool();
+    await this.#collect(spool, range, { from: query.from, to });
+    let remaining = limit;
+    for await (const records of spool.readBackward()) {
+      for (const record of records) {
+        if (remaining-- === 0) return;
+        yield eventToChange(Event.decode(record));
       }
-    } finally {
-      await spool.close();
     }
   }
 
@@ -100,20 +101,13 @@ export class EtcdHistory implements History {
     try {
       yield* readPages(this.#store, range, options);
     } catch (error) {
-      const isCompacted = error instanceof EtcdError && error.is(EtcdErrors.compacted);
-      if (!isCompacted) throw error;
+      if (!hasStatus(error, EtcdErrors.compacted)) throw error;
       throw new HistoryUnavailableError(`revision ${options.revision}`, await this.oldest(range));
     }
   }
 
   isComplete(): Promise<boolean> {
     return Promise.resolve(true);
-  }
-
-  async #newestRevision({ key }: KeyRange): Promise<number> {
-    const { client, call } = this.#store;
-    const { header } = await call((options) => client.kv.range({ key, keysOnly: true }, options));
-    return header?.revision ?? 0;
   }
 
   async *#eventsFrom(range: KeyRange, from: number, to: number): AsyncGenerator<Event, void, void> {
@@ -136,7 +130,7 @@ async function* eventsBetween(
   [from, to]: readonly [from: number, to: number],
 ): AsyncGenerator<Event, void, void> {
   if (from > to) return;
-  const watcher = store.client.watch({ ...range, startRevision: from, prevKv: true });
+  using watcher = store.client.watch({ ...range, startRevision: from, prevKv: true });
   const progress = { revision: from - 1, isDone: false };
   const isProgressUnreliable = await hasPrematureProgress(store);
   const idleCancellation = isProgressUnreliable
@@ -145,7 +139,7 @@ async function* eventsBetween(
   idleCancellation?.catch(() => undefined); // It is awaited below, unless the watch fails first.
   const requestProgress = (): void => void (isProgressUnreliable || watcher.requestProgress());
   requestProgress();
-  const timer = setInterval(requestProgress, FASTEST_POLL_MS);
+  using _timer = setInterval(requestProgress, FASTEST_POLL_MS);
   try {
     for await (const { created, events, header } of watcher) {
       for (const event of events) {
@@ -160,7 +154,5 @@ async function* eventsBetween(
     await idleCancellation;
   } finally {
     progress.isDone = true;
-    clearInterval(timer);
-    watcher.cancel();
   }
 }

@@ -1,4 +1,5 @@
 /** Formats key changes as text and as JSON. */
+import { formatTimestamp } from "@kvorum/proto/time";
 import type { Style } from "../io/style.ts";
 import type { Decoder } from "../kubernetes/decoder.ts";
 import type { Fields } from "../plain-json.ts";
@@ -8,7 +9,6 @@ import type { Change } from "./history.ts";
 import { StoredValue } from "../printers/plain/stored-value.ts";
 import { formatPatch, type ValueDiff } from "./value-diff.ts";
 import { summarizeValue } from "./format-value.ts";
-import { formatTimestamp } from "../printers/wall-time.ts";
 
 export type ChangeKind = "created" | "changed" | "deleted" | "expired";
 

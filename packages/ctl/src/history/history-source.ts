@@ -2,8 +2,7 @@
  * Selects the member with the longest history. A member that joined from a snapshot may still be backfilling its
  * history.
  */
-import type { Reach } from "@kvorum/proto";
-import type { KeyRange } from "../input/key-range.ts";
+import type { KeyRange, Reach } from "@kvorum/proto";
 import type { Store } from "../keyspace/pages.ts";
 import { backOff } from "../keyspace/back-off.ts";
 

@@ -6,15 +6,14 @@ import {
   EMPTY_BYTES,
   type Event,
   Event_EventType,
+  type KeyRange,
   type KeyValue,
   type Origin,
 } from "@kvorum/proto";
-import type { KeyRange } from "../input/key-range.ts";
 import type { Page, PageOptions } from "../keyspace/pages.ts";
-import type { TimeSpec } from "@kvorum/proto/time";
+import { formatZonedTime, type TimeSpec } from "@kvorum/proto/time";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { formatZonedTime } from "../printers/wall-time.ts";
 
 export interface HistoryPoint {
   readonly revision: number;

@@ -1,6 +1,6 @@
 /** Tracks key ranges whose state at a revision is unknown because versions were purged or are corrupt. */
-import type { KeyValue } from "@kvorum/proto";
-import { type KeyRange, prefixEnd, isOpenEnded } from "../input/key-range.ts";
+import { type KeyRange, type KeyValue, prefixEnd } from "@kvorum/proto";
+import { isOpenEnded } from "../input/key-range.ts";
 import { formatKey } from "../printers/format-key.ts";
 import type { HistoryPage } from "./history.ts";
 

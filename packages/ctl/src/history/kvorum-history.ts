@@ -1,7 +1,6 @@
 /** History that Kvorum members retain across compactions, with timestamps and authors. */
-import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, GrpcCode, type KeyRange } from "@kvorum/proto";
 import { commandError, type CtlError } from "../ctl-error.ts";
-import type { KeyRange } from "../input/key-range.ts";
 import type { PageOptions, Store } from "../keyspace/pages.ts";
 import {
   HistoryUnavailableError,
@@ -14,8 +13,7 @@ import {
   type HistoryPage,
 } from "./history.ts";
 import type { HistorySource } from "./history-source.ts";
-import type { TimeSpec } from "@kvorum/proto/time";
-import { formatZonedTime } from "../printers/wall-time.ts";
+import { formatZonedTime, type TimeSpec } from "@kvorum/proto/time";
 import { streamWithBackoff, withBackoff } from "../keyspace/back-off.ts";
 
 const timeOrUndefined = (time: number): number | undefined => (time === 0 ? undefined : time);

@@ -1,5 +1,4 @@
-import { EtcdError, GrpcCode } from "@kvorum/proto";
-import type { KeyRange } from "../input/key-range.ts";
+import { EtcdError, GrpcCode, type KeyRange } from "@kvorum/proto";
 import type { Store } from "../keyspace/pages.ts";
 import { findLongestHistory } from "./history-source.ts";
 import type { History } from "./history.ts";

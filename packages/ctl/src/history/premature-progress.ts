@@ -6,8 +6,8 @@
  * therefore signals that a round has run.
  */
 import { WatchCompactedError, type Watcher } from "@kvorum/client";
-import { type KeyValue, Maintenance } from "@kvorum/proto";
-import { fromKeyRange, type KeyRange } from "../input/key-range.ts";
+import { type KeyRange, type KeyValue, Maintenance } from "@kvorum/proto";
+import { fromKeyRange } from "../input/key-range.ts";
 import type { Store } from "../keyspace/pages.ts";
 import { pause } from "../io/pause.ts";
 
@@ -51,13 +51,11 @@ async function findAnyKey({ client, call }: Store, range: KeyRange): Promise<Key
 async function waitForSyncRound(store: Store, range: KeyRange): Promise<void> {
   const kv = await findAnyKey(store, range);
   if (kv === undefined) return pause(ROUND_MS);
-  const watcher = store.client.watch({ key: kv.key, startRevision: kv.modRevision });
+  using watcher = store.client.watch({ key: kv.key, startRevision: kv.modRevision });
   try {
     for await (const { events } of watcher) if (events.length > 0) return;
   } catch (error) {
     if (!(error instanceof WatchCompactedError)) throw error;
-  } finally {
-    watcher.cancel();
   }
 }
 

@@ -1,6 +1,6 @@
+import type { KeyRange } from "@kvorum/proto";
 import { fromBytes } from "@kvorum/proto/go";
 import { commandError } from "../ctl-error.ts";
-import type { KeyRange } from "../input/key-range.ts";
 import { formatKey } from "../printers/format-key.ts";
 import type { Store } from "../keyspace/pages.ts";
 import { rejectIfPrefix } from "./reject-if-prefix.ts";

@@ -1,4 +1,5 @@
 /** Compares two values line by line, in the unified format. */
+import { isDeepStrictEqual } from "node:util";
 import type { structuredPatch } from "diff";
 import type { KeyValue } from "@kvorum/proto";
 import { fromBytes } from "@kvorum/proto/go";
@@ -19,9 +20,6 @@ const CONTEXT_LINES = 3;
 /** JSON that fits on one terminal line is compared without reformatting. */
 const MAX_INLINE_JSON_BYTES = 80;
 
-const linesEqual = (a: readonly string[], b: readonly string[]): boolean =>
-  a.length === b.length && a.every((line, i) => line === b[i]);
-
 const NEWLINE = 0x0a;
 
 /** Splits both values into lines. A trailing newline is dropped if both values have one. */
@@ -37,7 +35,7 @@ function splitForDiff(before: Value, after: Value): [readonly string[], readonly
   const [c, d] = values.map((value) => value && prettyJsonLines(fromBytes(value)));
   const reformatted: [readonly string[], readonly string[]] = [c ?? a, d ?? b];
   // Reformatting drops whitespace, which may be the only change.
-  return linesEqual(...reformatted) ? [a, b] : reformatted;
+  return isDeepStrictEqual(...reformatted) ? [a, b] : reformatted;
 }
 
 function formatHunks(

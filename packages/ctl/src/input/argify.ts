@@ -1,7 +1,6 @@
 /** Splits a line like etcdctl's interactive modes: on whitespace, with 'literal' and "escaped" quoting. */
 import { unquotePrefix } from "@kvorum/proto/go";
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { invalidInput } from "../ctl-error.ts";
 
 const WORD = /"(?:[^"\\]|\\.)*"|'[^']*'|[^'"\t\n\f\r ][^\t\n\f\r ]*[^'"\t\n\f\r ]?/g;
 
@@ -18,7 +17,7 @@ export function argify(line: string, warn?: (text: string) => void): string[] {
     if (word.startsWith("'")) return word.slice(1, -1);
     if (!word.startsWith('"')) return word;
     const unquoted = unquotePrefix(word);
-    if (unquoted === undefined) throw new CtlError(ExitCode.invalidInput, "invalid syntax");
+    if (unquoted === undefined) throw invalidInput("invalid syntax");
     return unquoted.value;
   });
 }

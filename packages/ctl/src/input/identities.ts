@@ -1,7 +1,6 @@
 /** Reads the age keys that `--identity` or its variable names. */
 import { hasPrivateKey } from "@kvorum/proto/text";
-import { badArguments, commandError, CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { badArguments, commandError, ioError } from "../ctl-error.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
 import { formatOsError } from "../io/os-error.ts";
@@ -43,10 +42,7 @@ async function readFiles(paths: readonly string[], io: Io): Promise<string | und
     // Only the failure to read a file has a cause.
     if (cause === undefined) throw commandError(message);
     const { path } = cause as NodeJS.ErrnoException;
-    throw new CtlError(
-      ExitCode.io,
-      path === undefined ? message : formatOsError("open", cause, path),
-    );
+    throw ioError(path === undefined ? message : formatOsError("open", cause, path));
   });
 }
 
@@ -55,7 +51,5 @@ export async function readIdentities(source: IdentitySource): Promise<string | u
   const paths = listIdentityPaths(source);
   if (flags === undefined || paths.length === 0) return undefined;
   checkIdentityFlag(source);
-  const identities = IDENTITIES.get(flags) ?? readFiles(paths, io);
-  IDENTITIES.set(flags, identities);
-  return identities;
+  return IDENTITIES.getOrInsertComputed(flags, () => readFiles(paths, io));
 }

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { KeyRange } from "@kvorum/proto";
 import { fromBytes, toBytes } from "@kvorum/proto/go";
 import { KeyGlob } from "./key-glob.ts";
-import { fromKeyRange, type KeyRange, prefixRange, singleKeyRange } from "./key-range.ts";
+import { fromKeyRange, prefixRange, singleKeyRange } from "./key-range.ts";
 
 const matches = (pattern: string, key: string): boolean =>
   new KeyGlob(pattern).matches(toBytes(key));

@@ -3,9 +3,10 @@
  * translate to regular expressions, which backtrack and cannot match bytes.
  */
 import { isUtf8 } from "node:buffer";
+import { type KeyRange, prefixEnd } from "@kvorum/proto";
 import { toBytes } from "@kvorum/proto/go";
 import { badArguments, type CtlError } from "../ctl-error.ts";
-import { isOpenEnded, type KeyRange, prefixEnd, prefixRange } from "./key-range.ts";
+import { isOpenEnded, prefixRange } from "./key-range.ts";
 
 type Token =
   | { readonly kind: "byte"; readonly byte: number }

@@ -1,14 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { type KeyRange, prefixEnd } from "@kvorum/proto";
 import { fromBytes } from "@kvorum/proto/go";
-import {
-  fromKeyRange,
-  type KeyRange,
-  singleKeyRange,
-  prefixEnd,
-  rangeBetween,
-  prefixRange,
-} from "./key-range.ts";
+import { fromKeyRange, singleKeyRange, rangeBetween, prefixRange } from "./key-range.ts";
 
 const format = ({ key, rangeEnd }: KeyRange): [string, string] => [
   fromBytes(key),

@@ -1,8 +1,6 @@
 import { type KeyRange, prefixEnd } from "@kvorum/proto";
 import { toBytes } from "@kvorum/proto/go";
 
-export { type KeyRange, prefixEnd };
-
 const NO_END: Uint8Array = Buffer.alloc(0);
 const ZERO_BYTE: Uint8Array = Buffer.of(0);
 

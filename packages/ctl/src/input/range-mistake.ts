@@ -2,10 +2,10 @@
  * Recognizes two arguments that were not meant as a range. Any second argument is a valid range end, and a word such as
  * `–prefix` or `|` sorts after nearly every key.
  */
+import { prefixEnd } from "@kvorum/proto";
 import { quote, toBytes } from "@kvorum/proto/go";
 import { distance } from "fastest-levenshtein";
 import { badArguments, type CtlError } from "../ctl-error.ts";
-import { prefixEnd } from "./key-range.ts";
 
 const FLAG = "looks like a mistyped flag";
 const OPERATOR = "looks like shell syntax";

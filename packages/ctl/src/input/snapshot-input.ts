@@ -47,7 +47,7 @@ export async function withSnapshotFile<T>(
   const { io, path, operation, spoolFallbacks = [], skipsHashCheck } = argument;
   await using files = new AsyncDisposableStack();
   const spool = async (chunks: AsyncIterable<Uint8Array>): Promise<string> => {
-    const file = files.adopt(await createSpoolFile(spoolFallbacks), (open) => open.close());
+    const file = files.use(await createSpoolFile(spoolFallbacks));
     for await (const chunk of chunks) await file.append(chunk);
     return file.path;
   };

@@ -8,11 +8,10 @@ import { isSameFile, tryStat } from "../io/file-identity.ts";
 import { formatOsError } from "../io/os-error.ts";
 import { removeOnExit } from "../io/remove-on-exit.ts";
 
-export interface SpoolFile {
+export interface SpoolFile extends AsyncDisposable {
   /** Valid only in this process, and only until `close`. */
   readonly path: string;
   append(bytes: Uint8Array): Promise<void>;
-  close(): Promise<void>;
 }
 
 function spoolError(error: unknown, directory: string): Error {
@@ -62,7 +61,7 @@ async function wrapSpoolFile(
         throw spoolError(error, directory);
       });
     },
-    close: async () => {
+    [Symbol.asyncDispose]: async () => {
       await file.close();
       await rm(path, { force: true });
       cancelRemoval();

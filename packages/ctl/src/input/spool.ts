@@ -64,19 +64,19 @@ export class Spool {
   }
 
   async close(): Promise<void> {
-    await this.#file?.close();
+    await this.#file?.[Symbol.asyncDispose]();
     this.#file = undefined;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 
   async *#readSpilled(extents: readonly Extent[]): AsyncGenerator<Buffer[], void, void> {
     if (this.#file === undefined) return;
-    const file = await open(this.#file.path);
-    try {
-      for (const [start, end] of extents)
-        yield splitRecords(await readBlock(file, start, end - start));
-    } finally {
-      await file.close();
-    }
+    await using file = await open(this.#file.path);
+    for (const [start, end] of extents)
+      yield splitRecords(await readBlock(file, start, end - start));
   }
 
   async #sealBlock(): Promise<void> {

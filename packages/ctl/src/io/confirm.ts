@@ -1,6 +1,5 @@
 /** Prompts for confirmation before destructive changes. Non-interactive runs are never prompted. */
-import { badArguments, CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { badArguments, interruptedError } from "../ctl-error.ts";
 import type { Io } from "./io.ts";
 import { StdinLines } from "./stdin-lines.ts";
 import type { Style } from "./style.ts";
@@ -33,7 +32,7 @@ export async function confirmOrAbort(
   const lines = new StdinLines(io.stdin);
   const response = await lines.readLineOrRemainder();
   await lines.close();
-  if (!/^\s*y(?:es)?\s*$/i.test(response)) throw new CtlError(ExitCode.interrupted, outcome);
+  if (!/^\s*y(?:es)?\s*$/i.test(response)) throw interruptedError(outcome);
 }
 
 /** Prompts if more than `CONFIRM_THRESHOLD` keys would be deleted, and throws if the user declines. */

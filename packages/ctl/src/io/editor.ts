@@ -1,5 +1,6 @@
 /** Opens text in the user's editor. */
 import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -59,16 +60,10 @@ export class DraftFile {
 /** Runs the editor and resolves to its exit status. */
 export async function openEditor(editor: string, path: string): Promise<number> {
   // Ignore Ctrl-C: it is meant for the editor, but the terminal also sends it to this process.
-  const interruption = trapSignals();
-  try {
-    return await new Promise((resolve, reject) => {
-      const child = IS_WINDOWS
-        ? spawn(`${editor} "${path}"`, { stdio: "inherit", shell: true })
-        : spawn("sh", ["-c", `${editor} "$1"`, editor, path], { stdio: "inherit" });
-      child.once("error", reject);
-      child.once("close", (code) => resolve(code ?? 1));
-    });
-  } finally {
-    interruption.release();
-  }
+  using _trap = trapSignals();
+  const child = IS_WINDOWS
+    ? spawn(`${editor} "${path}"`, { stdio: "inherit", shell: true })
+    : spawn("sh", ["-c", `${editor} "$1"`, editor, path], { stdio: "inherit" });
+  const [code] = (await once(child, "close")) as [number | null];
+  return code ?? 1;
 }

@@ -1,7 +1,9 @@
 /** Recovers from /proc what this process was started with, and what Node.js would not pass on to a child. */
 import { isUtf8 } from "node:buffer";
-import { lstatSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { lstatSync, readdirSync, readlinkSync } from "node:fs";
+import { attempt } from "@kvorum/proto";
 import { toBytes } from "@kvorum/proto/go";
+import { readProc } from "@kvorum/proto/unix";
 
 /** At startup, libuv marks the descriptors up to this one close-on-exec, and those that follow it without a gap. */
 const LAST_MARKED_DESCRIPTOR = 15;
@@ -22,17 +24,10 @@ function listDescriptors(pid: number | "self"): Descriptor[] {
     const access = lstatSync(path).mode & ACCESS_BITS;
     return [{ fd: Number(name), target: readlinkSync(path), access }];
   };
-  const names = orEmpty(() => readdirSync(directory));
-  return names.flatMap((name) => orEmpty(() => describe(name))).toSorted((a, b) => a.fd - b.fd);
-}
-
-/** /proc may be missing, and its entries come and go. */
-function orEmpty<T>(read: () => T[]): T[] {
-  try {
-    return read();
-  } catch {
-    return [];
-  }
+  const names = attempt(() => readdirSync(directory)) ?? [];
+  return names
+    .flatMap((name) => attempt(() => describe(name)) ?? [])
+    .toSorted((a, b) => a.fd - b.fd);
 }
 
 let isReserved = false;
@@ -81,7 +76,7 @@ export function encodeEnvironment(env: NodeJS.ProcessEnv): Buffer[] {
   for (const [name, value] of Object.entries(variables)) {
     if (value !== undefined) entries.set(`${name}=${value}`, toBytes(`${name}=${value}`));
   }
-  const originals = orEmpty(() => readFileSync("/proc/self/environ", "latin1").split("\0"));
+  const originals = readProc("self", "environ").split("\0");
   for (const text of originals) {
     const bytes = Buffer.from(text, "latin1");
     if (isUtf8(bytes)) continue;

@@ -50,7 +50,7 @@ export class Job {
     this.#nextResume = setTimeout(() => send(0, "SIGCONT"), SLOW_POLL_MS);
   };
 
-  close(): void {
+  [Symbol.dispose](): void {
     clearTimeout(this.#nextResume);
     for (const name of STOP_SIGNALS) process.off(name, this.#onStop);
     process.off("SIGCONT", this.#onContinue);

@@ -8,10 +8,10 @@ export function logLine(
   io: Io,
   level: LogLevel,
   message: string,
-  fields: Readonly<Record<string, string>> = {},
+  fields: Readonly<Record<string, unknown>> = {},
 ): void {
   if (level === "info" && io.isQuiet === true) return;
-  const values = Object.entries(fields).map(([name, value]) => [name, jsonString(value)]);
+  const values = Object.entries(fields).map(([name, value]) => [name, jsonString(String(value))]);
   const line = jsonObject({
     level: jsonString(level),
     ts: jsonString(new Date().toISOString().replace("Z", "000Z")),

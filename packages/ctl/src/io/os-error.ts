@@ -1,6 +1,5 @@
 /** Formats file system errors with Go's wording, as etcd's tools print them. */
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { ioError } from "../ctl-error.ts";
 
 const ERRNO_MESSAGES: Readonly<Record<string, string>> = {
   EACCES: "permission denied",
@@ -33,6 +32,6 @@ export async function withOsError<T>(
   try {
     return await work();
   } catch (error) {
-    throw new CtlError(ExitCode.io, formatOsError(operation, error, path), { cause: error });
+    throw ioError(formatOsError(operation, error, path), { cause: error });
   }
 }

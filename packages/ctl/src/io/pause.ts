@@ -1,5 +1,5 @@
 /** The delays of all commands. A polling loop outlasts failed requests, so closing its connection does not end it. */
-import { setTimeout } from "node:timers/promises";
+import { setTimeout as sleep } from "node:timers/promises";
 
 /** The polling interval while a command waits for the cluster to change. */
 export const POLL_MS = 500;
@@ -20,7 +20,7 @@ export function cancelPausesOn(signal: AbortSignal | undefined): void {
 /** Rejects if `signal` aborts, or if the command is canceled. */
 export function pause(ms: number, signal?: AbortSignal): Promise<void> {
   const signals = [signal, cancellation].filter((each) => each !== undefined);
-  return setTimeout(ms, undefined, {
+  return sleep(ms, undefined, {
     signal: signals.length > 1 ? AbortSignal.any(signals) : signals[0],
   });
 }
@@ -35,5 +35,12 @@ export function tryPause(ms: number, signal: AbortSignal): Promise<boolean> {
 
 /** Limits the wait for other work in a `Promise.race`. It may be abandoned: it never rejects, and delays no exit. */
 export function timeLimit(ms: number): Promise<undefined> {
-  return setTimeout(ms, undefined, { ref: false });
+  return sleep(ms, undefined, { ref: false });
+}
+
+/** Resolves to undefined if `work` fails or takes longer than `ms`. */
+export async function resultWithin<T>(ms: number, work: Promise<T>): Promise<T | undefined> {
+  const expired = Promise.withResolvers<undefined>();
+  using _timer = setTimeout(() => expired.resolve(undefined), Math.min(ms, 2 ** 31 - 1));
+  return await Promise.race([work.catch(() => undefined), expired.promise]);
 }

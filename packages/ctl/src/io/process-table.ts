@@ -1,5 +1,7 @@
 /** Lists the processes of a Linux host. */
-import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { readdirSync, readlinkSync } from "node:fs";
+import { attempt } from "@kvorum/proto";
+import { readProc } from "@kvorum/proto/unix";
 
 export interface ProcessEntry {
   readonly pid: number;
@@ -17,12 +19,8 @@ export interface ProcessEntry {
 
 /** Returns undefined if there is no such process. proc_pid_stat(5) describes the fields. */
 export function readProcess(pid: number): ProcessEntry | undefined {
-  let text: string;
-  try {
-    text = readFileSync(`/proc/${pid}/stat`, "latin1");
-  } catch {
-    return undefined;
-  }
+  const text = readProc(pid, "stat");
+  if (text === "") return undefined;
   const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
   const [state, parent, group, session, terminal, foregroundGroup] = fields;
   const [threads, startTime] = [fields[17], fields[19]];
@@ -42,11 +40,8 @@ export function readProcess(pid: number): ProcessEntry | undefined {
 
 /** Returns false without /proc, and if it belongs to another PID namespace, whose IDs would name other processes. */
 export function hasProcessTable(): boolean {
-  try {
-    return process.platform === "linux" && readlinkSync("/proc/self") === String(process.pid);
-  } catch {
-    return false;
-  }
+  if (process.platform !== "linux") return false;
+  return attempt(() => readlinkSync("/proc/self")) === String(process.pid);
 }
 
 export function readProcessTable(): ProcessEntry[] {

@@ -1,4 +1,5 @@
 /** Tracks a program and its descendants, also those that change their process group or session, or lose their parent. */
+import { attempt } from "@kvorum/proto";
 import { adoptOrphans, reap } from "./native-process.ts";
 import { FAST_POLL_MS, FASTEST_POLL_MS } from "./pause.ts";
 import {
@@ -15,11 +16,7 @@ const SCAN_DELAY_FACTOR = 200;
 
 /** Returns false if the process or group is gone, or belongs to another user. */
 export function send(target: number, signal: NodeJS.Signals | 0): boolean {
-  try {
-    return process.kill(target, signal);
-  } catch {
-    return false;
-  }
+  return attempt(() => process.kill(target, signal)) ?? false;
 }
 
 export interface TreeOptions {
@@ -123,7 +120,7 @@ export class ProcessTree {
     for (const { pid, isStopped } of this.#scan()) if (isStopped) send(pid, "SIGCONT");
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     this.#root = undefined;
     clearTimeout(this.#nextScan);
     clearTimeout(this.#scanAfterExit);

@@ -8,18 +8,16 @@ import { escapeCell } from "./escape.ts";
 import type { Io } from "./io.ts";
 import { logLine, logWarning } from "./log.ts";
 
-export interface Progress {
+export interface Progress extends Disposable {
   log(message: string, fields: Readonly<Record<string, string>>): void;
   warn(message: string): void;
   /** `done` and `total` are bytes. */
   advance(done: number, total: number): void;
-  end(): void;
 }
 
 /** Shows the status of a long-running command. Does nothing if stderr is not a terminal. */
-export interface Spinner {
+export interface Spinner extends Disposable {
   show(text: string): void;
-  end(): void;
 }
 
 const MIN_SECONDS = 0.001;
@@ -33,7 +31,7 @@ function createLogProgress(io: Io): Progress {
     log: (message, fields) => logLine(io, "info", message, fields),
     warn: (message) => logWarning(io, message),
     advance: () => undefined,
-    end: () => undefined,
+    [Symbol.dispose]: () => undefined,
   };
 }
 
@@ -44,11 +42,11 @@ async function startSpinner(title: string): Promise<Ora> {
 
 /** Loads ora only if stderr is a terminal. */
 export async function openSpinner(io: ProgressIo, title: string): Promise<Spinner> {
-  if (!showsProgress(io)) return { show: () => undefined, end: () => undefined };
+  if (!showsProgress(io)) return { show: () => undefined, [Symbol.dispose]: () => undefined };
   const spinner = await startSpinner(title);
   return {
     show: (text) => void (spinner.text = escapeCell(`${title}: ${text}`)),
-    end: () => void spinner.stop(),
+    [Symbol.dispose]: () => void spinner.stop(),
   };
 }
 
@@ -68,7 +66,7 @@ export async function openProgress(io: Io, title: string): Promise<Progress> {
       const rate = humanizeBytes(Math.round(done / seconds));
       spinner.text = `${escapeCell(title)}: ${humanizeBytes(done)} of ${humanizeBytes(total)}, ${rate}/s`;
     },
-    end: () => void spinner.stop(),
+    [Symbol.dispose]: () => void spinner.stop(),
   };
 }
 
@@ -106,6 +104,6 @@ export async function withProgressBar<T>(
   try {
     return await work({ advance });
   } finally {
-    (await spinner)?.end();
+    (await spinner)?.[Symbol.dispose]();
   }
 }

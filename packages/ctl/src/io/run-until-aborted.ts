@@ -12,6 +12,7 @@ import { FASTEST_POLL_MS, SLOW_POLL_MS } from "./pause.ts";
 import { hasProcessTable, readProcess } from "./process-table.ts";
 import { ProcessTree, send } from "./process-tree.ts";
 import { INTERRUPTED, type ProgramFailure, startProgram, waitForExit } from "./run-program.ts";
+import { unlessAborted } from "./signals.ts";
 
 /** Aborting `signal` terminates the child. It is killed if it is still running after `graceMs`. */
 export interface TerminationOptions {
@@ -58,47 +59,40 @@ async function runInTree(
   const { signal, graceMs, holder } = termination;
   const position = getJobPosition();
   const detached = position !== "foreground";
-  const job = holder && new Job(holder.warn);
-  const tree = new ProcessTree({ graceMs, detached, adoptsOrphans: holder !== undefined });
-  let stopRelay: (() => void) | undefined;
-  try {
-    // Job control does not apply to another session, so the program would take the keys that are meant for the shell.
-    const isInputDenied = options.input === "inherit" && isatty(0) && position === "background";
-    const input = isInputDenied ? undefined : options.input;
-    const child = startProgram(program, { ...options, input, detached });
-    const exited = waitForExit(program, child);
-    if (child.pid === undefined) return await exited;
-    tree.track(child.pid);
-    if (detached) stopRelay = relaySignals(holder?.relayedSignals ?? [], child.pid);
-    await untilAborted(exited, signal);
-    // This process may learn of the program's exit before it handles the Ctrl-C that has caused it.
-    if (!detached && !signal.aborted) await sleep(FASTEST_POLL_MS);
-    if (!signal.aborted && (holder === undefined || holder.keepsDescendants)) return await exited;
-    if (!signal.aborted && (await exited) === undefined) {
-      // A shell does not wait for `>(gzip >file)`, which may still be writing the program's result.
-      await exitsBy(tree, performance.now() + graceMs, signal);
-    }
-    if (signal.aborted) {
-      await terminateOnAbort(tree, termination, detached, job);
-    } else {
-      await terminate(tree, graceMs, Math.min(LINGER_MS, graceMs / 2), () => {
-        holder?.warn("the program has left processes running; terminating them");
-        tree.signal("SIGTERM");
-      });
-    }
-    if (holder !== undefined && tree.isRunning()) {
-      holder.warn("the program has processes of another user, which cannot be terminated");
-    }
-    return await exited;
-  } finally {
-    stopRelay?.();
-    tree.close();
-    job?.close();
+  using job = holder && new Job(holder.warn);
+  using tree = new ProcessTree({ graceMs, detached, adoptsOrphans: holder !== undefined });
+  // Job control does not apply to another session, so the program would take the keys that are meant for the shell.
+  const isInputDenied = options.input === "inherit" && isatty(0) && position === "background";
+  const input = isInputDenied ? undefined : options.input;
+  const child = startProgram(program, { ...options, input, detached });
+  const exited = waitForExit(program, child);
+  if (child.pid === undefined) return await exited;
+  tree.track(child.pid);
+  using _relay = detached ? relaySignals(holder?.relayedSignals ?? [], child.pid) : undefined;
+  await unlessAborted(exited, signal);
+  // This process may learn of the program's exit before it handles the Ctrl-C that has caused it.
+  if (!detached && !signal.aborted) await sleep(FASTEST_POLL_MS);
+  if (!signal.aborted && (holder === undefined || holder.keepsDescendants)) return await exited;
+  if (!signal.aborted && (await exited) === undefined) {
+    // A shell does not wait for `>(gzip >file)`, which may still be writing the program's result.
+    await exitsBy(tree, performance.now() + graceMs, signal);
   }
+  if (signal.aborted) {
+    await terminateOnAbort(tree, termination, detached, job);
+  } else {
+    await terminate(tree, graceMs, Math.min(LINGER_MS, graceMs / 2), () => {
+      holder?.warn("the program has left processes running; terminating them");
+      tree.signal("SIGTERM");
+    });
+  }
+  if (holder !== undefined && tree.isRunning()) {
+    holder.warn("the program has processes of another user, which cannot be terminated");
+  }
+  return await exited;
 }
 
 /** Passes signals on to a process group. Returns a function that ends this. */
-function relaySignals(names: readonly NodeJS.Signals[], group: number): () => void {
+function relaySignals(names: readonly NodeJS.Signals[], group: number): Disposable {
   const sentMs = new Map<NodeJS.Signals, number>();
   const relay = (name: NodeJS.Signals): void => {
     // `timeout` signals this process twice, once directly and once through its group.
@@ -107,7 +101,7 @@ function relaySignals(names: readonly NodeJS.Signals[], group: number): () => vo
     send(-group, name);
   };
   for (const name of names) process.on(name, relay);
-  return () => names.forEach((name) => process.off(name, relay));
+  return { [Symbol.dispose]: () => names.forEach((name) => process.off(name, relay)) };
 }
 
 /** A second signal could cut the program's cleanup short, so SIGTERM waits if the program may have had one. */
@@ -129,18 +123,6 @@ function terminateOnAbort(
   if (isKey && detached) tree.signal(reason as NodeJS.Signals);
   const hasSignal = isKey || (!detached && reason === "SIGHUP");
   return terminate(tree, graceMs, hasSignal ? graceMs / 2 : 0, () => tree.signal("SIGTERM"));
-}
-
-/** Resolves when `work` does, or when the signal aborts. */
-function untilAborted(work: Promise<unknown>, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const finish = (): void => {
-      signal.removeEventListener("abort", finish);
-      resolve();
-    };
-    signal.addEventListener("abort", finish);
-    void work.then(finish);
-  });
 }
 
 /** Resolves to false if a process is still running at the deadline, or when the signal aborts. */
@@ -182,7 +164,7 @@ async function runOnWindows(
 ): Promise<ProgramFailure | undefined> {
   const child = startProgram(program, options);
   const exited = waitForExit(program, child);
-  await untilAborted(exited, signal);
+  await unlessAborted(exited, signal);
   if (!signal.aborted || child.pid === undefined) return exited;
   // Use an absolute path, because Windows searches the working directory first.
   const taskkill = join(process.env["SystemRoot"] ?? "C:/Windows", "System32/taskkill.exe");

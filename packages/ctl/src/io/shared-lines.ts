@@ -8,9 +8,7 @@ const READERS = new WeakMap<Readable, StdinLines>();
 
 /** A reader buffers more than it returns, so a second one would miss lines. */
 export function sharedLines({ stdin }: Io): StdinLines {
-  const lines = READERS.get(stdin) ?? new StdinLines(stdin);
-  READERS.set(stdin, lines);
-  return lines;
+  return READERS.getOrInsertComputed(stdin, () => new StdinLines(stdin));
 }
 
 /** A writer may keep the pipe open until the command exits, so the wait for EOF has a limit. */

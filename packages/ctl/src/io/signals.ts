@@ -1,9 +1,10 @@
 /** Converts SIGINT and SIGTERM to an AbortSignal, for commands that must clean up before exiting. */
+import { addAbortListener, once } from "node:events";
 import { wasIgnored } from "@kvorum/proto/unix";
 
 const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 
-export interface SignalTrap {
+export interface SignalTrap extends Disposable {
   /**
    * Aborts on the first SIGINT or SIGTERM, with the signal name as the reason. Neither terminates the process
    * until `release` is called.
@@ -32,9 +33,7 @@ export function takeTrappedSignal(): NodeJS.Signals | undefined {
 export function trapSignals(signals: readonly NodeJS.Signals[] = SIGNALS): SignalTrap {
   const controller = new AbortController();
   const { signal } = controller;
-  const interrupted = new Promise<void>((resolve) => {
-    signal.addEventListener("abort", () => resolve(), { once: true });
-  });
+  const interrupted = once(signal, "abort").then(() => undefined);
   const abort = (name: NodeJS.Signals): void => {
     trappedSignal = name;
     controller.abort(name);
@@ -44,12 +43,19 @@ export function trapSignals(signals: readonly NodeJS.Signals[] = SIGNALS): Signa
     // A command outlives its terminal under nohup. An ignored SIGINT is trapped nevertheless, as in etcdctl.
     if (name !== "SIGHUP" || !wasIgnored(name)) process.on(name, abort);
   }
-  return {
-    signal,
-    interrupted,
-    release: () => {
-      activeTraps.delete(controller);
-      for (const name of signals) process.off(name, abort);
-    },
+  const release = (): void => {
+    activeTraps.delete(controller);
+    for (const name of signals) process.off(name, abort);
   };
+  return { signal, interrupted, release, [Symbol.dispose]: release };
+}
+
+/** Resolves to undefined once `signal` aborts. The work goes on, and its outcome is then ignored. */
+export async function unlessAborted<T>(
+  work: Promise<T>,
+  signal: AbortSignal,
+): Promise<T | undefined> {
+  const aborted = Promise.withResolvers<undefined>();
+  using _listener = addAbortListener(signal, () => aborted.resolve(undefined));
+  return await Promise.race([work, aborted.promise]);
 }

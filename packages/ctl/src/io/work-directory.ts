@@ -2,8 +2,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
+import { ioError } from "../ctl-error.ts";
 import { formatOsError } from "./os-error.ts";
 import { removeOnExit } from "./remove-on-exit.ts";
 
@@ -17,7 +16,7 @@ async function create(fallbacks: readonly string[]): Promise<string> {
     }
   }
   const text = formatOsError("create a temporary directory in", errors[0], tmpdir());
-  throw new CtlError(ExitCode.io, `cannot ${text}; set TMPDIR to a writable directory`);
+  throw ioError(`cannot ${text}; set TMPDIR to a writable directory`);
 }
 
 /** `fallbacks` are tried when the temporary directory is not writable, as in many containers. */

@@ -4,7 +4,7 @@
  * before and that attempt may have been applied.
  */
 import { isOutcomeUnknown } from "@kvorum/client";
-import { Backoff, EtcdError, EtcdErrors } from "@kvorum/proto";
+import { Backoff, EtcdErrors, hasStatus } from "@kvorum/proto";
 import { kvorumctl } from "../advice/suggested-command.ts";
 import { commandError } from "../ctl-error.ts";
 import type { Session } from "../session/session.ts";
@@ -38,10 +38,10 @@ export async function backOff<T>(send: () => Promise<T>, options: BackoffOptions
     try {
       return await send();
     } catch (error) {
-      if (!(error instanceof EtcdError && error.is(EtcdErrors.tooManyRequests))) throw error;
+      if (!hasStatus(error, EtcdErrors.tooManyRequests)) throw error;
       if (isOutcomeUnknown(error)) throw error;
       if (waitedMs >= patienceMs) {
-        const text = `${error.message}, still after ${patienceMs / 1000} s (for the cause, see ${kvorumctl("limit list")} and ${kvorumctl("top")})`;
+        const text = `${EtcdErrors.tooManyRequests.message}, still after ${patienceMs / 1000} s (for the cause, see ${kvorumctl("limit list")} and ${kvorumctl("top")})`;
         throw commandError(text);
       }
     }

@@ -1,8 +1,8 @@
 /** Presents keys as a tree. A directory is a key prefix that ends with the separator, like "/" in a path. */
-import { type KeyValue, toBuffer } from "@kvorum/proto";
+import { type KeyRange, type KeyValue, prefixEnd, toBuffer } from "@kvorum/proto";
 import { toBytes } from "@kvorum/proto/go";
 import { badArguments } from "../ctl-error.ts";
-import { type KeyRange, prefixEnd, startsWith, prefixRange } from "../input/key-range.ts";
+import { startsWith, prefixRange } from "../input/key-range.ts";
 import { nextKey, PinnedReader, type Store } from "./pages.ts";
 
 export interface Entry {

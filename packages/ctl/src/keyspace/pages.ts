@@ -7,13 +7,15 @@ import {
   EtcdError,
   EtcdErrors,
   GrpcCode,
+  hasStatus,
+  type KeyRange,
   type KeyValue,
   type RangeRequest,
   type RangeResponse,
+  ResponseHeader,
 } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import type { KeyRange } from "../input/key-range.ts";
 import type { Session } from "../session/session.ts";
 import { withBackoff } from "./back-off.ts";
 
@@ -93,7 +95,7 @@ export class PinnedReader {
       if (revision === 0) this.revision = response.header?.revision ?? 0;
       return response;
     } catch (error) {
-      const isCompacted = error instanceof EtcdError && error.is(EtcdErrors.compacted);
+      const isCompacted = hasStatus(error, EtcdErrors.compacted);
       const wasReadable = revision !== 0 && !this.#isPinnedByCaller;
       throw isCompacted && wasReadable ? new CompactedDuringReadError(revision, error) : error;
     }
@@ -176,4 +178,13 @@ export class PageSizer {
     this.#keys = this.#keys > INITIAL_KEYS ? INITIAL_KEYS : Math.ceil(this.#keys / SHRINK_FACTOR);
     return true;
   }
+}
+
+/** Returns the header of a read of `key`, which needs permission for that key alone. */
+export async function readHeader(
+  { client, call }: Store,
+  key: Uint8Array,
+): Promise<ResponseHeader> {
+  const { header } = await call((options) => client.kv.range({ key, keysOnly: true }, options));
+  return header ?? ResponseHeader.create();
 }

@@ -52,7 +52,7 @@ async function* streamSums(
   { timeoutMs = 0, ...options }: CallOptions,
 ): AsyncGenerator<UsageScanResponse> {
   const stalled = new AbortController();
-  const timer =
+  using timer =
     timeoutMs > 0
       ? setTimeout(() => stalled.abort(), Math.min(timeoutMs, TIMER_MS_MAX))
       : undefined;
@@ -71,8 +71,6 @@ async function* streamSums(
     }
   } catch (error) {
     throw stalled.signal.aborted ? EtcdError.from(EtcdErrors.contextDeadlineExceeded) : error;
-  } finally {
-    clearTimeout(timer);
   }
 }
 
@@ -92,8 +90,8 @@ export async function scanUsage(
   const [directories, keys] = [new Map<string, Sum>(), new Map<string, Sum>()];
   const addTo = (sums: Map<string, Sum>, part: UsageSum, end?: number): void => {
     const name = toBuffer(part.name).toString("latin1", 0, end);
-    if (!sums.has(name)) sums.set(name, emptySum(name, { isDirectory: sums === directories }));
-    add(sums.get(name)!, part);
+    const create = (): Sum => emptySum(name, { isDirectory: sums === directories });
+    add(sums.getOrInsertComputed(name, create), part);
   };
   let revision = 0;
   for await (const response of streamSums(client, request, options)) {

@@ -39,15 +39,13 @@ export class Schema {
 
   /** The name of a kind's message is `APIVERSION.KIND`. Messages are parsed on first use. */
   find(name: string): MessageSchema | undefined {
-    const cached = this.#messages.get(name);
-    if (cached !== undefined) return cached;
     const line = (this.#lines ??= this.#indexLines()).get(name);
     if (line === undefined) return undefined;
-    const section = name.slice(0, name.lastIndexOf("."));
-    const [, ...fields] = line.split(" ");
-    const message = new Map(fields.map((field) => parseField(field, section)));
-    this.#messages.set(name, message);
-    return message;
+    return this.#messages.getOrInsertComputed(name, () => {
+      const section = name.slice(0, name.lastIndexOf("."));
+      const [, ...fields] = line.split(" ");
+      return new Map(fields.map((field) => parseField(field, section)));
+    });
   }
 
   #indexLines(): ReadonlyMap<string, string> {

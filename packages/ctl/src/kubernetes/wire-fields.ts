@@ -1,6 +1,7 @@
 /** Interprets protobuf fields without a schema. */
 import { isUtf8 } from "node:buffer";
 import {
+  attempt,
   DecodeError,
   EMPTY_BYTES,
   readFields,
@@ -28,20 +29,12 @@ export function integerField(fields: WireFields, number: number): bigint {
   return value;
 }
 
-function tryReadFields(message: Buffer): WireFields | undefined {
-  try {
-    return readFields(message);
-  } catch {
-    return undefined;
-  }
-}
-
 function guessValue(value: WireValue, depth: number): Tree {
   if (typeof value === "bigint") return value;
   if (!isBytes(value)) return `0x${Buffer.from(value.fixed).reverse().toString("hex")}`;
   const text = isUtf8(value) ? value.toString("utf8") : undefined;
   if (text !== undefined && TEXT.test(text)) return text;
-  const fields = depth < GUESSED_DEPTH_MAX ? tryReadFields(value) : undefined;
+  const fields = depth < GUESSED_DEPTH_MAX ? attempt(() => readFields(value)) : undefined;
   if (fields === undefined) return text ?? new Map([["base64", value.toString("base64")]]);
   const message: TreeMap = new Map();
   for (const [number, values] of fields) message.set(...unknownField(number, values, depth + 1));

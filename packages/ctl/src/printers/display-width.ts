@@ -13,13 +13,10 @@ const clusterWidths = new Map<string, number>();
 
 /** Cached, because each call to string-width runs the segmenter, which takes about 10 µs. */
 function clusterWidth(cluster: string): number {
-  let width = clusterWidths.get(cluster);
-  if (width === undefined) {
+  return clusterWidths.getOrInsertComputed(cluster, () => {
     if (clusterWidths.size === CACHE_SIZE_MAX) clusterWidths.clear();
-    width = stringWidth(cluster);
-    clusterWidths.set(cluster, width);
-  }
-  return width;
+    return stringWidth(cluster);
+  });
 }
 
 /** The code points that etcdctl treats as zero-width. string-width also treats fillers and lone surrogates that way. */

@@ -6,6 +6,7 @@ import {
   type DeleteRangeResponse,
   type KeyValue,
   type LeaseTimeToLiveResponse,
+  prefixEnd,
   type PutResponse,
   type RangeResponse,
   type ResponseHeader,
@@ -29,7 +30,7 @@ import {
   snapshotStatusRows,
   type TableData,
 } from "./table-data.ts";
-import { prefixEnd, isOpenEnded } from "../input/key-range.ts";
+import { isOpenEnded } from "../input/key-range.ts";
 
 const formatPaddedId = (id: bigint): string => hexId(id).padStart(16, " ");
 

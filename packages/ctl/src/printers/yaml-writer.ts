@@ -1,4 +1,5 @@
 /** Writes readable YAML that round-trips exactly through any parser. Multi-line values are written as block scalars. */
+import { attempt } from "@kvorum/proto";
 import { parse, Scalar, type ScalarTag, stringify } from "yaml";
 import { CONTROL_CHARACTERS, escapeControl, type Fields } from "../plain-json.ts";
 
@@ -63,11 +64,7 @@ function roundTrips(text: string): boolean {
   const isPlain = yaml === `text: ${text}\n`;
   // libyaml treats a tab at the start of a block as indentation.
   if (isPlain || /^text: \|[+-]?[\n ]+\t/.test(yaml)) return false;
-  try {
-    return (parse(yaml, { schema: "failsafe" }) as Fields)["text"] === text;
-  } catch {
-    return false;
-  }
+  return attempt(() => (parse(yaml, { schema: "failsafe" }) as Fields)["text"]) === text;
 }
 
 /** Returns a scalar in the library's default style if it round-trips exactly, and an escaped scalar otherwise. */

@@ -3,6 +3,7 @@ import { type Client, type ClientOptions, createClient, UnreachableError } from 
 import {
   EtcdError,
   EtcdErrors,
+  hasStatus,
   Health,
   isMutation,
   isOutcomeUnknown,
@@ -148,7 +149,7 @@ export async function createClientWithRetries(
 }
 
 function throwIfMismatch(error: unknown): void {
-  if (error instanceof EtcdError && error.is(EtcdErrors.clusterIdMismatch)) throw error;
+  if (hasStatus(error, EtcdErrors.clusterIdMismatch)) throw error;
 }
 
 function isRejection(error: unknown): boolean {

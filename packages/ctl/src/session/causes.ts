@@ -57,11 +57,9 @@ export function connectionAdvice(reason: UnreachableReason, text = ""): string |
 
 /** Groups endpoints with the same failure on one line. */
 function faultLines(faults: readonly EndpointFault[]): string[] {
-  const addresses = new Map<string, string[]>();
-  for (const { address, text } of faults) {
-    addresses.set(text, [...(addresses.get(text) ?? []), address]);
-  }
-  return [...addresses].map(([line, endpoints]) => `${endpoints.join(", ")}: ${line}`);
+  return [...Map.groupBy(faults, ({ text }) => text)].map(
+    ([text, group]) => `${group.map(({ address }) => address).join(", ")}: ${text}`,
+  );
 }
 
 function unreachableLines({ failures }: UnreachableError): string[] {

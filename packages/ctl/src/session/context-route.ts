@@ -45,16 +45,12 @@ export interface RouteRequest {
 }
 
 async function responds({ options, flags }: RouteRequest, clusterId: bigint): Promise<boolean> {
-  const { Probe } = await import("../contexts/probe.ts");
-  const probes = options.endpoints.map((endpoint) => new Probe(options, endpoint));
+  const { probeAny } = await import("../contexts/probe.ts");
   const timeoutMs = flags.milliseconds("command-timeout");
-  const matches = probes.map(async (probe) => {
+  return probeAny(options, async (probe) => {
     if ((await probe.readClusterId(timeoutMs)) === clusterId) return true;
     throw new Error(`${probe.endpoint} belongs to another cluster`);
-  });
-  const result = await Promise.any(matches).catch(() => false);
-  for (const probe of probes) probe.close();
-  return result;
+  }).catch(() => false);
 }
 
 function findOwn(

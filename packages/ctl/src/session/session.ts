@@ -39,7 +39,6 @@ import { type ContextRoute, type OwnEndpoints, routeContext } from "./context-ro
 import type { Connection, ConnectionCache } from "./connection-cache.ts";
 import { choosePrinter } from "./choose-printer.ts";
 import {
-  authTokenSource,
   checkConnectionFlags,
   clientOptions,
   readAuthentication,
@@ -186,17 +185,14 @@ export async function openClient(
   prompt: string,
   context?: Context,
 ): Promise<Client> {
-  const options = await clientOptions(flags, io, await authTokenSource(flags, io, prompt));
+  const { authToken } = await readAuthentication(flags, io, prompt);
+  const options = await clientOptions(flags, io, authToken);
   const route =
     context !== undefined && flags.string("discovery-srv") === ""
       ? routeContext({ context, choice: "any", options, flags }, io)
       : undefined;
-  return (
-    await createAuthenticatedClient(
-      { ...options, ...route?.options },
-      { ...route, timeoutMs: flags.milliseconds("command-timeout") },
-    )
-  ).client;
+  const settings = { ...route, timeoutMs: flags.milliseconds("command-timeout") };
+  return (await createAuthenticatedClient({ ...options, ...route?.options }, settings)).client;
 }
 
 /**
@@ -210,7 +206,8 @@ export async function withDestination<T>(
   work: (client: Client) => Promise<T>,
 ): Promise<T> {
   const contexts = chooseContexts(flags, io.env);
-  const options = await clientOptions(flags, io, await authTokenSource(flags, io, prompt));
+  const { authToken } = await readAuthentication(flags, io, prompt);
+  const options = await clientOptions(flags, io, authToken);
   // The current context describes the source cluster, so check every saved context against the destination.
   const writeGuard = await guardExplicitEndpoints(
     { ...contexts, others: contexts.all ?? [] },

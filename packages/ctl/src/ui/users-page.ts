@@ -1,6 +1,13 @@
 /** The users page: users with their roles and permissions. */
-import { Auth, EtcdError, GrpcCode, type Permission, Permission_Type } from "@kvorum/proto";
-import { prefixEnd } from "../input/key-range.ts";
+import {
+  Auth,
+  EtcdError,
+  GrpcCode,
+  type Permission,
+  Permission_Type,
+  prefixEnd,
+} from "@kvorum/proto";
+import { isOpenEnded } from "../input/key-range.ts";
 import { formatKey } from "../printers/format-key.ts";
 import { normalizeWidth } from "./keys/value-lines.ts";
 import { SelectList } from "./select-list.ts";
@@ -113,9 +120,9 @@ const PERMISSION_TYPES: Readonly<Record<number, string>> = {
 
 function formatRange({ key, rangeEnd }: Permission): string {
   if (rangeEnd.length === 0) return formatKey(key);
-  const isOpenEnded = rangeEnd.length === 1 && rangeEnd[0] === 0;
-  const startsAtFirstKey = key.length === 0 || (key.length === 1 && key[0] === 0);
-  if (isOpenEnded) return startsAtFirstKey ? "all keys" : `${formatKey(key)} and all later keys`;
+  const startsAtFirstKey = key.length === 0 || isOpenEnded(key);
+  const openEnded = startsAtFirstKey ? "all keys" : `${formatKey(key)} and all later keys`;
+  if (isOpenEnded(rangeEnd)) return openEnded;
   const isPrefix = Buffer.compare(prefixEnd(key), rangeEnd) === 0;
   return isPrefix ? `${formatKey(key)}*` : `${formatKey(key)} up to ${formatKey(rangeEnd)}`;
 }

@@ -2,6 +2,7 @@
  * Verifies a certificate chain as Go's crypto/x509 does, and so as etcd and etcdctl do. OpenSSL accepts some chains that
  * Go rejects, and rejects others that Go accepts. docs/reference/tls.md lists where these rules differ from Go's.
  */
+import { attempt } from "../attempt.ts";
 import { Certificate, Oid, Tag } from "./certificate.ts";
 import { findForbiddenName, getSubtrees, isKnownName, lacksRequiredPolicy } from "./constraints.ts";
 
@@ -112,15 +113,6 @@ function* buildChains(chain: Chain, search: Search): Generator<Chain> {
   for (const ca of search.intermediates.filter(isCandidate)) {
     if (search.budget-- <= 0) return;
     if (attempt(() => x509.verify(ca.x509.publicKey))) yield* buildChains([...chain, ca], search);
-  }
-}
-
-/** One unusable CA must not hide the others. */
-function attempt<Result>(run: () => Result): Result | undefined {
-  try {
-    return run();
-  } catch {
-    return undefined;
   }
 }
 

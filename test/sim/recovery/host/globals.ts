@@ -8,6 +8,10 @@ class Timeout {
   unref(): this {
     return this;
   }
+
+  [Symbol.dispose](): void {
+    clearTimer(this);
+  }
 }
 
 export function startTimeout<T>(callback: (value?: T) => void, delayMs = 0, value?: T): Timeout {

@@ -34,6 +34,7 @@ export const trapSignals: typeof signals.trapSignals = () => ({
   signal: new AbortController().signal,
   interrupted: new Promise(() => {}),
   release: () => {},
+  [Symbol.dispose]: () => {},
 });
 
 export const withWorkDirectory: typeof workDirectory.withWorkDirectory = async (_, work) => {

@@ -1,4 +1,4 @@
-import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { EtcdErrors, hasStatus } from "@kvorum/proto";
 import type { CallOptions, Client } from "@kvorum/client";
 import type { Command } from "../../command.ts";
 import { badArguments } from "../../ctl-error.ts";
@@ -22,7 +22,7 @@ async function enable(client: Client, options: CallOptions): Promise<void> {
   try {
     await client.auth.enable(options);
   } catch (error) {
-    if (!(error instanceof EtcdError && error.is(EtcdErrors.rootRoleNotExist))) throw error;
+    if (!hasStatus(error, EtcdErrors.rootRoleNotExist)) throw error;
     await client.auth.roleAdd(ROOT, options);
     await client.auth.userGrantRole(ROOT, ROOT, options);
     await client.auth.enable(options);

@@ -4,6 +4,7 @@ import type { Command } from "../../command.ts";
 import { badArguments } from "../../ctl-error.ts";
 import { withOffline } from "../../offline.ts";
 import { choosePrinter } from "../../session/choose-printer.ts";
+import { resultReport } from "../shared/result.ts";
 
 export const authResetRoot: Command = async ({ args, flags, path }) => {
   const dataDir = flags.string("data-dir");
@@ -13,10 +14,5 @@ export const authResetRoot: Command = async ({ args, flags, path }) => {
   // An invalid --write-out must fail before the password changes.
   await choosePrinter(path, flags);
   const password = await withOffline((offline) => offline.resetRootPassword(resolve(dataDir)));
-  return {
-    kind: "listing",
-    lines: () => [password],
-    table: () => ({ header: ["user", "password"], rows: [["root", password]] }),
-    json: () => ({ user: "root", password }),
-  };
+  return resultReport([password], { user: "root", password });
 };

@@ -1,15 +1,9 @@
-import { Permission_Type } from "@kvorum/proto";
+import { type KeyRange, Permission_Type } from "@kvorum/proto";
 import { fromBytes } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
 import { badArguments } from "../../ctl-error.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
-import {
-  fromKeyRange,
-  type KeyRange,
-  singleKeyRange,
-  rangeBetween,
-  prefixRange,
-} from "../../input/key-range.ts";
+import { fromKeyRange, singleKeyRange, rangeBetween, prefixRange } from "../../input/key-range.ts";
 import { checkRangeWords } from "../../input/range-mistake.ts";
 import { singleArgument } from "../shared/arguments.ts";
 

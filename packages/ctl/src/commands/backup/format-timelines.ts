@@ -1,4 +1,5 @@
 /** Formats timelines as the time spans that can be restored from them, and the gaps in between. */
+import { formatTime, formatTimestamp } from "@kvorum/proto/time";
 import type { TimelineSummary } from "@kvorum/server/offline";
 import { isoTime } from "../../diagnosis/backup-summary.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
@@ -6,7 +7,6 @@ import type { Style } from "../../io/style.ts";
 import { alignLines } from "../../printers/columns.ts";
 import { pluralize } from "../../printers/format-key.ts";
 import type { TableData } from "../../printers/table-data.ts";
-import { formatTime, formatTimestamp } from "../../printers/wall-time.ts";
 
 type Hole = TimelineSummary["holes"][number];
 type Position = Hole["after"];

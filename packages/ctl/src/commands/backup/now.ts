@@ -64,8 +64,8 @@ export const backupNow: Command = async (context) => {
     throw commandError(`continuous backup is not enabled; ${String(remedy)}`);
   }
   const { index } = await session.call((options) => session.client.backup.snapshot(options));
-  const spinner = await openSpinner(context.io, "waiting for the archiver");
-  const archived = await waitForSnapshot(session, index).finally(() => spinner.end());
+  using _spinner = await openSpinner(context.io, "waiting for the archiver");
+  const archived = await waitForSnapshot(session, index);
   const { url, snapshotRevision: revision, snapshotTime } = archived;
   return resultListing(
     [`Archived a snapshot of ${formatPoint(revision, snapshotTime)} to ${url}`],

@@ -1,4 +1,5 @@
 /** A planned restore from an archive, and its description for every destination. */
+import { formatTimestamp } from "@kvorum/proto/time";
 import type {
   BackupArchive,
   FoundBackup,
@@ -12,7 +13,6 @@ import { humanizeBytes } from "../../go/humanize.ts";
 import type { Io } from "../../io/io.ts";
 import { withWorkDirectory } from "../../io/work-directory.ts";
 import { formatKeyCount, pluralize } from "../../printers/format-key.ts";
-import { formatTimestamp } from "../../printers/wall-time.ts";
 import { formatPoint, type ResultFields } from "../shared/result-listing.ts";
 import { optionalTimeFlag } from "../shared/time-flag.ts";
 import { withArchive, withReplayProgress } from "./with-archive.ts";

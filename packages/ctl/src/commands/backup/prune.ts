@@ -81,8 +81,8 @@ export const backupPrune: Command = async (context) => {
         const seconds = Math.ceil(plan.watchMs / 1000);
         io.err(`Waiting ${seconds}s to confirm that no cluster writes to the timeline\n`);
       }
-      const spinner = await openSpinner(io, `pruning ${archive.url}`);
-      await plan.execute().finally(() => spinner.end());
+      using _spinner = await openSpinner(io, `pruning ${archive.url}`);
+      await plan.execute();
     }
     return {
       kind: "listing",

@@ -1,7 +1,7 @@
 /** `backup restore --live`: restores all keys, or one prefix, from an archive into the running cluster. */
-import { type BackupStatus, EtcdError, GrpcCode } from "@kvorum/proto";
+import { type BackupStatus, EtcdError, EtcdErrors, GrpcCode, hasStatus } from "@kvorum/proto";
 import type { FoundBackup } from "@kvorum/server/offline";
-import { isPermissionDenied, isRangeEmpty } from "../../bulk/read-keys.ts";
+import { isRangeEmpty } from "../../bulk/read-keys.ts";
 import type { CommandContext } from "../../command.ts";
 import { commandError } from "../../ctl-error.ts";
 import { prefixRange } from "../../input/key-range.ts";
@@ -78,7 +78,7 @@ async function tryReadAncestry({
     if (error instanceof EtcdError && error.code === GrpcCode.Unimplemented) {
       return { lineage: "", timeline: "" };
     }
-    if (isPermissionDenied(error)) return undefined;
+    if (hasStatus(error, EtcdErrors.permissionDenied)) return undefined;
     throw error;
   }
 }

@@ -1,5 +1,6 @@
 /** `backup status`: shows the archiver's report, and any problems with it or with the members that could take over. */
 import { BackupProgress, BackupState, type BackupStatus } from "@kvorum/proto";
+import { formatTime } from "@kvorum/proto/time";
 import { findResumeStep } from "../../advice/resume-backup.ts";
 import type { Command } from "../../command.ts";
 import { badArguments, SilentExit } from "../../ctl-error.ts";
@@ -20,7 +21,6 @@ import type { ClusterState, MemberState } from "../../diagnosis/observations.ts"
 import { Prober } from "../../diagnosis/prober.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { alignLines } from "../../printers/columns.ts";
-import { formatTime } from "../../printers/wall-time.ts";
 import type { Session } from "../../session/session.ts";
 import { readBackupStatus } from "../shared/read-backup-status.ts";
 import { formatPoint } from "../shared/result-listing.ts";

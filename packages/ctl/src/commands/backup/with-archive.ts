@@ -87,10 +87,10 @@ export async function withReplayProgress<T>(
   title: string,
   work: (progress: ReplayProgress) => Promise<T>,
 ): Promise<T> {
-  const progress = await openProgress(io, title);
   const warnings = new Set<string>();
-  progress.log(title, {});
   try {
+    using progress = await openProgress(io, title);
+    progress.log(title, {});
     return await work({
       advance: (bytes, total) => progress.advance(bytes, total),
       log: (message, fields) => progress.log(message, fields),
@@ -98,7 +98,6 @@ export async function withReplayProgress<T>(
       warn: (message) => void warnings.add(message),
     });
   } finally {
-    progress.end();
     for (const warning of warnings) io.err(`Warning: ${warning}\n`);
   }
 }

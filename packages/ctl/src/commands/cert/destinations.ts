@@ -1,6 +1,7 @@
 /** The places where `cert issue` stores its result: a directory, or the files of a context. */
 import { lstat } from "node:fs/promises";
 import { join } from "node:path";
+import { contextsPath } from "@kvorum/proto";
 import type { CommandContext } from "../../command.ts";
 import { includesCa, parseBundle } from "../../contexts/ca-bundle.ts";
 import { chooseContexts } from "../../contexts/choose-context.ts";
@@ -10,10 +11,8 @@ import {
   PUBLIC_MODE,
   readIfPresent,
 } from "../../contexts/context-credentials.ts";
-import { contextsPath } from "../../contexts/context-file.ts";
-import { badArguments, commandError, CtlError } from "../../ctl-error.ts";
+import { badArguments, commandError, ioError } from "../../ctl-error.ts";
 import { parseCallerCertificate } from "../../diagnosis/caller-certificate.ts";
-import { ExitCode } from "../../exit-codes.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { writeFiles } from "../../io/write-files.ts";
 import { withEnvironment } from "../../session/session.ts";
@@ -38,10 +37,10 @@ export function fileStem(user: string): string {
 
 async function checkReplaceable(path: string, mayOverwrite: boolean): Promise<void> {
   const entry = await lstat(path).catch(() => undefined);
-  if (entry?.isDirectory() === true) throw new CtlError(ExitCode.io, `${path} is a directory`);
+  if (entry?.isDirectory() === true) throw ioError(`${path} is a directory`);
   if (entry === undefined || mayOverwrite) return;
   const text = `${path} exists, so nothing was written; use --force to overwrite it, or another --output-dir`;
-  throw new CtlError(ExitCode.io, text);
+  throw ioError(text);
 }
 
 export async function directoryDestination(user: string, flags: FlagValues): Promise<Destination> {

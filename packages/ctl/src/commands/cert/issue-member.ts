@@ -2,10 +2,10 @@
 import { resolve } from "node:path";
 import { Certificates } from "@kvorum/proto";
 import { shellQuote } from "@kvorum/proto/text";
+import { formatZonedTime } from "@kvorum/proto/time";
 import type { Command, CommandContext } from "../../command.ts";
 import { badArguments } from "../../ctl-error.ts";
 import { withOffline } from "../../offline.ts";
-import { formatZonedTime } from "../../printers/wall-time.ts";
 import { checkOutputFormat, resultReport } from "../shared/result.ts";
 import { callSigner } from "../shared/signers.ts";
 import { directoryDestination } from "./destinations.ts";

@@ -1,12 +1,12 @@
 /** `cert issue`: creates a client certificate for a user. */
 import { resolve } from "node:path";
-import { Auth, EtcdError, EtcdErrors } from "@kvorum/proto";
+import { Auth, EtcdErrors, hasStatus } from "@kvorum/proto";
 import { shellQuote } from "@kvorum/proto/text";
+import { formatZonedTime } from "@kvorum/proto/time";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { badArguments, commandError } from "../../ctl-error.ts";
 import { withOffline } from "../../offline.ts";
-import { formatZonedTime } from "../../printers/wall-time.ts";
 import type { Listing } from "../../report.ts";
 import type { Session } from "../../session/session.ts";
 import { contextDestination, type Destination, directoryDestination } from "./destinations.ts";
@@ -37,7 +37,7 @@ async function checkUserExists({ client, call }: Session, name: string): Promise
   try {
     await call((options) => client.call(Auth.userGet, { name }, options));
   } catch (error) {
-    if (!(error instanceof EtcdError) || !error.is(EtcdErrors.userNotFound)) throw error;
+    if (!hasStatus(error, EtcdErrors.userNotFound)) throw error;
     const { enabled } = await call((options) => client.call(Auth.authStatus, {}, options));
     if (!enabled) return;
     const remedy = kvorumctl("user add", [name], { "no-password": true });

@@ -3,8 +3,7 @@ import { readFile } from "node:fs/promises";
 import { Certificates } from "@kvorum/proto";
 import { toUtf8 } from "@kvorum/proto/text";
 import type { CommandContext } from "../../command.ts";
-import { badArguments, CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badArguments, invalidInput } from "../../ctl-error.ts";
 import { withOsError } from "../../io/os-error.ts";
 import { withOffline } from "../../offline.ts";
 import type { Session } from "../../session/session.ts";
@@ -38,7 +37,7 @@ async function readCsr(path: string): Promise<Uint8Array> {
   if (base64 !== undefined) return Buffer.from(base64, "base64");
   if (content[0] === DER_SEQUENCE) return content;
   const text = `${path} holds no certificate signing request; expected "BEGIN CERTIFICATE REQUEST" or DER`;
-  throw new CtlError(ExitCode.invalidInput, text);
+  throw invalidInput(text);
 }
 
 export function checkRequestFlags(flags: CommandContext["flags"]): void {

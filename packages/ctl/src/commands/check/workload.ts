@@ -2,8 +2,7 @@ import { CompactionRequest, DeleteRangeRequest, RangeRequest } from "@kvorum/pro
 import type { Client } from "@kvorum/client";
 import { quote } from "@kvorum/proto/go";
 import type { CommandContext } from "../../command.ts";
-import { badFeature, CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badFeature, invalidInput } from "../../ctl-error.ts";
 import { prefixRange } from "../../input/key-range.ts";
 import { openSpinner } from "../../io/progress.ts";
 import { trapSignals } from "../../io/signals.ts";
@@ -43,7 +42,7 @@ export async function requireEmptyPrefix(
   const { kvs } = await client.kv.range(request);
   if (kvs.length === 0) return;
   const text = `prefix ${quote(prefix)} has keys. Delete with ${command} first`;
-  throw new CtlError(ExitCode.invalidInput, text);
+  throw invalidInput(text);
 }
 
 export function deleteKeys(client: Client, prefix: string): Promise<number> {
@@ -93,18 +92,13 @@ export async function writeUntilInterrupted(
   const others = Array.from({ length: load.clients - 1 }, () =>
     createExtraClient({ balancing: "roundRobin" }),
   );
-  const trap = trapSignals();
-  const spinner = await openSpinner(io, title);
+  using trap = trapSignals();
+  using spinner = await openSpinner(io, title);
   const onWrite = (done: number): void => spinner.show(`${done} ${unit}`);
-  try {
-    return await runWriteLoad({
-      ...load,
-      clients: [client, ...others],
-      signal: trap.signal,
-      onWrite,
-    });
-  } finally {
-    trap.release();
-    spinner.end();
-  }
+  return await runWriteLoad({
+    ...load,
+    clients: [client, ...others],
+    signal: trap.signal,
+    onWrite,
+  });
 }

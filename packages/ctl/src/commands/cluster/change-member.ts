@@ -4,7 +4,7 @@
  * that is not a name is a decimal ID.
  */
 import type { CallOptions } from "@kvorum/client";
-import { EtcdError, EtcdErrors, type Member, type MemberListResponse } from "@kvorum/proto";
+import { EtcdErrors, hasStatus, type Member, type MemberListResponse } from "@kvorum/proto";
 import { parseUint64 } from "@kvorum/proto/go";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import { commandError, CtlError, Explanation } from "../../ctl-error.ts";
@@ -19,14 +19,14 @@ import type { Session } from "../../session/session.ts";
 import { rejectAmbiguous } from "../shared/find-members.ts";
 import { singleArgument } from "../shared/arguments.ts";
 import { findOutcome } from "../shared/find-outcome.ts";
-import { AddedNames, type NamedMember, nameOf } from "../../diagnosis/added-names.ts";
+import { type NamedMember, nameOf, withAddedNames } from "../../diagnosis/added-names.ts";
 import { parseDecimalMemberId } from "../../input/ids.ts";
 import { pause, POLL_MS } from "../../io/pause.ts";
 
 /** A cluster rejects changes until its members have been connected for five seconds, as just after `member wait`. */
 const SETTLE_MS = 8000;
 
-export const INVALID_ID_MESSAGE = "bad member ID arg (%s), expecting ID in Hex";
+const INVALID_ID_MESSAGE = "bad member ID arg (%s), expecting ID in Hex";
 
 export function parseMemberArgument(args: readonly string[]): string {
   return singleArgument(args, "member ID is not provided");
@@ -42,16 +42,12 @@ export function outcomeFor({ printer }: Session, isExtension: boolean): MemberOu
   return isExtension || printer.isStructured === true ? { changed: true } : undefined;
 }
 
-export interface MemberChange<T> {
-  /** etcdctl's error for an argument that is not an ID. `%s` is replaced with the parse error. */
-  readonly invalidIdMessage: string;
-  readonly apply: (id: bigint) => Promise<T>;
-}
-
 export async function changeMember<T>(
   session: Session,
   argument: string,
-  { invalidIdMessage, apply }: MemberChange<T>,
+  apply: (id: bigint) => Promise<T>,
+  /** etcdctl's message for an argument that is no ID, with `%s` for the cause. */
+  invalidIdMessage: string = INVALID_ID_MESSAGE,
 ): Promise<{ readonly id: bigint; readonly response: T }> {
   const parsed = parseUint64(argument, 16);
   if (parsed.error !== undefined) {
@@ -84,8 +80,7 @@ export async function retryUnhealthy<T>(send: () => Promise<T>): Promise<T> {
     try {
       return await send();
     } catch (error) {
-      const isUnhealthy = error instanceof EtcdError && error.is(EtcdErrors.unhealthy);
-      if (!isUnhealthy || performance.now() >= deadlineMs) throw error;
+      if (!hasStatus(error, EtcdErrors.unhealthy) || performance.now() >= deadlineMs) throw error;
     }
   }
 }
@@ -120,7 +115,7 @@ async function resolveMemberName(
     const reason = list.missing + (isTimeout ? hint : "");
     throw new NameLookupError(etcdctlMessage, reason, { isUnanswered: true });
   }
-  const members = await new AddedNames(session).annotate(list.value);
+  const members = await withAddedNames(list.value, session);
   const member = findByName(members, name);
   const id = member?.ID ?? parseDecimalMemberId(name);
   if (id !== undefined) return id;
@@ -141,12 +136,9 @@ export function findByName(members: readonly NamedMember[], name: string): Membe
 
 /** Adds a hint to the error if the argument was parsed as an ID but matches a member's name or decimal ID. */
 async function addNameHint(session: Session, argument: string, error: unknown): Promise<unknown> {
-  const isNotFound =
-    error instanceof EtcdError &&
-    (error.is(EtcdErrors.memberNotFound) || error.is(EtcdErrors.badLeaderTransferee));
-  if (!isNotFound) return error;
+  if (!hasStatus(error, EtcdErrors.memberNotFound, EtcdErrors.badLeaderTransferee)) return error;
   const list = await listMembers(session);
-  const members = "value" in list ? await new AddedNames(session).annotate(list.value) : [];
+  const members = "value" in list ? await withAddedNames(list.value, session) : [];
   const named = members.find((member) => [nameOf(member), String(member.ID)].includes(argument));
   if (named === undefined) return error;
   const kind = nameOf(named) === argument ? "name" : "decimal ID";

@@ -12,7 +12,7 @@ import {
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { badArguments } from "../../ctl-error.ts";
-import { AddedNames, type NamedMember, nameOf } from "../../diagnosis/added-names.ts";
+import { type NamedMember, nameOf, withAddedNames } from "../../diagnosis/added-names.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { confirmOrAbort, isInteractive } from "../../io/confirm.ts";
 import type { Io } from "../../io/io.ts";
@@ -110,7 +110,7 @@ async function readExisting(session: Session, wanted: Addition): Promise<Result 
   // A cluster has no quorum until its second voter starts, and that voter needs these settings to start.
   const { running, quorum } = countRunning(local.members);
   const list = running < quorum ? local : await read({ linearizable: true });
-  const member = findAdded(await new AddedNames(session).annotate(list.members), wanted);
+  const member = findAdded(await withAddedNames(list.members, session), wanted);
   return member && { response: { ...list, member }, changed: false };
 }
 
@@ -157,7 +157,7 @@ async function report(
   const session = await context.session();
   const id = response.member?.ID ?? 0n;
   const [members, after] = await Promise.all([
-    new AddedNames(session).annotate(response.members),
+    withAddedNames(response.members, session),
     printsWarnings(context) && !isLearner ? countAfterChange(session, response) : undefined,
   ]);
   if (!changed) io.err(`${sanitize(name)} is already a member: nothing was added\n`);

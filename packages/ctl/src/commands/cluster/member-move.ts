@@ -1,16 +1,11 @@
 /** `member move`: records new addresses in a member's data directory, and updates the context. */
 import { resolve } from "node:path";
-import { canonicalHost, canonicalUrl } from "@kvorum/proto";
+import { canonicalHost, canonicalUrl, contextsPath } from "@kvorum/proto";
 import type { MoveResult } from "@kvorum/server/offline";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { chooseContexts, contextEndpoints } from "../../contexts/choose-context.ts";
-import {
-  type Context,
-  contextsPath,
-  readContexts,
-  writeContexts,
-} from "../../contexts/context-file.ts";
+import { type Context, readContexts, writeContexts } from "../../contexts/context-file.ts";
 import { moveRecord } from "../../contexts/member-record.ts";
 import { badArguments } from "../../ctl-error.ts";
 import { withOffline } from "../../offline.ts";

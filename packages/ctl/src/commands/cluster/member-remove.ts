@@ -2,6 +2,7 @@
 import {
   EtcdError,
   EtcdErrors,
+  hasStatus,
   type MemberListResponse,
   type MemberRemoveResponse,
   Members,
@@ -10,7 +11,7 @@ import { parseUint64, quote } from "@kvorum/proto/go";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
 import { badArguments, commandError, CtlError } from "../../ctl-error.ts";
-import { AddedNames, type NamedMember, nameOf } from "../../diagnosis/added-names.ts";
+import { type NamedMember, nameOf, withAddedNames } from "../../diagnosis/added-names.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { Prober } from "../../diagnosis/prober.ts";
 import { parseDecimalMemberId } from "../../input/ids.ts";
@@ -23,7 +24,6 @@ import {
   applyChange,
   changeMember,
   findByName,
-  INVALID_ID_MESSAGE,
   isName,
   outcomeFor,
   parseMemberArgument,
@@ -65,7 +65,7 @@ export const memberRemove: Command = explainingRefusal("remove", async (context)
   const reportIfAbsent = async (): Promise<Report | undefined> => {
     if (!ifExists) return undefined;
     const list = await call((options) => client.cluster.memberList(options));
-    const members = await new AddedNames(session).annotate(list.members);
+    const members = await withAddedNames(list.members, session);
     return isAbsent(members, argument) ? reportAbsent(session, list, argument) : undefined;
   };
   const absent = await reportIfAbsent();
@@ -73,8 +73,7 @@ export const memberRemove: Command = explainingRefusal("remove", async (context)
   const isForced = flags.bool("force");
   if (flags.bool("dry-run")) {
     const apply = (id: bigint): Promise<Report> => preview(session, io, id, isForced);
-    return (await changeMember(session, argument, { invalidIdMessage: INVALID_ID_MESSAGE, apply }))
-      .response;
+    return (await changeMember(session, argument, apply)).response;
   }
   const isExtension = ifExists || isForced || isName(argument);
   let rotateCa: RotationAdvice | undefined;
@@ -83,15 +82,12 @@ export const memberRemove: Command = explainingRefusal("remove", async (context)
   // Its connections serve every step, which would otherwise each cost a TLS handshake with every member.
   const prober = new Prober(session);
   try {
-    const { id, response } = await changeMember(session, argument, {
-      invalidIdMessage: INVALID_ID_MESSAGE,
-      apply: async (ID) => {
-        [{ rotateCa, rejoins }, warns] = await Promise.all([
-          prepareRemoval(session, io, ID, { isForced, prober }),
-          printsWarnings(context) && mayBeVoter(session, ID, prober),
-        ]);
-        return isExtension ? retryUnhealthy(() => remove(session, ID)) : remove(session, ID);
-      },
+    const { id, response } = await changeMember(session, argument, async (ID) => {
+      [{ rotateCa, rejoins }, warns] = await Promise.all([
+        prepareRemoval(session, io, ID, { isForced, prober }),
+        printsWarnings(context) && mayBeVoter(session, ID, prober),
+      ]);
+      return isExtension ? retryUnhealthy(() => remove(session, ID)) : remove(session, ID);
     });
     if (rotateCa !== undefined) io.err(`Warning: ${rotateCa.message}\n`);
     if (rejoins) io.err(`${formatRejoinWarning(argument)}\n`);
@@ -100,9 +96,7 @@ export const memberRemove: Command = explainingRefusal("remove", async (context)
     return { kind: "memberRemove", id, response, outcome: outcome && { ...outcome, rotateCa } };
   } catch (error) {
     // A concurrent or killed run can remove the member before this one looks up its name or sends its request.
-    const isNotFound =
-      error instanceof CtlError ||
-      (error instanceof EtcdError && error.is(EtcdErrors.memberNotFound));
+    const isNotFound = error instanceof CtlError || hasStatus(error, EtcdErrors.memberNotFound);
     const removed = isNotFound ? await reportIfAbsent() : undefined;
     if (removed === undefined) throw error;
     return removed;

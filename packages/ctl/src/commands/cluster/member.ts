@@ -5,7 +5,6 @@ import { checkPeerUrls, NO_PEER_URLS_MESSAGE } from "./peer-urls.ts";
 import {
   applyChange,
   changeMember,
-  INVALID_ID_MESSAGE,
   isName,
   listMembers,
   outcomeFor,
@@ -27,16 +26,13 @@ export const memberUpdate: Command = explainingRefusal(
     checkPeerUrls(peerURLs);
     const outcome = outcomeFor(openSession, isName(member));
     const before = outcome && valueOf(await listMembers(openSession));
-    const { id, response } = await changeMember(openSession, member, {
-      invalidIdMessage: INVALID_ID_MESSAGE,
-      apply: (ID) =>
-        applyChange(
-          openSession,
-          (options) => openSession.client.cluster.memberUpdate({ ID, peerURLs }, options),
-          (members) =>
-            members.some((item) => item.ID === ID && areSameUrls(item.peerURLs, peerURLs)),
-        ),
-    });
+    const { id, response } = await changeMember(openSession, member, (ID) =>
+      applyChange(
+        openSession,
+        (options) => openSession.client.cluster.memberUpdate({ ID, peerURLs }, options),
+        (members) => members.some((item) => item.ID === ID && areSameUrls(item.peerURLs, peerURLs)),
+      ),
+    );
     const urlsIn = (members: readonly Member[] | undefined): string | undefined =>
       members
         ?.find(({ ID }) => ID === id)
@@ -50,15 +46,13 @@ export const memberUpdate: Command = explainingRefusal(
 export const memberPromote: Command = explainingRefusal("promote", async ({ args, session }) => {
   const member = parseMemberArgument(args);
   const openSession = await session();
-  const { id, response } = await changeMember(openSession, member, {
-    invalidIdMessage: INVALID_ID_MESSAGE,
-    apply: (ID) =>
-      applyChange(
-        openSession,
-        (options) => openSession.client.cluster.memberPromote(ID, options),
-        (members) => members.some((item) => item.ID === ID && !item.isLearner),
-      ),
-  });
+  const { id, response } = await changeMember(openSession, member, (ID) =>
+    applyChange(
+      openSession,
+      (options) => openSession.client.cluster.memberPromote(ID, options),
+      (members) => members.some((item) => item.ID === ID && !item.isLearner),
+    ),
+  );
   const outcome = outcomeFor(openSession, isName(member));
   return { kind: "memberPromote", id, response, outcome };
 });

@@ -38,10 +38,8 @@ export const moveLeader: Command = explainingRefusal(
   async ({ args, session }) => {
     const member = singleArgument(args, "move-leader command needs 1 argument");
     const openSession = await session();
-    const { id: to, response } = await changeMember(openSession, member, {
-      invalidIdMessage: "%s",
-      apply: (id) => transfer(openSession, id),
-    });
+    const apply = (id: bigint): Promise<Transfer> => transfer(openSession, id);
+    const { id: to, response } = await changeMember(openSession, member, apply, "%s");
     return { kind: "moveLeader", from: response.from, to, response: response.response };
   },
 );

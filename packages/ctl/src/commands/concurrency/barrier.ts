@@ -1,8 +1,7 @@
 import { Barrier, DoubleBarrier } from "@kvorum/client";
 import { toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
-import { badArguments, CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badArguments, commandError, CtlError } from "../../ctl-error.ts";
 import type { Listing } from "../../report.ts";
 import { withLease, leaseTimingFromFlags, LOST, runWhileHeld } from "./held-lease.ts";
 
@@ -66,11 +65,10 @@ export const barrierEnter: Command = async (context) => {
           : await runWhileHeld(context, { held: barrier.signal, interruption: signal }, program, {
               env: io.env,
             });
-      if (failure === LOST) throw new CtlError(ExitCode.error, LOST_MESSAGE);
+      if (failure === LOST) throw commandError(LOST_MESSAGE);
       // After an interruption, the revocation of the lease leaves the barrier.
       if (failure === undefined || !signal.aborted) await barrier.leave({ signal });
       if (failure !== undefined) throw new CtlError(failure.exitCode, failure.message);
     },
   );
-  return undefined;
 };

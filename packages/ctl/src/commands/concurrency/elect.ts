@@ -2,8 +2,7 @@ import { RangeResponse } from "@kvorum/proto";
 import { Election } from "@kvorum/client";
 import { toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
-import { badArguments, CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badArguments, commandError } from "../../ctl-error.ts";
 import { type HeldLease, lossError, waitWhileHeld, withLease } from "./held-lease.ts";
 
 interface Campaign extends HeldLease {
@@ -19,7 +18,7 @@ async function observe(
     const response = RangeResponse.create({ kvs: [leader] });
     await context.print({ kind: "get", response, valueOnly: false });
   }
-  if (!interruption.signal.aborted) throw new CtlError(ExitCode.error, "elect: observer lost");
+  if (!interruption.signal.aborted) throw commandError("elect: observer lost");
 }
 
 /** Campaigns, and holds leadership until interrupted. Revoking the lease then resigns. */
@@ -54,5 +53,4 @@ export const elect: Command = async (context) => {
     if (proposal === undefined) await observe(context, state);
     else await campaign(context, state, proposal);
   });
-  return undefined;
 };

@@ -53,26 +53,21 @@ export const groupJoin: Command = async (context) => {
   // A join waits indefinitely if the name is in use, so first check that the cluster responds within the command
   // timeout.
   await call((options) => client.kv.get(toBytes(`${group}/`), options));
-  const interruption = trapSignals();
+  using interruption = trapSignals();
+  const member = await new Group(client, toBytes(group)).join(name, {
+    value: toBytes(value),
+    sequential: context.flags.bool("sequential"),
+    ttlSeconds: context.flags.number("ttl"),
+    signal: interruption.signal,
+  });
+  const unsubscribe = member.onChange((isMember) => {
+    if (!isMember) context.io.err("Warning: lost the membership; rejoining\n");
+  });
   try {
-    const member = await new Group(client, toBytes(group)).join(name, {
-      value: toBytes(value),
-      sequential: context.flags.bool("sequential"),
-      ttlSeconds: context.flags.number("ttl"),
-      signal: interruption.signal,
-    });
-    const unsubscribe = member.onChange((isMember) => {
-      if (!isMember) context.io.err("Warning: lost the membership; rejoining\n");
-    });
-    try {
-      if (program.length > 0) await runAsMember(context, member, program);
-      else await holdUntilSignal(context, member, interruption);
-    } finally {
-      unsubscribe();
-      await member.leave();
-    }
+    if (program.length > 0) await runAsMember(context, member, program);
+    else await holdUntilSignal(context, member, interruption);
   } finally {
-    interruption.release();
+    unsubscribe();
+    await member.leave();
   }
-  return undefined;
 };

@@ -19,7 +19,7 @@ function memberJson({
 
 /** Prints the current members, then every join, departure and value change until interrupted. */
 async function watchMembers({ print }: CommandContext, group: Group): Promise<void> {
-  const interruption = trapSignals();
+  using interruption = trapSignals();
   const printEvents = async (event: string, members: readonly GroupMember[]): Promise<void> => {
     for (const member of members) {
       const line = `${event} ${formatName(member)}${event === "left" ? "" : ` ${formatKey(member.value)}`}`;
@@ -27,14 +27,10 @@ async function watchMembers({ print }: CommandContext, group: Group): Promise<vo
       await print({ kind: "listing", lines: () => [line.trimEnd()], json });
     }
   };
-  try {
-    for await (const { joined, left, changed } of group.watch({ signal: interruption.signal })) {
-      await printEvents("left", left);
-      await printEvents("joined", joined);
-      await printEvents("changed", changed);
-    }
-  } finally {
-    interruption.release();
+  for await (const { joined, left, changed } of group.watch({ signal: interruption.signal })) {
+    await printEvents("left", left);
+    await printEvents("joined", joined);
+    await printEvents("changed", changed);
   }
 }
 

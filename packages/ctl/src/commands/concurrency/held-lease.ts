@@ -2,8 +2,7 @@
 import { once } from "node:events";
 import { Session as LeaseSession, type SessionOptions } from "@kvorum/client";
 import type { CommandContext } from "../../command.ts";
-import { badArguments, CtlError, Explanation } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badArguments, commandError, CtlError, Explanation } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
 import { type SignalTrap, trapSignals } from "../../io/signals.ts";
 import type { Session } from "../../session/session.ts";
@@ -59,7 +58,7 @@ export async function withLease(
 /** Returns the error for a lost resource. A session that is still alive has no cause of its own. */
 export function lossError(message: string, { loss }: LeaseSession): CtlError {
   const cause = loss ?? new Explanation(`${message}: the key was deleted, or its lease revoked`);
-  return new CtlError(ExitCode.error, message, { cause });
+  return commandError(message, { cause });
 }
 
 /** Resolves to true on an interruption, and to false if the resource is lost first. */

@@ -3,8 +3,7 @@ import { hostname } from "node:os";
 import type { Election, LeaderWork } from "@kvorum/client";
 import { fromBytes, toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
-import { badArguments, CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badArguments, commandError, CtlError } from "../../ctl-error.ts";
 import { INTERRUPTED, type ProgramFailure } from "../../io/run-program.ts";
 import { trapSignals } from "../../io/signals.ts";
 import {
@@ -51,10 +50,10 @@ function leaderTask(
       outcome === undefined &&
       !(await isStillHeld(await context.session(), election.key, { held, interruption }))
     ) {
-      throw new CtlError(ExitCode.error, "lost leadership before the program finished");
+      throw commandError("lost leadership before the program finished");
     }
     if (outcome === LOST && flags.bool("again")) io.err(`${LOST_MESSAGE}; campaigning again\n`);
-    if (outcome === LOST) throw new CtlError(ExitCode.error, LOST_MESSAGE);
+    if (outcome === LOST) throw commandError(LOST_MESSAGE);
     if (outcome !== undefined) throw new CtlError(outcome.exitCode, outcome.message);
   };
 }
@@ -71,7 +70,7 @@ export const lead: Command = async (context) => {
   // The campaign has no timeout, so first check that the cluster responds. --again skips the check and waits until the
   // cluster is reachable.
   if (!again) await call((options) => client.kv.get(toBytes(`${name}/`), options));
-  const interruption = trapSignals(TERMINATING_SIGNALS);
+  using interruption = trapSignals(TERMINATING_SIGNALS);
   const { signal } = interruption;
   try {
     await client.withLeadership(toBytes(name), leaderTask(context, program, signal), {
@@ -86,7 +85,5 @@ export const lead: Command = async (context) => {
     // Stopping a candidate that is still waiting is not an error.
     if (STOP_REQUESTS.includes(signal.reason)) return undefined;
     throw new CtlError(INTERRUPTED.exitCode, INTERRUPTED.message);
-  } finally {
-    interruption.release();
   }
 };

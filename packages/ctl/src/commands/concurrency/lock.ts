@@ -2,8 +2,7 @@ import { Mutex, type QueueLock, type Session, RwLock, Semaphore } from "@kvorum/
 import { fromBytes, toBytes } from "@kvorum/proto/go";
 import { wasIgnored } from "@kvorum/proto/unix";
 import type { Command, CommandContext } from "../../command.ts";
-import { badArguments, CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badArguments, commandError, CtlError } from "../../ctl-error.ts";
 import {
   type HeldLease,
   isStillHeld,
@@ -22,7 +21,7 @@ import {
 const PROGRAM_TTL_SECONDS_MIN = 10;
 
 function lockError(message: string, lease?: Session): CtlError {
-  return new CtlError(ExitCode.error, message, { cause: lease?.loss });
+  return commandError(message, { cause: lease?.loss });
 }
 
 /** Scripts for etcdctl may give any TTL, because a late renewal costs them nothing there. */
@@ -116,7 +115,6 @@ export const lock: Command = async (context) => {
   }
   const isLikeEtcdctl = !context.flags.changed("grace");
   await holdLock(context, (lease) => new Mutex(lease, toBytes(name)), program, isLikeEtcdctl);
-  return undefined;
 };
 
 function rwlock(mode: "read" | "write"): Command {
@@ -126,7 +124,6 @@ function rwlock(mode: "read" | "write"): Command {
       throw badArguments(`rwlock ${mode} takes a lock name and an optional command to execute`);
     }
     await holdLock(context, (lease) => new RwLock(lease, toBytes(name))[mode], program);
-    return undefined;
   };
 }
 
@@ -141,5 +138,4 @@ export const semaphore: Command = async (context) => {
   const maxHolders = /^\d{1,9}$/.test(limit) ? Number(limit) : 0;
   if (maxHolders === 0) throw badArguments(`the limit must be a positive integer, got ${limit}`);
   await holdLock(context, (lease) => new Semaphore(lease, toBytes(name), maxHolders), program);
-  return undefined;
 };

@@ -2,8 +2,7 @@ import { CallError, Queue, type WaitOptions } from "@kvorum/client";
 import { keyMissing, type KeyValue, putOp, RangeResponse } from "@kvorum/proto";
 import { toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
-import { badArguments, CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badArguments, commandError, CtlError, ioError } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
 import { withLease, leaseTimingFromFlags, LOST, runWhileHeld } from "./held-lease.ts";
 
@@ -14,8 +13,7 @@ const LOST_MESSAGE = "the program was terminated, and the item goes to the next 
 async function readValue({ args, io }: CommandContext): Promise<Uint8Array> {
   const [, argument] = args;
   if (argument !== undefined) return toBytes(argument);
-  const { readAll } = await import("../../io/stdin-lines.ts");
-  const input = await readAll(io.stdin);
+  const input = Buffer.concat(await io.stdin.toArray());
   if (input.length === 0) {
     throw badArguments("queue add requires a value as an argument or on stdin");
   }
@@ -70,7 +68,7 @@ async function printNext(context: CommandContext, queue: Queue, options: WaitOpt
       () => "the item is back in the queue",
       (cause: unknown) => `the item may be lost: ${formatError(cause)}`,
     );
-    throw new CtlError(ExitCode.io, `${formatError(error)}; ${outcome}`);
+    throw ioError(`${formatError(error)}; ${outcome}`);
   }
   return true;
 }
@@ -94,7 +92,7 @@ async function processNext(
         lost.reason instanceof CallError
           ? "the cluster was unreachable for too long"
           : "the claim was revoked";
-      throw new CtlError(ExitCode.error, `${reason}: ${LOST_MESSAGE}`);
+      throw commandError(`${reason}: ${LOST_MESSAGE}`);
     }
     if (failure !== undefined) throw new CtlError(failure.exitCode, failure.message);
   };
@@ -117,7 +115,6 @@ export const queueTake: Command = async (context) => {
       program.length === 0
         ? await printNext(context, queue, options)
         : await processNext(context, queue, options, program);
-    if (!hadItem) throw new CtlError(ExitCode.error, `the queue ${name} is empty`);
+    if (!hadItem) throw commandError(`the queue ${name} is empty`);
   });
-  return undefined;
 };

@@ -1,13 +1,11 @@
 import { resolve } from "node:path";
-import { withScheme } from "@kvorum/proto";
+import { CONTEXT_NAME, contextsPath, withScheme } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import {
   type Context,
-  CONTEXT_NAME,
   type Contexts,
   getContext,
-  contextsPath,
   readContexts,
   SECRET_FLAGS,
   writeContexts,
@@ -59,11 +57,9 @@ function collectSettings(
   omitted: readonly string[],
 ): ReadonlyMap<string, FlagValue> {
   const found = new Map<string, FlagValue>();
-  for (const { name, kind } of CONTEXT_FLAGS) {
+  for (const { name } of CONTEXT_FLAGS) {
     if (!flags.changed(name) || omitted.includes(name)) continue;
-    if (kind === "bool") found.set(name, flags.bool(name));
-    else if (kind === "strings") found.set(name, flags.strings(name));
-    else found.set(name, FILE_FLAGS.has(name) ? resolve(flags.string(name)) : flags.string(name));
+    found.set(name, FILE_FLAGS.has(name) ? resolve(flags.string(name)) : flags.get(name));
   }
   // Split user:password, because an embedded password would override one passed to a later command.
   const [, user, password] = /^([^:]*):(.*)$/s.exec(String(found.get("user") ?? "")) ?? [];

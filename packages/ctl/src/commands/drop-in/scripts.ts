@@ -7,8 +7,7 @@ import { delimiter, dirname, join, resolve } from "node:path";
 import { quote } from "@kvorum/proto/go";
 import { shellQuote } from "@kvorum/proto/text";
 import type { Command } from "../../command.ts";
-import { badArguments, badFeature, commandError, CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badArguments, badFeature, commandError, ioError } from "../../ctl-error.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
 import type { Io } from "../../io/io.ts";
 import { formatOsError } from "../../io/os-error.ts";
@@ -30,7 +29,7 @@ function attempt<T>(operation: string, path: string, work: () => T): T {
   try {
     return work();
   } catch (error) {
-    throw new CtlError(ExitCode.io, formatOsError(operation, error, path));
+    throw ioError(formatOsError(operation, error, path));
   }
 }
 

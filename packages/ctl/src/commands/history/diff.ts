@@ -1,5 +1,6 @@
 /** `diff`: compares keys between two points in time, two clusters or two snapshot files. */
 import { isIP } from "node:net";
+import { CONTEXT_NAME, contextsPath } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
 import { chooseContexts, withContextConnectionFlags } from "../../contexts/choose-context.ts";
 import { CREDENTIAL_FLAGS } from "../../contexts/credentials.ts";
@@ -24,12 +25,7 @@ import { loadSecretWarning } from "../../session/secret-warning.ts";
 import { choosePrinter } from "../../session/choose-printer.ts";
 import { openClient } from "../../session/session.ts";
 import { optionalTimeFlag, parseTimeFlag } from "../shared/time-flag.ts";
-import {
-  type Context,
-  CONTEXT_NAME,
-  contextsPath,
-  readContexts,
-} from "../../contexts/context-file.ts";
+import { type Context, readContexts } from "../../contexts/context-file.ts";
 import { formatError } from "../../format-error.ts";
 import type { Printer } from "../../printers/printer.ts";
 import { Output } from "../../printers/output.ts";
@@ -169,18 +165,14 @@ async function diffClusters(context: CommandContext, prefix: string): Promise<bo
     throw badArguments("--against is empty; specify a context name or endpoints");
   }
   const local = await session();
-  const other = await openOther(context, local.flags);
-  try {
-    const remote: Store = { client: other, call: local.call };
-    const range = prefixRange(prefix);
-    return await printDifferences(
-      context,
-      local.printer,
-      diffRanges(readPages(local, range), readPages(remote, range)),
-    );
-  } finally {
-    other.close();
-  }
+  using other = await openOther(context, local.flags);
+  const remote: Store = { client: other, call: local.call };
+  const range = prefixRange(prefix);
+  return await printDifferences(
+    context,
+    local.printer,
+    diffRanges(readPages(local, range), readPages(remote, range)),
+  );
 }
 
 const USAGE =

@@ -1,8 +1,8 @@
 /** `history`: lists the changes to a key or a prefix, newest first. */
+import type { KeyRange } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
 import { badArguments } from "../../ctl-error.ts";
 import type { Style } from "../../io/style.ts";
-import type { KeyRange } from "../../input/key-range.ts";
 import {
   HistoryUnavailableError,
   formatHistoryStart,

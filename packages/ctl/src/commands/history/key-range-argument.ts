@@ -1,7 +1,8 @@
 /** Returns the key range that a history command operates on: one key or, with `--prefix`, a prefix. */
+import type { KeyRange } from "@kvorum/proto";
 import type { CommandContext } from "../../command.ts";
 import { badArguments } from "../../ctl-error.ts";
-import { type KeyRange, singleKeyRange, prefixRange } from "../../input/key-range.ts";
+import { singleKeyRange, prefixRange } from "../../input/key-range.ts";
 
 export function keyRangeArgument(command: string, { args, flags }: CommandContext): KeyRange {
   const [key] = args;

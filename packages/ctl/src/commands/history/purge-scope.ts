@@ -1,9 +1,9 @@
 /** Decides whether the name given to `history purge` is one key or a prefix. */
-import { EtcdError, EtcdErrors, Event_EventType } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, Event_EventType, hasStatus, type KeyRange } from "@kvorum/proto";
 import { toBytes } from "@kvorum/proto/go";
 import { commandError } from "../../ctl-error.ts";
 import type { Io } from "../../io/io.ts";
-import { type KeyRange, singleKeyRange, prefixRange } from "../../input/key-range.ts";
+import { singleKeyRange, prefixRange } from "../../input/key-range.ts";
 import { formatKey } from "../../printers/format-key.ts";
 import type { Session } from "../../session/session.ts";
 
@@ -115,7 +115,7 @@ function isKnown(
       }
       return isRestricted && "hidden";
     } catch (error) {
-      if (error instanceof EtcdError && error.is(EtcdErrors.permissionDenied)) return undefined;
+      if (hasStatus(error, EtcdErrors.permissionDenied)) return undefined;
       throw error;
     }
   });

@@ -1,6 +1,7 @@
 /** `history purge`: permanently removes the history of a key or a prefix. */
 import {
   Auth,
+  hasStatus,
   type PurgeResponse,
   Event_EventType,
   EtcdError,
@@ -87,7 +88,7 @@ async function requireRoot({ client, call }: Store): Promise<void> {
   try {
     await call((options) => client.call(Auth.userList, {}, options));
   } catch (error) {
-    if (!(error instanceof EtcdError && error.is(EtcdErrors.permissionDenied))) throw error;
+    if (!hasStatus(error, EtcdErrors.permissionDenied)) throw error;
     throw commandError(`nothing was purged: ${ROOT_REQUIRED_MESSAGE}`);
   }
 }

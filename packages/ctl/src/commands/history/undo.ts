@@ -1,5 +1,5 @@
 /** `undo`: reverts a key, or all keys under a prefix, to an earlier state. */
-import type { MemberDetails } from "@kvorum/proto";
+import type { KeyRange } from "@kvorum/proto";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import { planUndo, type UndoRequest } from "../../bulk/plan-undo.ts";
 import { checkPreviewFlags, runBulkChange } from "../../bulk/run-bulk-change.ts";
@@ -7,7 +7,7 @@ import type { SkippedKeys } from "../../bulk/skipped-keys.ts";
 import { EMPTY_PREFIX_WARNING } from "../../bulk/undo-hint.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { badArguments, commandError } from "../../ctl-error.ts";
-import type { KeyRange } from "../../input/key-range.ts";
+import { tryReadDetails } from "../../diagnosis/old-release.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import { getMap, getString } from "../../kubernetes/tree.ts";
 import { rejectIfPrefix } from "../../history/reject-if-prefix.ts";
@@ -118,13 +118,10 @@ async function redirectFromShadow(session: Session): Promise<Store> {
   const { client, call, endpoints } = session;
   const [endpoint] = endpoints;
   if (endpoint === undefined || endpoints.length > 1) return session;
-  const found: { about?: MemberDetails } = {};
-  const onAbout = (about: MemberDetails): void => void (found.about = about);
+
   // The command reports a failure itself, and a user without the root role may be denied the status.
-  await call((options) => client.maintenance.status(endpoint, { ...options, onAbout })).catch(
-    () => undefined,
-  );
-  if (found.about?.migration?.isShadow !== true) return session;
+  const about = await tryReadDetails(session, endpoint);
+  if (about?.migration?.isShadow !== true) return session;
   const shadow = { call, client: session.createExtraClient() };
   await call((options) => client.syncEndpoints(options));
   return shadow;

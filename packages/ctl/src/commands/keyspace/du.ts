@@ -1,5 +1,5 @@
 /** `du`: reports space usage by key prefix. */
-import { EtcdError, EtcdErrors, GrpcCode, isTransient } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, GrpcCode, hasStatus, isTransient } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { badArguments, commandError } from "../../ctl-error.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
@@ -85,8 +85,7 @@ async function measureUsage(
       if (!(error instanceof EtcdError)) throw error;
       if (error.code === GrpcCode.Unimplemented) break;
       const mayRetry =
-        error.is(EtcdErrors.compacted) ||
-        error.is(EtcdErrors.contextDeadlineExceeded) ||
+        hasStatus(error, EtcdErrors.compacted, EtcdErrors.contextDeadlineExceeded) ||
         isTransient(error);
       if (!mayRetry || attempt === ATTEMPTS_MAX) throw error;
     }
@@ -105,10 +104,6 @@ export const du: Command = async ({ args, flags, io, session }) => {
   const oldVersions = flags.bool("old-versions");
   const query = { prefix, oldVersions, separator, depth, top: top === 0 ? undefined : top };
   const store = await session();
-  const spinner = await openSpinner(io, "reading");
-  try {
-    return usageReport(await measureUsage(store, query, (text) => spinner.show(text)), oldVersions);
-  } finally {
-    spinner.end();
-  }
+  using spinner = await openSpinner(io, "reading");
+  return usageReport(await measureUsage(store, query, (text) => spinner.show(text)), oldVersions);
 };

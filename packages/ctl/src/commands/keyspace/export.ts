@@ -1,9 +1,10 @@
 /** `export`: writes keys as human-readable text that suits diffs and version control. */
+import type { KeyRange } from "@kvorum/proto";
 import { quote, toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import { badArguments, badFeature, commandError } from "../../ctl-error.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
-import { type KeyRange, prefixRange } from "../../input/key-range.ts";
+import { prefixRange } from "../../input/key-range.ts";
 import { formatKeyCount } from "../../printers/format-key.ts";
 import { FORMAT_NAMES, type FormatName, loadFormat } from "../../keyspace/files/formats.ts";
 import { markFields, recordFields } from "../../keyspace/files/record.ts";

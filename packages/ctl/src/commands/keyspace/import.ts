@@ -39,15 +39,11 @@ async function withKeyFile(
   // A progress bar would interfere with typed input.
   const isInteractive = path === "-" && io.stdinIsTerminal;
   const terminal = { stderrIsTTY: io.stderrIsTTY && !isInteractive };
-  const file = await withProgressBar(terminal, { title: "Reading", unit: "bytes" }, (bar) =>
+  await using file = await withProgressBar(terminal, { title: "Reading", unit: "bytes" }, (bar) =>
     readKeyFile(path, io, { format, prefix: prefixFlag(context), onProgress: bar.advance }),
   );
   for (const warning of file.warnings) io.err(`Warning: ${warning}\n`);
-  try {
-    await use(file);
-  } finally {
-    await file.close();
-  }
+  await use(file);
 }
 
 /** Rejects a file with keys outside `--prefix`, because the flag implies that no other keys are written. */

@@ -1,10 +1,9 @@
-import { DeleteRangeRequest } from "@kvorum/proto";
+import { DeleteRangeRequest, type KeyRange } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import { badArguments } from "../../ctl-error.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import type { Io } from "../../io/io.ts";
-import type { KeyRange } from "../../input/key-range.ts";
 import { pause } from "../../io/pause.ts";
 import { parseKeyRange, PREFIX_FROM_KEY_CONFLICT } from "../shared/arguments.ts";
 import { DECODE_FLAGS } from "../shared/flags.ts";

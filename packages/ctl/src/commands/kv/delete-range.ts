@@ -1,10 +1,15 @@
 import { compare } from "@kvorum/client";
-import { type DeleteRangeRequest, type DeleteRangeResponse, RequestOp } from "@kvorum/proto";
+import {
+  type DeleteRangeRequest,
+  type DeleteRangeResponse,
+  type KeyRange,
+  RequestOp,
+} from "@kvorum/proto";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import { commonPrefix, formatUndoHint } from "../../bulk/undo-hint.ts";
 import { commandError } from "../../ctl-error.ts";
 import type { Io } from "../../io/io.ts";
-import { isOpenEnded, type KeyRange } from "../../input/key-range.ts";
+import { isOpenEnded } from "../../input/key-range.ts";
 import { confirmDeletion, isInteractive, CONFIRM_THRESHOLD } from "../../io/confirm.ts";
 import { readPages, PinnedReader, type Store } from "../../keyspace/pages.ts";
 import type { Session } from "../../session/session.ts";

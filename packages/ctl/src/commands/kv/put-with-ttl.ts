@@ -8,10 +8,9 @@ import {
   randomLeaseId,
   UnreachableError,
 } from "@kvorum/client";
-import { EtcdError, EtcdErrors, type PutRequest, PutResponse } from "@kvorum/proto";
+import { EtcdErrors, hasStatus, type PutRequest, PutResponse } from "@kvorum/proto";
 import type { CommandContext } from "../../command.ts";
-import { commandError, CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { commandError, interruptedError } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
 import type { Io } from "../../io/io.ts";
 import { trapSignals } from "../../io/signals.ts";
@@ -102,7 +101,7 @@ class KeyLease {
     try {
       await this.#revoke();
     } catch (error) {
-      if (error instanceof EtcdError && error.is(EtcdErrors.leaseNotFound)) return;
+      if (hasStatus(error, EtcdErrors.leaseNotFound)) return;
       this.#warn(`has no keys, but could not be revoked (${formatError(error)})`);
     }
   }
@@ -130,18 +129,14 @@ export async function putWithTtl(
   const report = { kind: "put", response: PutResponse.create(), lease: lease.id } as const;
   (await choosePrinter(path, flags, store.flags)).print(report, new Output());
   // A signal cancels no request, because that would make its outcome unknown. A second one ends the process.
-  const trap = trapSignals(["SIGINT", "SIGTERM", "SIGHUP"]);
+  using trap = trapSignals(["SIGINT", "SIGTERM", "SIGHUP"]);
   void trap.interrupted.then(() => trap.release());
-  try {
-    const granted = await lease.grant();
-    if (trap.signal.aborted) {
-      await lease.revoke();
-      throw new CtlError(ExitCode.interrupted, "interrupted; the key was not written");
-    }
-    const response = await lease.put(request);
-    if (granted > ttl) io.err(`Warning: the TTL is ${granted}s, which is the cluster's minimum\n`);
-    return { ...report, response };
-  } finally {
-    trap.release();
+  const granted = await lease.grant();
+  if (trap.signal.aborted) {
+    await lease.revoke();
+    throw interruptedError("interrupted; the key was not written");
   }
+  const response = await lease.put(request);
+  if (granted > ttl) io.err(`Warning: the TTL is ${granted}s, which is the cluster's minimum\n`);
+  return { ...report, response };
 }

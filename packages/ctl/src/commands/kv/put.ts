@@ -56,10 +56,7 @@ function checkTtl(flags: FlagValues): void {
 export const put: Command = async (context) => {
   const { args, flags, io, session } = context;
   if (flags.changed("ttl")) checkTtl(flags);
-  const readValue = async (): Promise<Uint8Array> => {
-    const { readAll } = await import("../../io/stdin-lines.ts");
-    return readAll(io.stdin);
-  };
+  const readValue = async (): Promise<Uint8Array> => Buffer.concat(await io.stdin.toArray());
   const request = await buildPutRequest(args, flags, readValue);
   if (flags.changed("ttl")) return (await import("./put-with-ttl.ts")).putWithTtl(context, request);
   const { client, call } = await session();

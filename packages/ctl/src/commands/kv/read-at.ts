@@ -1,7 +1,7 @@
 /** `get --at`: returns the result that `get` would have returned at an earlier time or revision. */
 import {
-  EtcdError,
   EtcdErrors,
+  hasStatus,
   type KeyValue,
   type RangeRequest,
   type RangeResponse,
@@ -9,6 +9,7 @@ import {
 import type { CommandContext } from "../../command.ts";
 import { commandError } from "../../ctl-error.ts";
 import { openHistory } from "../../history/open-history.ts";
+import { readHeader } from "../../keyspace/pages.ts";
 import { type Select, selectInMemory } from "./select-keys.ts";
 import { IncompleteRanges } from "../../history/incomplete-ranges.ts";
 import { parseTimeFlag } from "../shared/time-flag.ts";
@@ -26,7 +27,7 @@ export async function readAt(
   try {
     if (await history.isComplete(request, revision)) return await read({ ...request, revision });
   } catch (error) {
-    if (!(error instanceof EtcdError) || !error.is(EtcdErrors.compacted)) throw error;
+    if (!hasStatus(error, EtcdErrors.compacted)) throw error;
   }
   const incomplete = new IncompleteRanges(revision);
   // The history would apply the request's limit before the keys are filtered, sorted and counted.
@@ -42,8 +43,5 @@ export async function readAt(
       io.err(`Warning: ${incomplete.warning}, so keys may be missing\n`);
     }
   }
-  const { header } = await store.call((options) =>
-    store.client.kv.range({ key, keysOnly: true }, options),
-  );
-  return { ...response, header };
+  return { ...response, header: await readHeader(store, key) };
 }

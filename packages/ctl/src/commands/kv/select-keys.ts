@@ -47,11 +47,7 @@ export function matchesRevisions(kv: KeyValue, request: Selection): boolean {
 export type Select = (pages: AsyncIterable<readonly KeyValue[]>) => Promise<RangeResponse>;
 
 export function selectInMemory(request: Selection): Select {
-  return async (pages) => {
-    const kvs: KeyValue[] = [];
-    for await (const page of pages) for (const kv of page) kvs.push(kv);
-    return selectKeys(kvs, request);
-  };
+  return async (pages) => selectKeys((await Array.fromAsync(pages)).flat(), request);
 }
 
 /** `kvs` must contain all keys of the range, in key order. */

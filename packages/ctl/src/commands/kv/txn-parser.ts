@@ -4,7 +4,7 @@
  */
 import { Compare, Compare_CompareResult, Compare_CompareTarget } from "@kvorum/proto";
 import { parseInt64, quote, toBytes, toSafeNumber, unquotePrefix } from "@kvorum/proto/go";
-import { CtlError } from "../../ctl-error.ts";
+import { CtlError, invalidInput } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { parseAnyLeaseId } from "../../input/ids.ts";
 
@@ -37,10 +37,6 @@ function scanComparison(text: string): {
   const operand = unquotePrefix(last);
   if (operand === undefined) return { key: key.value, operator };
   return { key: key.value, operator, operand: operand.value, rest: last.slice(operand.end).trim() };
-}
-
-export function invalidInput(message: string, hint?: string): CtlError {
-  return new CtlError(ExitCode.invalidInput, message, { hint });
 }
 
 function parseNumber(operand: string, line: string): number {

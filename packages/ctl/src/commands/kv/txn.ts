@@ -1,6 +1,6 @@
 import { type Compare, RequestOp, TxnRequest } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
-import { badArguments } from "../../ctl-error.ts";
+import { badArguments, invalidInput } from "../../ctl-error.ts";
 import {
   type CommandSpec,
   defineCommand,
@@ -18,7 +18,7 @@ import { argify, hasOpenQuote } from "../../input/argify.ts";
 import { checkUnquotedRange } from "../../input/range-mistake.ts";
 import { findUnread, sharedLines } from "../../io/shared-lines.ts";
 import { type Warn, warnOfIgnored } from "../shared/arguments.ts";
-import { parseCompare, invalidInput } from "./txn-parser.ts";
+import { parseCompare } from "./txn-parser.ts";
 import { buildDeleteRequest } from "./del.ts";
 import { buildRangeRequest } from "./get.ts";
 import { buildPutRequest } from "./put.ts";

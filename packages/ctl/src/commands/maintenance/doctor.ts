@@ -27,13 +27,11 @@ export const doctor: Command = async (context) => {
   if (args.length > 0) throw badArguments("doctor takes no arguments");
   const checks = skipChecks(context, CHECKS);
   const collector = await openCollector(await context.session());
-  const spinner = await openSpinner(io, "checking the members");
   let state: ClusterState;
-  try {
+  {
+    using _spinner = await openSpinner(io, "checking the members");
     const waitsForHash = checks.some(({ name }) => name === "hashes");
     state = await collector.addLargestPrefixes(await collector.collectDeep(waitsForHash));
-  } finally {
-    spinner.end();
   }
   const diagnosis = addUnresponsiveGaps(withNotes(diagnose(state, checks), state), state);
   const roundTrips = reportRoundTrips(state);

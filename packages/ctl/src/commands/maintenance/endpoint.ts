@@ -1,5 +1,5 @@
 import type { CallOptions, Client } from "@kvorum/client";
-import { type MemberDetails, AlarmType, EtcdError, EtcdErrors } from "@kvorum/proto";
+import { hasStatus, type MemberDetails, AlarmType, EtcdErrors } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
 import { commandError, SilentExit } from "../../ctl-error.ts";
 import { formatFault } from "../../diagnosis/checks/faults.ts";
@@ -36,9 +36,8 @@ async function describeFaults({ client, call }: Session, endpoint: string): Prom
   try {
     await call((options) => client.maintenance.status(endpoint, { ...options, onAbout }));
   } catch (error) {
-    const refusals = [EtcdErrors.permissionDenied, EtcdErrors.userEmpty];
-    const isDenied = error instanceof EtcdError && refusals.some((status) => error.is(status));
-    if (!isDenied) return formatError(error);
+    if (!hasStatus(error, EtcdErrors.permissionDenied, EtcdErrors.userEmpty))
+      return formatError(error);
   }
   return (details?.health?.faults ?? []).map(formatFault).join("; ");
 }
@@ -59,7 +58,7 @@ async function checkHealth(
       session.client.kv.range({ key: HEALTH_KEY }, { ...options, endpoint }),
     );
   } catch (thrown) {
-    const denied = thrown instanceof EtcdError && thrown.is(EtcdErrors.permissionDenied);
+    const denied = hasStatus(thrown, EtcdErrors.permissionDenied);
     if (!denied) error = formatError(thrown);
     await explain(thrown);
   }

@@ -2,6 +2,7 @@
 import type { Diagnosis } from "../../diagnosis/diagnose.ts";
 import type { Io } from "../../io/io.ts";
 import { requireScreen } from "../../io/require-terminal.ts";
+import { unlessAborted } from "../../io/signals.ts";
 import { singlePaneFrame, textLine } from "../../ui/frame.ts";
 import { QUIT_KEYS, Terminal } from "../../ui/terminal/terminal.ts";
 import { terminalSize } from "../../ui/terminal/terminal-size.ts";
@@ -43,7 +44,7 @@ export async function watchStatus(io: Io, poll: () => Promise<readonly string[]>
   };
   const stop = new AbortController();
   let failure: Error | undefined;
-  const terminal = await Terminal.create({
+  using terminal = await Terminal.create({
     onKey: (key) => QUIT_KEYS.has(key) && stop.abort(),
     onInvalidate: draw,
     onError: (error) => {
@@ -52,25 +53,12 @@ export async function watchStatus(io: Io, poll: () => Promise<readonly string[]>
     },
   });
   terminal.open();
-  try {
-    while (!stop.signal.aborted) {
-      const lines = await unlessAborted(poll(), stop.signal);
-      if (lines === undefined) break;
-      displayed = lines;
-      draw();
-      if (!(await tryPause(REFRESH_INTERVAL_MS, stop.signal))) break;
-    }
-  } finally {
-    terminal.close();
+  while (!stop.signal.aborted) {
+    const lines = await unlessAborted(poll(), stop.signal);
+    if (lines === undefined) break;
+    displayed = lines;
+    draw();
+    if (!(await tryPause(REFRESH_INTERVAL_MS, stop.signal))) break;
   }
   if (failure !== undefined) throw failure;
-}
-
-/** Resolves to undefined as soon as the signal is aborted. Leaves nothing on the signal, which outlives many polls. */
-function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
-  return new Promise((resolve, reject) => {
-    const onAbort = (): void => resolve(undefined);
-    signal.addEventListener("abort", onAbort);
-    work.finally(() => signal.removeEventListener("abort", onAbort)).then(resolve, reject);
-  });
 }

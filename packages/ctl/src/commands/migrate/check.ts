@@ -146,7 +146,7 @@ function describeStricterSettings(etcd: readonly MemberState[]): string[] {
   const members = new Map<string, string[]>();
   for (const { name, deep } of etcd) {
     for (const warning of findStricterSettings(valueOf(deep.settings) ?? new Map())) {
-      members.set(warning, [...(members.get(warning) ?? []), name]);
+      members.getOrInsert(warning, []).push(name);
     }
   }
   return [...members].map(([warning, names]) => sanitize(`${names.join(", ")}: ${warning}`));

@@ -1,5 +1,5 @@
 /** `migrate finalize`: ends a migration from etcd. */
-import { EtcdError, EtcdErrors, Migration } from "@kvorum/proto";
+import { EtcdErrors, hasStatus, Migration } from "@kvorum/proto";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command } from "../../command.ts";
 import { refuse } from "../../ctl-error.ts";
@@ -48,11 +48,7 @@ async function readHashes(
     );
     return new Set(scopes).size === 1 ? responses.map(({ hash }) => hash) : undefined;
   } catch (error) {
-    if (
-      error instanceof EtcdError &&
-      (error.is(EtcdErrors.futureRevision) || error.is(EtcdErrors.compacted))
-    )
-      return undefined;
+    if (hasStatus(error, EtcdErrors.futureRevision, EtcdErrors.compacted)) return undefined;
     throw error;
   }
 }

@@ -1,5 +1,5 @@
 /** Reads a cluster for the `migrate` commands. */
-import { Auth, EtcdError, EtcdErrors } from "@kvorum/proto";
+import { Auth, EtcdErrors, hasStatus } from "@kvorum/proto";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { CommandContext } from "../../command.ts";
 import { tlsOptions } from "../../connection/client-options.ts";
@@ -8,12 +8,8 @@ import { openCollector } from "../../diagnosis/collect.ts";
 import { diagnose, listUnsafe, QUICK_CHECKS } from "../../diagnosis/diagnose.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { readPage } from "../../diagnosis/member-http.ts";
-import {
-  type ClusterState,
-  type MemberState,
-  type Observation,
-  responsiveMembers,
-} from "../../diagnosis/observations.ts";
+import type { ClusterState, MemberState, Observation } from "../../diagnosis/observations.ts";
+import { describeUnlisted } from "../../diagnosis/stop-safety.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Session } from "../../session/session.ts";
 import { checkOutputFormat } from "../shared/result.ts";
@@ -45,17 +41,7 @@ export async function observeCluster(
   const collector = await openCollector(session);
   const state = await (isDeep ? collector.collectDeep() : collector.collectWithRecords());
   if (state.memberListError !== undefined) {
-    const [failure] = state.members.flatMap(({ name, status }) =>
-      "missing" in status ? [{ name, ...status }] : [],
-    );
-    const reason =
-      failure && responsiveMembers(state).length === 0
-        ? `${failure.name}: ${failure.missing}`
-        : state.memberListError;
-    throw new NoMemberListError(
-      ExitCode.error,
-      `cannot list the members: ${reason}; ${failure?.advice ?? "check --endpoints and the credentials"}`,
-    );
+    throw new NoMemberListError(ExitCode.error, describeUnlisted(state));
   }
   const timeoutMs = session.flags.milliseconds("command-timeout");
   const options = { tls: await tlsOptions(session.flags), timeoutMs };
@@ -74,7 +60,7 @@ export async function isAuthEnabled({ client, call }: Session): Promise<boolean>
   try {
     return (await call((options) => client.call(Auth.authStatus, {}, options))).enabled;
   } catch (error) {
-    if (!(error instanceof EtcdError && error.is(EtcdErrors.permissionDenied))) throw error;
+    if (!hasStatus(error, EtcdErrors.permissionDenied)) throw error;
     throw commandError("permission denied: authenticate as a user with the root role");
   }
 }

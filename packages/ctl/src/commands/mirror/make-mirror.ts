@@ -33,11 +33,12 @@ import { SkippedKeys } from "../../bulk/skipped-keys.ts";
 import { RequestWindow } from "../../bulk/request-window.ts";
 import {
   CompactedDuringReadError,
+  nextKey,
   retryOnCompaction,
   readPages,
   type Store,
 } from "../../keyspace/pages.ts";
-import type { Report } from "../../report.ts";
+import { type Report, textListing } from "../../report.ts";
 import { withDestination } from "../../session/session.ts";
 import { checkDeletions } from "../../bulk/protections.ts";
 import { backOff, withBackoff } from "../../keyspace/back-off.ts";
@@ -47,7 +48,6 @@ import type { Change } from "./revision-backlog.ts";
 
 const PAGE_SIZE = 1000;
 const REPORT_INTERVAL_MS = 30_000;
-const ZERO_BYTE: Uint8Array = Buffer.of(0);
 
 const PROBE_TTL_SECONDS = 60;
 
@@ -65,15 +65,9 @@ interface Clusters {
   readonly advice: DestinationAdvice;
 }
 
-interface MirrorRoute extends Clusters {
-  readonly prefix: Uint8Array;
-  readonly destinationPrefix: Uint8Array;
-}
-
 /** Throws if the mirror would endlessly replicate its own writes. */
-async function rejectLoop(route: MirrorRoute): Promise<void> {
-  if (!startsWith(route.destinationPrefix, route.prefix)) return;
-  if (!(await isSameCluster(route))) return;
+async function rejectLoop(clusters: Clusters): Promise<void> {
+  if (!(await isSameCluster(clusters))) return;
   throw badArguments(
     "the destination is the source cluster, so the mirror would replicate its own writes; " +
       "specify a --prefix, and a --dest-prefix that does not start with it",
@@ -185,8 +179,8 @@ class Mirror {
   }
 
   async checkForLoop(): Promise<void> {
-    const [prefix, destinationPrefix] = [toBytes(this.#prefix), this.#destinationPrefix];
-    await rejectLoop({ ...this.#clusters, prefix, destinationPrefix });
+    if (!startsWith(this.#destinationPrefix, toBytes(this.#prefix))) return;
+    await rejectLoop(this.#clusters);
   }
 
   /** Copies all keys. Returns the header with the revision at which they were read. */
@@ -211,7 +205,7 @@ class Mirror {
       this.#reportSkipped();
       const last = kvs.at(-1);
       if (!more || last === undefined) return header;
-      range = { ...range, key: Buffer.concat([last.key, ZERO_BYTE]) };
+      range = { ...range, key: nextKey(last.key) };
     }
   }
 
@@ -248,12 +242,8 @@ class Mirror {
     }
     this.#reportSkipped();
     const skipped = this.#skipped.fields;
-    const lines = (): readonly string[] => [`${formatKeyCount(keys)} copied`];
-    return {
-      kind: "listing",
-      lines,
-      json: () => ({ revision, keys, ...(skipped && { skipped }) }),
-    };
+    const fields = { revision, keys, ...(skipped && { skipped }) };
+    return textListing([`${formatKeyCount(keys)} copied`], fields);
   }
 
   /** Replicates changes from a revision onward, until an error occurs. */
@@ -318,7 +308,7 @@ async function run(
     if (flags.changed("rev")) throw badArguments("--once and --rev are mutually exclusive");
     return retryOnCompaction(() => mirror.copyOnce(call));
   }
-  const timer = setInterval(() => io.out(`${mirror.total}\n`), REPORT_INTERVAL_MS);
+  using _timer = setInterval(() => io.out(`${mirror.total}\n`), REPORT_INTERVAL_MS);
   try {
     await mirror.checkForLoop();
     const rev = flags.number("rev");
@@ -329,8 +319,6 @@ async function run(
     const isSourceRestored = error instanceof WatchCompactedError && error.isRestored;
     const cause = isSourceRestored ? new Explanation(SOURCE_RESTORED) : error;
     throw commandError(formatWatchError(error), { cause });
-  } finally {
-    clearInterval(timer);
   }
 }
 

@@ -8,25 +8,15 @@ import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { CommandContext } from "../../command.ts";
 import { badFeature, commandError, CtlError, SilentExit } from "../../ctl-error.ts";
 import { findSplitBrain } from "../../diagnosis/checks/split-brain.ts";
-import { Collector } from "../../diagnosis/collect.ts";
+import { openCollector, withEndpoints } from "../../diagnosis/collect.ts";
 import { responsiveMembers, type ClusterState } from "../../diagnosis/observations.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { tlsOptions } from "../../connection/client-options.ts";
-import type { Session } from "../../session/session.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { readArchiveUrl } from "../shared/archive-flags.ts";
 import { compareRunning } from "./archive.ts";
 import { type SurvivingMember, rescueReport } from "./report.ts";
 import { joinNames, formatSummary } from "./summary.ts";
-
-function withEndpoints(session: Session, endpoints: readonly string[]): Session {
-  return {
-    ...session,
-    endpoints,
-    createExtraClient: (overrides) => session.createExtraClient({ endpoints, ...overrides }),
-  };
-}
 
 /** Returns the responsive members, most up to date first (by last log term, then index), which etcd does not report. */
 function runningMembers(state: ClusterState): readonly SurvivingMember[] {
@@ -92,7 +82,7 @@ export async function rescueEndpoints(
   endpoints: readonly string[],
 ): Promise<undefined> {
   const session = withEndpoints(await context.session(), endpoints);
-  const state = await new Collector(session, await tlsOptions(session.flags)).collect();
+  const state = await (await openCollector(session)).collect();
   const running = runningMembers(state);
   checkRecoveryApplies(state, running);
   const [newest] = running;

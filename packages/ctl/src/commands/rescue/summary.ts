@@ -7,9 +7,7 @@ import { describeArchive, losesWrites } from "./archive.ts";
 
 /** "m1", "m1 and m2", "m1, m2 and m3". */
 export function joinNames(names: readonly string[]): string {
-  const all = names.map(sanitize);
-  const last = all.pop() ?? "";
-  return all.length === 0 ? last : `${all.join(", ")} and ${last}`;
+  return new Intl.ListFormat("en-GB").format(names.map(sanitize));
 }
 
 export interface RescueSummary {

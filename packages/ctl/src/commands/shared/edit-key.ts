@@ -1,23 +1,17 @@
 /** Edits a value in the user's editor, for `edit` and `ui`. The write fails if the key has changed since it was read. */
 import { isUtf8 } from "node:buffer";
 import { isOutcomeUnknown, putOp } from "@kvorum/client";
-import type { KeyValue } from "@kvorum/proto";
 import { hasBom, toUtf8 } from "@kvorum/proto/text";
 import { fromBytes, toBytes } from "@kvorum/proto/go";
 import { badFeature, commandError, type CtlError } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
 import { DraftFile, editorCommand, openEditor } from "../../io/editor.ts";
-import {
-  ConcurrentModificationError,
-  GuardedWriter,
-  type Step,
-} from "../../bulk/guarded-writer.ts";
+import { ConcurrentModificationError, writeIfUnchanged } from "../../bulk/guarded-writer.ts";
 import { formatKey, textField } from "../../printers/format-key.ts";
-import type { Store } from "../../keyspace/pages.ts";
 import { DECODED_INPUT_MESSAGE, isDecodedOutput } from "../../kubernetes/decoded-text.ts";
 import { confirmOrAbort, isInteractive } from "../../io/confirm.ts";
 import { isJson } from "../../plain-json.ts";
-import type { Listing } from "../../report.ts";
+import { type Listing, textListing } from "../../report.ts";
 import type { Io } from "../../io/io.ts";
 import type { Session } from "../../session/session.ts";
 import { withBackoff } from "../../keyspace/back-off.ts";
@@ -43,20 +37,6 @@ function withoutEditorAdditions(saved: Uint8Array, before: Uint8Array): Uint8Arr
   return wasAdded ? edited.subarray(0, -1) : edited;
 }
 
-/** Writes the value if the key is unchanged since it was read. The key keeps its lease. */
-async function writeIfUnchanged(
-  store: Store,
-  key: Uint8Array,
-  value: Uint8Array,
-  before?: KeyValue,
-) {
-  const writer = new GuardedWriter<Step>(withBackoff(store));
-  const operations = [putOp(key, value, { ignoreLease: before !== undefined })];
-  await writer.add({ guards: [{ key, modRevision: before?.modRevision ?? 0 }], operations });
-  await writer.finish();
-  return writer.revision;
-}
-
 /** Wraps an error with the path of the draft file that preserves the user's edits. */
 function draftSavedError(error: unknown, key: Uint8Array, path: string): CtlError {
   const isConflict = error instanceof ConcurrentModificationError;
@@ -69,14 +49,9 @@ function draftSavedError(error: unknown, key: Uint8Array, path: string): CtlErro
 }
 
 function editReport(key: Uint8Array, outcome: string, revision: number): Listing {
-  return {
-    kind: "listing",
-    lines: () => [`${formatKey(key)} ${outcome}`],
-    json: () => {
-      const isChanged = revision > 0;
-      return { ...textField("key", key), changed: isChanged, ...(isChanged && { revision }) };
-    },
-  };
+  const changed = revision > 0;
+  const fields = { ...textField("key", key), changed, ...(changed && { revision }) };
+  return textListing([`${formatKey(key)} ${outcome}`], fields);
 }
 
 /** Runs the editor. Returns an error if it exits with a nonzero status. */
@@ -119,7 +94,9 @@ export async function editKey(
     if (!keepDraft) return editReport(key, "not changed", 0);
     if (isDecodedOutput(fromBytes(text))) throw new Error(DECODED_INPUT_MESSAGE);
     await confirmInvalidJson(io, fromBytes(value), fromBytes(text), mayPrompt);
-    const revision = await writeIfUnchanged(store, key, text, before);
+    const guard = { key, modRevision: before?.modRevision ?? 0 };
+    const put = putOp(key, text, { ignoreLease: before !== undefined });
+    const revision = await writeIfUnchanged(withBackoff(store), guard, put);
     keepDraft = false;
     return editReport(key, before === undefined ? "created" : "changed", revision);
   } catch (error) {

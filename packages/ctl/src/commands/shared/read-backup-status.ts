@@ -1,5 +1,4 @@
-import { BackupStatus } from "@kvorum/proto";
-import { isPermissionDenied } from "../../bulk/read-keys.ts";
+import { BackupStatus, EtcdErrors, hasStatus } from "@kvorum/proto";
 import { commandError } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
 import type { Store } from "../../keyspace/pages.ts";
@@ -19,7 +18,7 @@ export async function readBackupStatus(
     );
     return status ?? BackupStatus.create({});
   } catch (error) {
-    if (!isPermissionDenied(error)) throw error;
+    if (!hasStatus(error, EtcdErrors.permissionDenied)) throw error;
     const text = `${formatError(error)}: ${feature} requires the root role${advice}`;
     throw commandError(text, { cause: error });
   }

@@ -1,8 +1,8 @@
 /** The reports of the backup and restore commands. */
+import { formatTimestamp } from "@kvorum/proto/time";
 import type { CommandContext } from "../../command.ts";
 import { Output } from "../../printers/output.ts";
 import type { Printer } from "../../printers/printer.ts";
-import { formatTimestamp } from "../../printers/wall-time.ts";
 import type { Listing } from "../../report.ts";
 import { choosePrinter } from "../../session/choose-printer.ts";
 

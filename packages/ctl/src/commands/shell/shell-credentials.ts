@@ -1,4 +1,5 @@
 /** Decides which lines of a shell get its credentials: only those for the cluster that the credentials were given for. */
+import { contextsPath } from "@kvorum/proto";
 import type { CommandContext } from "../../command.ts";
 import { hasAddress } from "../../contexts/address.ts";
 import {
@@ -7,7 +8,7 @@ import {
   targetsOtherCluster,
   withContextDefaults,
 } from "../../contexts/choose-context.ts";
-import { type Context, contextsPath, readContexts } from "../../contexts/context-file.ts";
+import { type Context, readContexts } from "../../contexts/context-file.ts";
 import { CREDENTIAL_FLAGS, credentialsFromVariables } from "../../contexts/credentials.ts";
 import { badArguments } from "../../ctl-error.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
@@ -16,15 +17,8 @@ import { CONTEXT_FLAGS } from "../../grammar/global-flags.ts";
 function toContext(name: string, flags: FlagValues): Context {
   const settings = CONTEXT_FLAGS.filter(
     ({ name: flag }) => flags.changed(flag) || flag === "endpoints",
-  ).map(({ name: flag, kind }) => {
-    if (kind === "strings") return [flag, flags.strings(flag)] as const;
-    return [flag, kind === "bool" ? flags.bool(flag) : flags.string(flag)] as const;
-  });
-  return {
-    name,
-    flags: new Map<string, (typeof settings)[number][1]>(settings),
-    isReadOnly: false,
-  };
+  ).map(({ name: flag }) => [flag, flags.get(flag)] as const);
+  return { name, flags: new Map(settings), isReadOnly: false };
 }
 
 const hasCredentials = ({ flags }: Context): boolean =>

@@ -4,7 +4,7 @@ import { toBytes } from "@kvorum/proto/go";
 import type { CommandContext } from "../../command.ts";
 import { chooseContexts, ENDPOINT_FLAGS, isOverridden } from "../../contexts/choose-context.ts";
 import { CREDENTIAL_FLAGS, withoutCredentialVariables } from "../../contexts/credentials.ts";
-import { badArguments, CtlError } from "../../ctl-error.ts";
+import { badArguments, invalidInput } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import {
   allFlags,
@@ -169,7 +169,7 @@ async function readTxn(source: LineSource): Promise<Readable> {
       if (line === undefined) {
         const message =
           "the txn is incomplete and was not sent; end each of its three blocks with an empty line";
-        throw new CtlError(ExitCode.invalidInput, message);
+        throw invalidInput(message);
       }
     }
   }

@@ -14,7 +14,7 @@ test("a copy goes to /var/tmp if TMPDIR cannot take it", { skip }, async (t) => 
   t.after(() => (process.env["TMPDIR"] = previous));
   process.env["TMPDIR"] = "/dev/null/missing";
   const spool = await openSpool(4, undefined);
-  t.after(() => spool.close());
+  t.after(() => spool[Symbol.asyncDispose]());
   await spool.append(Buffer.from("data"));
   assert.equal(await readFile(spool.path, "utf8"), "data");
 });

@@ -213,13 +213,9 @@ export class Retention {
     const [directory, name] = [this.#directory, snapshotName(file)];
     if (directory.localPath !== undefined && !file.isCompressed)
       return work(directory.pathOf(name));
-    const spool = await openSpool(this.#stored.get(name)?.bytes ?? 0, directory.localPath);
-    try {
-      for await (const chunk of readUncompressed(directory, name)) await spool.append(chunk);
-      return await work(spool.path);
-    } finally {
-      await spool.close();
-    }
+    await using spool = await openSpool(this.#stored.get(name)?.bytes ?? 0, directory.localPath);
+    for await (const chunk of readUncompressed(directory, name)) await spool.append(chunk);
+    return await work(spool.path);
   }
 }
 

@@ -3,9 +3,8 @@ import { EtcdError, GrpcCode, provenanceWarnings } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { Command, CommandContext } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { interruptedError, ioError } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { LINE_BREAK } from "../../io/escape.ts";
 import { deriveIo, type Io } from "../../io/io.ts";
@@ -79,7 +78,7 @@ async function download(session: Session, io: Io, target: SaveTarget): Promise<D
   const { flags } = session;
   const { directory, retention } = target;
   const { endpoints } = session.own ?? session;
-  const progress = await openProgress(io, `saving snapshot of ${endpoints.join(",")}`);
+  using progress = await openProgress(io, `saving snapshot of ${endpoints.join(",")}`);
   const start = process.hrtime.bigint();
   // A large database takes longer than the default timeout, so only an explicit --command-timeout applies.
   const timeout = flags.changed("command-timeout") ? flags.number("command-timeout") : 0;
@@ -123,9 +122,7 @@ async function download(session: Session, io: Io, target: SaveTarget): Promise<D
     const hint = isCorrupt
       ? "; use --skip-corrupt to save everything except the corrupt records"
       : "";
-    throw new CtlError(ExitCode.interrupted, `${formatError(error)}${hint}`, { cause: error });
-  } finally {
-    progress.end();
+    throw interruptedError(`${formatError(error)}${hint}`, { cause: error });
   }
 }
 
@@ -156,7 +153,7 @@ async function prune(
     return [...ahead, ...unrelated, ...corrupt].toSorted();
   } catch (error) {
     const text = `${pathOf(provenance)} is saved, but older snapshots could not be deleted: ${formatError(error)}`;
-    throw new CtlError(ExitCode.io, text, { cause: error });
+    throw ioError(text, { cause: error });
   }
 }
 

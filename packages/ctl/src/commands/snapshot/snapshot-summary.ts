@@ -1,10 +1,10 @@
 /** Describes snapshots to people and to scripts. */
 import { type SnapshotProvenance, UNKNOWN_MEMBER_ID } from "@kvorum/proto";
+import { formatZonedTime } from "@kvorum/proto/time";
 import type { SnapshotDescription } from "@kvorum/server/offline";
 import type { CommandContext } from "../../command.ts";
 import { alignLines } from "../../printers/columns.ts";
 import { formatAge } from "../../printers/format-age.ts";
-import { formatZonedTime } from "../../printers/wall-time.ts";
 
 export type SummaryRow = readonly [label: string, value: string];
 

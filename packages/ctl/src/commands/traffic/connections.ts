@@ -1,5 +1,11 @@
 /** Selects the members for `client` commands, and formats their connections and blocks. */
-import type { ClientBlock, ClientFilter, ConnectionInfo, WatchedRange } from "@kvorum/proto";
+import {
+  type ClientBlock,
+  type ClientFilter,
+  type ConnectionInfo,
+  prefixEnd,
+  type WatchedRange,
+} from "@kvorum/proto";
 import { formatDurationMs, quote } from "@kvorum/proto/go";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import type { CommandContext } from "../../command.ts";
@@ -7,7 +13,7 @@ import { commandError } from "../../ctl-error.ts";
 import { formatClient } from "../../diagnosis/traffic/client-name.ts";
 import { type FoundMember, openMemberFinder } from "../../diagnosis/traffic/member-finder.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
-import { isOpenEnded, prefixEnd } from "../../input/key-range.ts";
+import { isOpenEnded } from "../../input/key-range.ts";
 import { formatAge } from "../../printers/format-age.ts";
 import { formatKey, textField } from "../../printers/format-key.ts";
 import type { TableData } from "../../printers/table-data.ts";

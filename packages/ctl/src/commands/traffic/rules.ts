@@ -1,6 +1,6 @@
 /** Provides the helpers that the `limit` and `protect` commands share. */
 import type { CallOptions, Client } from "@kvorum/client";
-import { Auth, EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
+import { Auth, EtcdError, EtcdErrors, GrpcCode, hasStatus } from "@kvorum/proto";
 import { commandError } from "../../ctl-error.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { formatKey } from "../../printers/format-key.ts";
@@ -33,7 +33,7 @@ export async function isUnknownUser(
     await client.call(Auth.userGet, { name }, options);
     return false;
   } catch (error) {
-    return error instanceof EtcdError && error.is(EtcdErrors.userNotFound);
+    return hasStatus(error, EtcdErrors.userNotFound);
   }
 }
 

@@ -2,11 +2,12 @@
  * Parses the keys to watch and the command to run for each event. The keys come from the arguments or the environment.
  */
 import type { WatchOptions } from "@kvorum/client";
+import type { KeyRange } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
 import { badArguments } from "../../ctl-error.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import type { KeyGlob } from "../../input/key-glob.ts";
-import { type KeyRange, singleKeyRange, rangeBetween, prefixRange } from "../../input/key-range.ts";
+import { singleKeyRange, rangeBetween, prefixRange } from "../../input/key-range.ts";
 
 export interface WatchTarget {
   /** Key and range end. */

@@ -2,7 +2,7 @@
 import { EMPTY_BYTES, type Event, ResponseHeader, WatchResponse } from "@kvorum/proto";
 import { WatchCompactedError, type Watcher } from "@kvorum/client";
 import { quote } from "@kvorum/proto/go";
-import { CtlError, SilentExit } from "../../ctl-error.ts";
+import { commandError, CtlError, SilentExit } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { runProgram } from "../../io/run-program.ts";
 import type { CommandContext } from "../../command.ts";
@@ -31,8 +31,7 @@ function tooLargeError({ flags }: CommandContext, { kv }: Event): CtlError {
   const remedy = flags.bool("omit-value")
     ? `handle that revision by hand, remove any --resume-file, and continue with --rev ${revision + 1}`
     : `continue with --omit-value and the same --resume-file or --rev ${revision}, and let the program read values with "get"`;
-  return new CtlError(
-    ExitCode.error,
+  return commandError(
     `the change of ${key} at revision ${revision} is too large for the program's environment: ${remedy}`,
   );
 }

@@ -1,8 +1,7 @@
 /** `watch -i`: reads "watch …" and "progress" commands from stdin. The watches run concurrently. */
 import type { Watcher } from "@kvorum/client";
 import type { CommandContext } from "../../command.ts";
-import { badArguments, CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badArguments, invalidInput } from "../../ctl-error.ts";
 import { scanArguments, toFlagValues } from "../../grammar/scan-arguments.ts";
 import { argify } from "../../input/argify.ts";
 import { sharedLines } from "../../io/shared-lines.ts";
@@ -24,7 +23,8 @@ class InteractiveWatch {
   constructor(context: CommandContext, envKeys: readonly string[]) {
     this.#context = context;
     this.#envKeys = envKeys;
-    const { promise, reject } = createRejectable();
+    const { promise, reject } = Promise.withResolvers<never>();
+    promise.catch(() => undefined); // Prevents an unhandled rejection while nothing awaits the promise.
     this.failed = promise;
     this.#fail = reject;
   }
@@ -46,7 +46,7 @@ class InteractiveWatch {
   }
 
   /** Cancels the watches without printing anything. */
-  close(): void {
+  [Symbol.dispose](): void {
     for (const watcher of this.#watchers) watcher.cancel();
   }
 
@@ -86,30 +86,19 @@ class InteractiveWatch {
   }
 }
 
-function createRejectable(): { promise: Promise<never>; reject: (error: unknown) => void } {
-  let reject: (error: unknown) => void = () => undefined;
-  const promise = new Promise<never>((_, rejectPromise) => (reject = rejectPromise));
-  promise.catch(() => undefined); // Prevents an unhandled rejection while nothing awaits the promise.
-  return { promise, reject };
-}
-
 /** Never resolves: even EOF on stdin is an error. */
 export async function watchInteractive(
   context: CommandContext,
   envKeys: readonly string[],
 ): Promise<never> {
   await context.session();
-  const interactive = new InteractiveWatch(context, envKeys);
+  using interactive = new InteractiveWatch(context, envKeys);
   const lines = sharedLines(context.io);
-  try {
-    for (;;) {
-      const line = await Promise.race([lines.next(), interactive.failed]);
-      if (line === undefined) {
-        throw new CtlError(ExitCode.invalidInput, "error reading watch request line: EOF");
-      }
-      await interactive.line(line);
+  for (;;) {
+    const line = await Promise.race([lines.next(), interactive.failed]);
+    if (line === undefined) {
+      throw invalidInput("error reading watch request line: EOF");
     }
-  } finally {
-    interactive.close();
+    await interactive.line(line);
   }
 }

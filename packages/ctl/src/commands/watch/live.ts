@@ -1,11 +1,10 @@
 /** `watch --live PREFIX`: shows the keys in a table that updates as they change. */
-import type { KeyValue } from "@kvorum/proto";
+import type { KeyRange, KeyValue } from "@kvorum/proto";
 import type { CommandContext } from "../../command.ts";
-import { badArguments, badFeature, CtlError } from "../../ctl-error.ts";
+import { badArguments, badFeature, interruptedError } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
 import type { KeyGlob } from "../../input/key-glob.ts";
-import { type KeyRange, prefixRange } from "../../input/key-range.ts";
+import { prefixRange } from "../../input/key-range.ts";
 import { readPages, retryOnCompaction, type Store } from "../../keyspace/pages.ts";
 import { chooseDecoder } from "../../session/choose-decoder.ts";
 import { LiveRows } from "../../ui/live/live-rows.ts";
@@ -48,7 +47,7 @@ export async function watchLive(
   const { kvs, revision } = await retryOnCompaction(() => readInitialKeys(store, range, glob));
   const rows = new LiveRows(decoder);
   rows.load(kvs, revision);
-  const watcher = store.client.watch({ ...range, startRevision: revision + 1, hasLeader: true });
+  using watcher = store.client.watch({ ...range, startRevision: revision + 1, hasLeader: true });
   const title = glob?.pattern ?? (prefix || "all keys");
   try {
     const hasKeyboard = io.stdinIsTerminal;
@@ -59,10 +58,8 @@ export async function watchLive(
       hasKeyboard,
     });
   } catch (error) {
-    throw new CtlError(ExitCode.interrupted, `watch was canceled (${formatError(error)})`, {
+    throw interruptedError(`watch was canceled (${formatError(error)})`, {
       cause: error,
     });
-  } finally {
-    watcher.cancel();
   }
 }

@@ -1,13 +1,11 @@
 import { readFile } from "node:fs/promises";
 import { RestoreDetector } from "@kvorum/client";
-import type { ResponseHeader } from "@kvorum/proto";
+import type { KeyRange, ResponseHeader } from "@kvorum/proto";
 import { toUtf8 } from "@kvorum/proto/text";
-import { badArguments, CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badArguments, CtlError, interruptedError, ioError } from "../../ctl-error.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
 import { runOnExit } from "../../io/run-on-exit.ts";
 import { formatOsError } from "../../io/os-error.ts";
-import type { KeyRange } from "../../input/key-range.ts";
 import { parseJson } from "../../plain-json.ts";
 
 const SAVE_DELAY_MIN_MS = 100;
@@ -15,10 +13,6 @@ const SAVE_DELAY_MIN_MS = 100;
 const SAVE_DELAY_FACTOR = 9;
 
 const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
-
-function ioError(text: string, cause: unknown): CtlError {
-  return new CtlError(ExitCode.io, text, { cause });
-}
 
 /** Identifies a watch. A saved position is invalid for another key range, another pattern or another cluster. */
 export interface WatchIdentity {
@@ -54,7 +48,7 @@ export class PositionFile {
       text = toUtf8(await readFile(this.#path)).toString();
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-      throw ioError(formatOsError("open", error, this.#path), error);
+      throw ioError(formatOsError("open", error, this.#path), { cause: error });
     }
     const stored = parse(text);
     if (stored === undefined) throw this.#invalidFileError("is not a watch --resume-file");
@@ -96,10 +90,7 @@ export class PositionFile {
 
   /** Returns the error of a watch that cannot report every change since its position. */
   gapError(cause: string): CtlError {
-    return new CtlError(
-      ExitCode.interrupted,
-      `${cause}, so the watch would miss changes: ${this.#remedy}`,
-    );
+    return interruptedError(`${cause}, so the watch would miss changes: ${this.#remedy}`);
   }
 
   get #remedy(): string {
@@ -127,10 +118,8 @@ export class PositionFile {
     try {
       AtomicFile.writeSync({ path, text });
     } catch (error) {
-      throw ioError(
-        `could not write ${path} (${formatOsError("open", error, `${path}.part`)})`,
-        error,
-      );
+      const reason = formatOsError("open", error, `${path}.part`);
+      throw ioError(`could not write ${path} (${reason})`, { cause: error });
     }
     this.#unsaved = undefined;
     const delayMs = Math.max(SAVE_DELAY_MIN_MS, SAVE_DELAY_FACTOR * (performance.now() - startMs));

@@ -3,12 +3,18 @@
  * the next response, so delivery is at least once: a crash may repeat an event but never loses one.
  */
 import { WatchCompactedError, type WatchOptions } from "@kvorum/client";
-import { Event, Event_EventType, KeyValue, ResponseHeader, WatchResponse } from "@kvorum/proto";
+import {
+  Event,
+  Event_EventType,
+  type KeyRange,
+  KeyValue,
+  ResponseHeader,
+  WatchResponse,
+} from "@kvorum/proto";
 import type { CtlError } from "../../ctl-error.ts";
-import type { KeyRange } from "../../input/key-range.ts";
 import type { KeyGlob } from "../../input/key-glob.ts";
 import { Spool } from "../../input/spool.ts";
-import type { Store } from "../../keyspace/pages.ts";
+import { readHeader, type Store } from "../../keyspace/pages.ts";
 import type { Change } from "../../history/history.ts";
 import { openHistory } from "../../history/open-history.ts";
 import { PositionFile } from "./position-file.ts";
@@ -31,13 +37,6 @@ function toEvent({ key, revision, before, after }: Change): Event {
     kv: after ?? KeyValue.create({ key, modRevision: revision }),
     prevKv: before,
   });
-}
-
-async function readHeader({ store, watch: { key } }: ResumedWatchOptions): Promise<ResponseHeader> {
-  const { header } = await store.call((options) =>
-    store.client.kv.range({ key, keysOnly: true }, options),
-  );
-  return header ?? ResponseHeader.create();
 }
 
 class ResumedWatch {
@@ -91,18 +90,14 @@ class ResumedWatch {
     const first = this.#position === undefined ? watch.startRevision : this.#position + 1;
     // Request progress notifications, so that the position of an idle watch does not fall behind compaction.
     const options = { ...watch, startRevision: first ?? 0, progressNotify: true };
-    const watcher = store.client.watch(options);
-    try {
-      for await (const response of watcher) {
-        const { created, events, header } = response;
-        if (created || events.length > 0 || watch.progressNotify === true) yield response;
-        const isCurrent = !created || options.startRevision === 0;
-        const reachedRevision =
-          events.at(-1)?.kv?.modRevision ?? (isCurrent ? header?.revision : undefined);
-        this.#advanceTo(reachedRevision ?? 0);
-      }
-    } finally {
-      watcher.cancel();
+    using watcher = store.client.watch(options);
+    for await (const response of watcher) {
+      const { created, events, header } = response;
+      if (created || events.length > 0 || watch.progressNotify === true) yield response;
+      const isCurrent = !created || options.startRevision === 0;
+      const reachedRevision =
+        events.at(-1)?.kv?.modRevision ?? (isCurrent ? header?.revision : undefined);
+      this.#advanceTo(reachedRevision ?? 0);
     }
   }
 
@@ -117,30 +112,26 @@ class ResumedWatch {
 
   /** The history yields the newest change first, so a spool reverses the changes. */
   async *#replay(changes: AsyncIterable<Change>, compactRevision: number): CatchUp {
-    const spool = new Spool();
-    try {
-      let revision = compactRevision;
-      for await (const change of changes) {
-        revision = Math.max(revision, change.revision);
-        if (this.#options.glob?.matches(change.key) === false) continue;
-        await spool.add(Event.encode(toEvent(change)));
-      }
-      const header = ResponseHeader.create({ revision });
-      for await (const records of spool.readBackward()) {
-        const events = records.map((record) => Event.decode(record));
-        if (events.length > 0) yield WatchResponse.create({ header, events });
-      }
-      return revision;
-    } finally {
-      await spool.close();
+    await using spool = new Spool();
+    let revision = compactRevision;
+    for await (const change of changes) {
+      revision = Math.max(revision, change.revision);
+      if (this.#options.glob?.matches(change.key) === false) continue;
+      await spool.add(Event.encode(toEvent(change)));
     }
+    const header = ResponseHeader.create({ revision });
+    for await (const records of spool.readBackward()) {
+      const events = records.map((record) => Event.decode(record));
+      if (events.length > 0) yield WatchResponse.create({ header, events });
+    }
+    return revision;
   }
 }
 
 /** Reads the position file before the watch starts, so that an invalid file fails the command. */
 export async function resumeWatch(options: ResumedWatchOptions): Promise<Responses> {
   const { watch, path } = options;
-  const header = await readHeader(options);
+  const header = await readHeader(options.store, watch.key);
   const file = new PositionFile(path, {
     range: watch,
     glob: options.glob?.pattern,

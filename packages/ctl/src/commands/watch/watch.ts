@@ -1,6 +1,5 @@
 import type { Command } from "../../command.ts";
-import { badArguments, CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { badArguments, interruptedError } from "../../ctl-error.ts";
 import { chooseDecoder } from "../../session/choose-decoder.ts";
 import { DECODE_FLAGS } from "../shared/flags.ts";
 import { filterEvents } from "./filter-events.ts";
@@ -53,5 +52,5 @@ export const watch: Command = async (context) => {
       ? store.client.watch(watch)
       : await (await import("./resume.ts")).resumeWatch({ store, watch, glob, path });
   await follow(context, glob ? filterEvents(responses, glob) : responses, { command, printer });
-  throw new CtlError(ExitCode.interrupted, "watch is canceled by the server");
+  throw interruptedError("watch is canceled by the server");
 };

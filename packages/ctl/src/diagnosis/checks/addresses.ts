@@ -5,7 +5,7 @@ import { kvorumctl } from "../../advice/suggested-command.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { isAutoJoinCluster } from "../data-advice.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
-import { isPresumedRunning } from "../liveness.ts";
+import { isPresumedRunning, linksTo } from "../liveness.ts";
 import {
   type ClusterState,
   type MemberState,
@@ -23,15 +23,9 @@ interface Change {
 
 const usesTls = (url: string): boolean => url.startsWith("https:");
 
-function listLinksTo({ id }: MemberState, state: ClusterState): PeerLink[] {
-  return responsiveMembers(state)
-    .flatMap(([{ about }]) => about?.peers ?? [])
-    .filter((link) => link.id === hexId(id));
-}
-
 /** Ignores a peer that has yet to apply the update which lists the URL. */
 function findUnlistedLink(member: MemberState, state: ClusterState): PeerLink | undefined {
-  const links = listLinksTo(member, state).filter(
+  const links = linksTo(member, state).filter(
     ({ canSend, unlistedURL: url }) =>
       canSend && url !== undefined && !sharesUrl([url], member.peerUrls),
   );
@@ -43,7 +37,7 @@ function findChange(member: MemberState, state: ClusterState): Change[] {
   const listed = member.peerUrls;
   if (listed.length === 0) return [];
   const reports = responsiveMembers(state).flatMap(([{ about }]) => about ?? []);
-  const links = listLinksTo(member, state);
+  const links = linksTo(member, state);
   const isCutOff =
     links.some(({ canSend }) => !canSend) || (valueOf(member.status)?.leader ?? 0n) === 0n;
   const move = reports

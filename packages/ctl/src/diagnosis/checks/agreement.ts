@@ -6,6 +6,7 @@ import type { Member } from "@kvorum/proto";
 import { type Step, step } from "../../advice/step.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import { hexId } from "../../printers/table-data.ts";
+import { listNames } from "../added-names.ts";
 import { compareSteps, KEEP_BOTH_STEP } from "../data-advice.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
 import { type ClusterState, type MemberState, valueOf } from "../observations.ts";
@@ -29,9 +30,6 @@ export const agreement: Check = {
 const CHOOSE_STEP =
   'then choose one side, and stop the other: see "Members disagree" in docs/guides/troubleshooting.md';
 
-const names = (members: readonly MemberState[]): string =>
-  members.map(({ name }) => name).join(", ");
-
 /** Omits what a member publishes at each start, and the role of a read replica, which etcd does not know. */
 function formatEntry({ ID, isLearner, peerURLs }: Member): string {
   return `${isLearner ? "learner" : "voter"} ${hexId(ID)} at ${peerURLs.toSorted().join(",")}`;
@@ -46,7 +44,7 @@ function compareLists(current: readonly MemberState[]): Finding[] {
   const differences = [...new Set(listing.flatMap(entriesOf))].flatMap((entry) => {
     const holders = listing.filter((member) => entriesOf(member).includes(entry));
     return holders.length < listing.length
-      ? `the ${entry} is listed only by ${names(holders)}`
+      ? `the ${entry} is listed only by ${listNames(holders)}`
       : [];
   });
   const [reference, ...others] = sides
@@ -83,7 +81,7 @@ function compareLeaders(current: readonly MemberState[], { members }: ClusterSta
   if (sides.size < 2) return [];
   const parts = [...sides].map(([id, side]) => {
     const leader = members.find((member) => hexId(member.id) === id)?.name ?? id;
-    return `${leader} (according to ${names(side)})`;
+    return `${leader} (according to ${listNames(side)})`;
   });
   const problem = `the members name different leaders: ${parts.join(", ")}`;
   const next = [

@@ -10,6 +10,7 @@ import {
 import { type Step, step, withEffect } from "../../advice/step.ts";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import { hexId } from "../../printers/table-data.ts";
+import { listNames } from "../added-names.ts";
 import { findLostRecords } from "../compare-records.ts";
 import { compareAndRebuildSteps } from "../data-advice.ts";
 import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
@@ -59,11 +60,8 @@ function readUsage({ members }: ClusterState): EtcdUsage | undefined {
   return { hasAuth: all.some((one) => one.hasAuth), hasAlarm: all.some((one) => one.hasAlarm) };
 }
 
-export function findVersionProblems(
-  state: ClusterState,
-  role: MigrationRole,
-  usage: EtcdUsage | undefined = readUsage(state),
-): string[] {
+export function findVersionProblems(state: ClusterState, role: MigrationRole): string[] {
+  const usage = readUsage(state);
   const versions = new Set(listEtcdMembers(state).map(({ status }) => valueOf(status)!.version));
   return [...versions].flatMap((version) => findEtcdVersionProblem(version, role, usage) ?? []);
 }
@@ -133,7 +131,6 @@ function examineVersions(state: ClusterState): Finding[] {
     ({ version, isIgnored }) => isIgnored || findEtcdVersionProblem(version, role, usage),
   );
   if (older.length === 0) return [];
-  const list = (members: typeof etcd): string => members.map(({ name }) => name).join(", ");
   const { hasAuth, hasAlarm } = usage ?? { hasAuth: true, hasAlarm: true };
   const isIgnored = older.some((member) => member.isIgnored);
   const versions = [...new Set(older.map(({ version }) => version))];
@@ -156,13 +153,13 @@ function examineVersions(state: ClusterState): Finding[] {
     // A member that ignores its peers would never learn of the change.
     cause && !isIgnored && step`end that: ${undo}`,
     role === "voter" &&
-      step`convert ${list(etcd)} together: on each, stop etcd, and start kvorum with --adopt-etcd-data --adopt-all-at-once; under systemd, run sudo ${switchAll}`,
+      step`convert ${listNames(etcd)} together: on each, stop etcd, and start kvorum with --adopt-etcd-data --adopt-all-at-once; under systemd, run sudo ${switchAll}`,
     first !== undefined &&
       !versions.includes(first) &&
-      `upgrade ${list(older)} to etcd ${first} or later`,
+      `upgrade ${listNames(older)} to etcd ${first} or later`,
   ].flatMap((option): Step | [] => option || []);
   const problem =
-    `etcd ${versions.join(", ")} on ${list(older)} ${reason}, so ` +
+    `etcd ${versions.join(", ")} on ${listNames(older)} ${reason}, so ` +
     (isIgnored ? "Kvorum exchanges no Raft messages with it" : "the members' data can diverge");
   const alternatives = next.map((option, i) => (i === 0 ? option : step`or ${option}`));
   return [{ where: CLUSTER, severity: "critical", problem, next: alternatives }];

@@ -2,15 +2,14 @@
  * Finds an address for every member, for requests that each member answers for itself. It needs no quorum, and a member
  * that does not respond delays none of the others.
  */
-import { type CallOptions, type Client, parseEndpoint, type TlsOptions } from "@kvorum/client";
+import type { CallOptions, Client, TlsOptions } from "@kvorum/client";
 import type { Member } from "@kvorum/proto";
 import { tlsOptions } from "../../connection/client-options.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { commandError } from "../../ctl-error.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { UNSUPPORTED } from "../../session/error-summary.ts";
 import type { Session } from "../../session/session.ts";
-import { NOT_STARTED, verifyIdentity } from "../collect.ts";
+import { NOT_STARTED, toAddress, verifyIdentity } from "../collect.ts";
 import { EndpointProber, type EndpointView } from "../endpoint-prober.ts";
 import { type Missing, type Observation, valueOf } from "../observations.ts";
 import { Prober } from "../prober.ts";
@@ -35,7 +34,6 @@ export interface FoundMember {
   ask<T>(send: Send<T>): Promise<Answer<T>>;
 }
 
-const toAddress = (endpoint: string): string => parseEndpoint(endpoint, false).target;
 const isUp = ({ status }: EndpointView): boolean => "value" in status;
 
 /** Resolves to the first view that passes the test, or to undefined once all have failed it. */
@@ -70,11 +68,10 @@ export class MemberFinder {
   /** Returns the members in the order of their names. Throws CtlError if no endpoint returns the member list. */
   async find(): Promise<readonly FoundMember[]> {
     const probes = new Map<string, Promise<EndpointView>>();
-    const probe = (endpoint: string): Promise<EndpointView> => {
-      const view = probes.get(toAddress(endpoint)) ?? this.#endpoints.requestStatus(endpoint);
-      probes.set(toAddress(endpoint), view);
-      return view;
-    };
+    const probe = (endpoint: string): Promise<EndpointView> =>
+      probes.getOrInsertComputed(toAddress(endpoint), () =>
+        this.#endpoints.requestStatus(endpoint),
+      );
     const configured = this.#session.endpoints.map(probe);
     const { members, clusterId } = await this.#listMembers(configured);
     const grace = timeLimit(CONFIGURED_GRACE_MS);
@@ -117,7 +114,7 @@ export class MemberFinder {
       failures.set(view.endpoint, `${view.endpoint}: ${explain(list)}`);
     }
     const reasons = [...failures.values()].join("; ");
-    throw new CtlError(ExitCode.error, `cannot list the members: ${reasons}`);
+    throw commandError(`cannot list the members: ${reasons}`);
   }
 
   async #ask<T>(member: string, view: EndpointView, send: Send<T>): Promise<Answer<T>> {

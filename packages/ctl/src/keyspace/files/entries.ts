@@ -1,8 +1,8 @@
 /** Selects the parser for the input and reads its entries. */
 import { InputError } from "@kvorum/proto/text";
+import { peek } from "../../input/peek.ts";
 import { DECODED_HEADER, DECODED_INPUT_MESSAGE } from "../../kubernetes/decoded-text.ts";
 import { MIB } from "./limits.ts";
-import { peek } from "./peek.ts";
 import type { FileEntry } from "./record.ts";
 import { chooseShape, isEntryDocument, type ReadOptions } from "./shapes/choose-shape.ts";
 import { relativeRecord, requirePrefix } from "./shapes/relative-keys.ts";

@@ -124,7 +124,7 @@ test("a named pipe is read to its end, and its records can be read again", {
       [2, 4],
     );
   }
-  await file.close();
+  await file[Symbol.asyncDispose]();
   await assert.rejects(readKeyFile(directory, new MemoryIo([])), {
     exitCode: ExitCode.io,
     message: /is a directory$/,

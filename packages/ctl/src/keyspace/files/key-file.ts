@@ -1,7 +1,6 @@
 /** Reads a key file exactly once, validates all of it, and spools its records for any number of passes. */
 import { readText } from "./read-text.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { invalidInput } from "../../ctl-error.ts";
 import type { Io } from "../../io/io.ts";
 import { Spool } from "../../input/spool.ts";
 import { parseEntries, type EntryOptions } from "./entries.ts";
@@ -47,7 +46,7 @@ class EntrySizeGuard {
   }
 }
 
-export interface KeyFile {
+export interface KeyFile extends AsyncDisposable {
   /** The name to use in messages. */
   readonly name: string;
   readonly keys: number;
@@ -64,7 +63,6 @@ export interface KeyFile {
   has(key: Uint8Array): boolean;
   /** Yields batches in file order. Each record keeps its whole batch in memory, so copy any that you retain. */
   records(): AsyncGenerator<readonly LocatedRecord[], void, void>;
-  close(): Promise<void>;
 }
 
 export interface KeyFileOptions extends ReadOptions {
@@ -137,13 +135,13 @@ export async function readKeyFile(
       async *records() {
         for await (const block of spool.read()) yield block.map(decodeRecord);
       },
-      close: () => spool.close(),
+      [Symbol.asyncDispose]: () => spool.close(),
     };
   } catch (error) {
     await text.return(undefined);
     await spool.close();
     if (!(error instanceof InputError)) throw error;
-    throw new CtlError(ExitCode.invalidInput, error.format(name));
+    throw invalidInput(error.format(name));
   }
 }
 

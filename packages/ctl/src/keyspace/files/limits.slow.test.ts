@@ -28,7 +28,7 @@ test("YAML that is parsed in one unit is limited in size", async () => {
 test("a YAML map may have 200,000 keys", async () => {
   const text = Array.from({ length: 200_000 }, (_, i) => `k${i}: v\n`).join("");
   const file = await readInput(text, { prefix: "/p/" });
-  await file.close();
+  await file[Symbol.asyncDispose]();
   assert.equal(file.keys, 200_000);
 });
 
@@ -46,7 +46,7 @@ test("lists may exceed the limit for one parsed unit", async () => {
     const file = await readInput(start + entries.join(separator) + end);
     let last = "";
     for await (const batch of file.records()) last = batch.at(-1)!.key.toString();
-    await file.close();
+    await file[Symbol.asyncDispose]();
     assert.deepEqual([file.keys, last], [count, `k${count - 1}`]);
   }
 });

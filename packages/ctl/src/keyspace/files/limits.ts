@@ -19,8 +19,7 @@ export const EMPTY_DOCUMENTS_MAX = 10_000;
 export const ALIAS_VALUES_MAX = 1_000_000;
 export const ALIAS_BYTES_MAX: number = 256 * MIB;
 
-export const formatCount = (count: number): string =>
-  String(count).replaceAll(/\B(?=(\d{3})+$)/g, ",");
+export const formatCount = (count: number): string => count.toLocaleString("en");
 
 export const formatSizeLimit = (bytes: number): string =>
   bytes >= 1024 * MIB ? `${bytes / 1024 / MIB} GiB` : `${bytes / MIB} MiB`;

@@ -1,7 +1,7 @@
 /** Reads the text of a key file, and identifies binary files that were given by mistake. */
 import { decodeChunks, hasBom, InputError } from "@kvorum/proto/text";
 import { kvorumctl } from "../../advice/suggested-command.ts";
-import { peek } from "./peek.ts";
+import { peek } from "../../input/peek.ts";
 
 const SNIFFED_BYTES = 32;
 const BOLT_MAGIC = Buffer.of(0xed, 0xda, 0x0c, 0xed);

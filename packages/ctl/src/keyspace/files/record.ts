@@ -30,16 +30,12 @@ export interface PrefixEntry {
 /** The output of all format readers. `isPartial` means that the file omits keys of the range that it lists. */
 export type FileEntry = LocatedRecord | PrefixEntry | { readonly isPartial: true };
 
-export function prefixFields(prefix: Uint8Array): Fields {
-  return textField("prefix", prefix);
-}
-
 /**
  * Returns the first or the last entry of an export. Both have the prefix, so that a filter which keeps one keeps the
  * other. YAML is valid wherever it is cut, so there the mark precedes the prefix.
  */
 export function markFields(mark: "begin" | "end", prefix: Uint8Array, format: FormatName): Fields {
-  const fields = prefixFields(prefix);
+  const fields = textField("prefix", prefix);
   return format === "yaml" ? { export: mark, ...fields } : { ...fields, export: mark };
 }
 

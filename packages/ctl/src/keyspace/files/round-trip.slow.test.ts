@@ -2,12 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { KeyValue, RangeResponse, ResponseHeader } from "@kvorum/proto";
 import * as fc from "fast-check";
+import { textField } from "../../printers/format-key.ts";
 import { createJsonPrinter } from "../../printers/json.ts";
 import { Output } from "../../printers/output.ts";
 import { loadPlainPrinter } from "../../printers/plain/plain-printer.ts";
 import type { Printer } from "../../printers/printer.ts";
 import { FORMAT_NAMES, type FormatName, loadFormat } from "./formats.ts";
-import { type KeyRecord, prefixFields, recordFields } from "./record.ts";
+import { type KeyRecord, recordFields } from "./record.ts";
 import { edgeCaseBytes, edgeCaseText } from "./testing/arbitraries.ts";
 import { assertKeys, readInput, collectRecords } from "./testing/read-input.ts";
 import { exactScalar, stringifyYaml } from "../../printers/yaml-writer.ts";
@@ -51,7 +52,7 @@ async function exportRecords(
   prefix: Buffer = EMPTY_PREFIX,
 ) {
   const { formatEntry } = await loadFormat(format);
-  return [prefixFields(prefix), ...records.map(recordFields)].map(formatEntry).join("");
+  return [textField("prefix", prefix), ...records.map(recordFields)].map(formatEntry).join("");
 }
 
 for (const format of FORMAT_NAMES) {

@@ -1,13 +1,12 @@
 /** Reads the input once and sequentially, so that pipes work like files. */
 import { open } from "node:fs/promises";
 import { pipeline, Readable } from "node:stream";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
+import { ioError } from "../../ctl-error.ts";
+import { peek } from "../../input/peek.ts";
 import type { Io } from "../../io/io.ts";
 import { formatOsError, withOsError } from "../../io/os-error.ts";
 import { InputError } from "@kvorum/proto/text";
 import { INPUT_BYTES_MAX, formatSizeLimit } from "./limits.ts";
-import { peek } from "./peek.ts";
 
 export type OnProgress = (bytesRead: number, totalBytes: number | undefined) => void;
 
@@ -24,20 +23,16 @@ const tooLargeError = (): InputError =>
   );
 
 async function* fileChunks(path: string, onSize: (bytes: number) => void): AsyncGenerator<Buffer> {
-  const file = await withOsError("open", path, () => open(path));
-  try {
-    const stats = await file.stat();
-    if (stats.isFile()) onSize(stats.size);
-    // Do not use a stream: it reads ahead, and a pending read on an idle pipe delays exit after an error.
-    for (;;) {
-      const chunk = Buffer.allocUnsafeSlow(CHUNK_BYTES);
-      const read = () => file.read(chunk, 0, CHUNK_BYTES, null);
-      const { bytesRead } = await withOsError(stats.isDirectory() ? "open" : "read", path, read);
-      if (bytesRead === 0) return;
-      yield bytesRead === CHUNK_BYTES ? chunk : Buffer.from(chunk.subarray(0, bytesRead));
-    }
-  } finally {
-    await file.close();
+  await using file = await withOsError("open", path, () => open(path));
+  const stats = await file.stat();
+  if (stats.isFile()) onSize(stats.size);
+  // Do not use a stream: it reads ahead, and a pending read on an idle pipe delays exit after an error.
+  for (;;) {
+    const chunk = Buffer.allocUnsafeSlow(CHUNK_BYTES);
+    const read = () => file.read(chunk, 0, CHUNK_BYTES, null);
+    const { bytesRead } = await withOsError(stats.isDirectory() ? "open" : "read", path, read);
+    if (bytesRead === 0) return;
+    yield bytesRead === CHUNK_BYTES ? chunk : Buffer.from(chunk.subarray(0, bytesRead));
   }
 }
 
@@ -45,7 +40,7 @@ async function* stdinChunks({ stdin }: Io): AsyncGenerator<Buffer> {
   try {
     yield* stdin as AsyncIterable<Buffer>;
   } catch (error) {
-    throw new CtlError(ExitCode.io, formatOsError("read", error, inputName(STDIN)), {
+    throw ioError(formatOsError("read", error, inputName(STDIN)), {
       cause: error,
     });
   }

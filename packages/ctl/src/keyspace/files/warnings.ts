@@ -11,8 +11,7 @@ export class Warnings {
   readonly #byMessage = new Map<string, { readonly lines: number[]; count: number }>();
 
   readonly add: Warn = (line, message) => {
-    const group = this.#byMessage.get(message) ?? { lines: [], count: 0 };
-    this.#byMessage.set(message, group);
+    const group = this.#byMessage.getOrInsert(message, { lines: [], count: 0 });
     if (group.count++ < LISTED_LINES_MAX) group.lines.push(line);
   };
 

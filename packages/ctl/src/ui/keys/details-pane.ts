@@ -2,9 +2,9 @@
  * The right pane of the keys page: the selected key's value, its history, or the diff of one change. Enter moves the
  * focus here, and Escape returns it to the list.
  */
+import { formatTimestamp } from "@kvorum/proto/time";
 import { formatKey } from "../../printers/format-key.ts";
 import { formatAuthor, getChangeKind } from "../../history/format-change.ts";
-import { formatTimestamp } from "../../printers/wall-time.ts";
 import { leaseId } from "../../printers/table-data.ts";
 import type { UiContext } from "../context.ts";
 import { LatestTaskRunner } from "../latest-task-runner.ts";

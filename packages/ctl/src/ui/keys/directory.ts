@@ -2,9 +2,9 @@
  * An expanded directory whose entries are loaded on demand. It reads no values and skips over each subdirectory after
  * its first keys, so the cost does not depend on the size of the subdirectories.
  */
-import type { KeyValue, RangeResponse } from "@kvorum/proto";
+import { type KeyValue, prefixEnd, type RangeResponse } from "@kvorum/proto";
 import { fromBytes } from "@kvorum/proto/go";
-import { prefixEnd, prefixRange, startsWith } from "../../input/key-range.ts";
+import { prefixRange, startsWith } from "../../input/key-range.ts";
 import { DirectorySplitter } from "../../keyspace/directories.ts";
 import { nextKey, type Store } from "../../keyspace/pages.ts";
 import { summarizeError } from "../../session/error-summary.ts";

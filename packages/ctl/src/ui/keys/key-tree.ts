@@ -1,6 +1,7 @@
 /** The keys as a tree of expandable directories. Only visible rows are loaded. */
 import { toBytes } from "@kvorum/proto/go";
 import { startsWith, prefixRange } from "../../input/key-range.ts";
+import { readHeader } from "../../keyspace/pages.ts";
 import { formatKey } from "../../printers/format-key.ts";
 import type { UiContext } from "../context.ts";
 import { LatestTaskRunner } from "../latest-task-runner.ts";
@@ -93,11 +94,9 @@ export class KeyTree implements KeyList {
 
   /** Returns 0 if the request fails. */
   async #currentRevision(): Promise<number> {
-    const { client, call } = this.#context.session;
     const { key } = prefixRange(this.#context.prefix);
     try {
-      const { header } = await call((options) => client.kv.range({ key, keysOnly: true }, options));
-      return header?.revision ?? 0;
+      return (await readHeader(this.#context.session, key)).revision;
     } catch {
       return 0; // The rows display the error.
     }

@@ -1,16 +1,10 @@
 /** Performs all of the UI's key writes. Not instantiated with `--read-only`. */
 import { deleteOp, putOp } from "@kvorum/client";
-import type { RequestOp } from "@kvorum/proto";
 import { fromBytes } from "@kvorum/proto/go";
 import { kvorumctl } from "../../advice/suggested-command.ts";
 import { singleKeyRange, prefixRange } from "../../input/key-range.ts";
 import { formatKeyCount, formatKey } from "../../printers/format-key.ts";
-import {
-  ConcurrentModificationError,
-  type Guard,
-  GuardedWriter,
-  type Step,
-} from "../../bulk/guarded-writer.ts";
+import { ConcurrentModificationError, writeIfUnchanged } from "../../bulk/guarded-writer.ts";
 import { Plan } from "../../bulk/plan.ts";
 import { planUndo, type UndoRequest } from "../../bulk/plan-undo.ts";
 import type { SkippedKeys } from "../../bulk/skipped-keys.ts";
@@ -154,7 +148,7 @@ export class KeyWriter {
   /** Creates a key. Resolves to false, without writing, if the key exists. */
   async create(name: Uint8Array, value: Uint8Array): Promise<boolean> {
     try {
-      await this.#writeIfUnchanged({ key: name, modRevision: 0 }, putOp(name, value));
+      await writeIfUnchanged(this.#store, { key: name, modRevision: 0 }, putOp(name, value));
       return true;
     } catch (error) {
       if (error instanceof ConcurrentModificationError) return false;
@@ -193,7 +187,11 @@ export class KeyWriter {
       question: `delete ${formatKey(name)}?`,
       run: async () => {
         const guard = { key: name, modRevision: kv.modRevision };
-        return { target, revision: await this.#writeIfUnchanged(guard, deleteOp(name)), count: 1 };
+        return {
+          target,
+          revision: await writeIfUnchanged(this.#store, guard, deleteOp(name)),
+          count: 1,
+        };
       },
     };
   }
@@ -219,10 +217,4 @@ export class KeyWriter {
   }
 
   /** Resolves to the revision of the change. */
-  async #writeIfUnchanged(guard: Guard, operation: RequestOp): Promise<number> {
-    const writer = new GuardedWriter<Step>(this.#store);
-    await writer.add({ guards: [guard], operations: [operation] });
-    await writer.finish();
-    return writer.revision;
-  }
 }

@@ -97,11 +97,10 @@ export async function showLiveTable(options: LiveTableOptions): Promise<void> {
     }
   };
   draw();
-  const timer = setInterval(draw, FRAME_INTERVAL_MS);
+  using _timer = setInterval(draw, FRAME_INTERVAL_MS);
   try {
     await Promise.race([consumeEvents(), view.exited]);
   } finally {
-    clearInterval(timer);
     view.unmount();
   }
 }

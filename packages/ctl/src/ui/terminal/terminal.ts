@@ -47,6 +47,10 @@ export class Terminal {
     this.#invalidate();
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   close(): void {
     this.#view?.unmount();
     this.#view = undefined;

@@ -22,7 +22,7 @@ export async function runTop(finder: MemberFinder, order: Order): Promise<void> 
     }
   };
   const page = new TopPage(() => finder.find(), redraw, order);
-  const terminal = await Terminal.create({
+  using terminal = await Terminal.create({
     onKey: (key) => {
       if (QUIT_KEYS.has(key)) quit();
       else if (page.onKey(key)) redraw();
@@ -31,13 +31,8 @@ export async function runTop(finder: MemberFinder, order: Order): Promise<void> 
     onError: fail,
   });
   const refresh = (): void => void page.refresh().catch(fail);
-  const timer = setInterval(refresh, SLOW_POLL_MS);
-  try {
-    terminal.open();
-    refresh();
-    await finished;
-  } finally {
-    clearInterval(timer);
-    terminal.close();
-  }
+  using _timer = setInterval(refresh, SLOW_POLL_MS);
+  terminal.open();
+  refresh();
+  await finished;
 }

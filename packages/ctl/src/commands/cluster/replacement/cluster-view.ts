@@ -10,7 +10,7 @@ import { type RelayedReport, valueOf } from "../../../diagnosis/observations.ts"
 import { Prober } from "../../../diagnosis/prober.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import type { Session } from "../../../session/session.ts";
-import { AddedNames, type Named, type NamedMember } from "../../../diagnosis/added-names.ts";
+import { type Named, type NamedMember, withAddedNames } from "../../../diagnosis/added-names.ts";
 import { FAST_POLL_MS, pause } from "../../../io/pause.ts";
 
 export interface MemberInfo extends Named {
@@ -87,8 +87,8 @@ export class ClusterView {
         // An advertised URL such as http://localhost:2379 may reach a different cluster from this host.
         .filter(({ status }) => status.header?.clusterId === header?.clusterId)
         .filter((reply) => members.some(({ ID }) => ID === memberIdOf(reply)));
-    const names = new AddedNames(this.#session, this.#prober);
-    const [first, named] = await Promise.all([probeAll(), names.annotate(members)]);
+    const naming = withAddedNames(members, this.#session, this.#prober);
+    const [first, named] = await Promise.all([probeAll(), naming]);
     // The leader's view matters most, so a busy leader gets a second chance.
     const hasLeader = first.some((reply) => memberIdOf(reply) === findLeader(first));
     const replies = hasLeader ? first : await probeAll();

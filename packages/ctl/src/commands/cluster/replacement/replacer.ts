@@ -2,7 +2,7 @@
  * Executes a replacement step by step. It rereads the membership after each step and each failure, so it
  * survives the loss of a leader, and rerunning the command resumes where it stopped.
  */
-import { classifyError, EtcdError, EtcdErrors, sharesUrl } from "@kvorum/proto";
+import { classifyError, EtcdError, EtcdErrors, hasStatus, sharesUrl } from "@kvorum/proto";
 import { commandError } from "../../../ctl-error.ts";
 import { pause, SLOW_POLL_MS } from "../../../io/pause.ts";
 import { hexId } from "../../../printers/table-data.ts";
@@ -298,7 +298,7 @@ export class Replacer {
       this.#isChanged = true;
     } catch (error) {
       // The cluster automatically promotes a member that joined by invitation, and may already have done so.
-      if (!(error instanceof EtcdError && error.is(EtcdErrors.memberNotLearner))) throw error;
+      if (!hasStatus(error, EtcdErrors.memberNotLearner)) throw error;
     }
     report(`${displayName(member)} has its vote.`);
   }

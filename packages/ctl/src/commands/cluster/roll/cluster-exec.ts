@@ -1,7 +1,6 @@
 /** `cluster exec`: runs a command once per member. */
 import type { Command } from "../../../command.ts";
-import { commandError, CtlError } from "../../../ctl-error.ts";
-import { ExitCode } from "../../../exit-codes.ts";
+import { commandError, interruptedError } from "../../../ctl-error.ts";
 import { trapSignals } from "../../../io/signals.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import type { Listing } from "../../../report.ts";
@@ -90,6 +89,6 @@ export const clusterExec: Command = async (context) => {
   if (outcomes.every(({ result }) => result === "done")) return report;
   await context.print(report);
   throw signal.aborted
-    ? new CtlError(ExitCode.interrupted, `interrupted by ${String(signal.reason)}`)
+    ? interruptedError(`interrupted by ${String(signal.reason)}`)
     : commandError(`the command failed for ${listNames(outcomes, "failed")}`);
 };

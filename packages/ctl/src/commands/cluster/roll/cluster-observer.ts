@@ -1,7 +1,11 @@
 /** Observes a cluster repeatedly while its members restart. */
-import { parseEndpoint } from "@kvorum/client";
 import { commandError } from "../../../ctl-error.ts";
-import { type Collector, openCollector } from "../../../diagnosis/collect.ts";
+import {
+  type Collector,
+  openCollector,
+  toAddress,
+  withEndpoints,
+} from "../../../diagnosis/collect.ts";
 import { diagnose, type Diagnosis } from "../../../diagnosis/diagnose.ts";
 import type { Check } from "../../../diagnosis/finding.ts";
 import {
@@ -36,7 +40,6 @@ export async function observeListed(session: Session): Promise<ClusterState> {
 }
 
 function isAdvertised({ endpoint, clientUrls }: MemberState): boolean {
-  const toAddress = (url: string): string => parseEndpoint(url, false).target;
   return clientUrls.some((url) => toAddress(url) === toAddress(endpoint));
 }
 
@@ -58,12 +61,7 @@ export class ClusterObserver {
 
   /** Observes the cluster through these endpoints from now on. */
   use(endpoints: readonly string[]): Promise<Collector> {
-    const session = this.#session;
-    this.#session = {
-      ...session,
-      endpoints,
-      createExtraClient: (overrides) => session.createExtraClient({ endpoints, ...overrides }),
-    };
+    this.#session = withEndpoints(this.#session, endpoints);
     this.#collector = openCollector(this.#session);
     return this.#collector;
   }

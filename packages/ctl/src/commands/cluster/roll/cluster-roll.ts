@@ -1,7 +1,7 @@
 /** `cluster roll`: restarts the members with the operator's command, one at a time or all at once. */
 import { formatDurationMs } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../../command.ts";
-import { badArguments, commandError, CtlError } from "../../../ctl-error.ts";
+import { badArguments, commandError, interruptedError } from "../../../ctl-error.ts";
 import { QUICK_CHECKS } from "../../../diagnosis/diagnose.ts";
 import { type ClusterState, responsiveMembers } from "../../../diagnosis/observations.ts";
 import {
@@ -10,7 +10,6 @@ import {
   findMemberProblem,
   formatTolerance,
 } from "../../../diagnosis/stop-safety.ts";
-import { ExitCode } from "../../../exit-codes.ts";
 import { confirmOrAbort, isInteractive } from "../../../io/confirm.ts";
 import { trapSignals } from "../../../io/signals.ts";
 import { hexId } from "../../../printers/table-data.ts";
@@ -173,7 +172,7 @@ async function rollUnderLock(context: CommandContext, prepared: Preparation): Pr
       await context.print(reportFailure(roller.outcomes, sample));
     }
     if (!signal.aborted) throw error;
-    throw new CtlError(ExitCode.interrupted, `interrupted by ${String(signal.reason)}`);
+    throw interruptedError(`interrupted by ${String(signal.reason)}`);
   } finally {
     trap.release();
     if (!(await lock.release())) io.err("Warning: the roll's lock was lost before its end\n");

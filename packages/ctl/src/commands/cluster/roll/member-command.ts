@@ -1,4 +1,5 @@
 /** The operator's command, with the values of one member filled in. */
+import { addAbortListener } from "node:events";
 import { readFile, stat } from "node:fs/promises";
 import { parseEndpoint } from "@kvorum/client";
 import { canonicalHost, isLoopbackHost } from "@kvorum/proto";
@@ -162,9 +163,8 @@ async function runForwardingSignals(
     child.kill(signal.reason as NodeJS.Signals);
     timer = setTimeout(() => child.kill("SIGKILL"), GRACE_MS);
   };
-  signal.addEventListener("abort", forward, { once: true });
+  using _listener = addAbortListener(signal, forward);
   const failure = await waitForExit(argv, child);
-  signal.removeEventListener("abort", forward);
   clearTimeout(timer);
   return failure;
 }

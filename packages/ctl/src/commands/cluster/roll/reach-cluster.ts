@@ -1,13 +1,13 @@
 /** Reaches the cluster of an interrupted roll, which may have left the given endpoint down, or the cluster without a leader. */
 import { kvorumctl } from "../../../advice/suggested-command.ts";
-import { commandError, CtlError } from "../../../ctl-error.ts";
+import { commandError, interruptedError } from "../../../ctl-error.ts";
 import {
   type ClusterState,
   type MemberState,
   responsiveMembers,
 } from "../../../diagnosis/observations.ts";
-import { ExitCode } from "../../../exit-codes.ts";
 import type { Io } from "../../../io/io.ts";
+import { send } from "../../../io/process-tree.ts";
 import { trapSignals } from "../../../io/signals.ts";
 import { type ClusterObserver, pausePolling } from "./cluster-observer.ts";
 import { expandCommand, STOP_SIGNALS } from "./member-command.ts";
@@ -44,11 +44,7 @@ async function awaitLeader(observer: ClusterObserver, limitMs: number): Promise<
 }
 
 function isOtherProcess(pid: number | undefined): boolean {
-  try {
-    return pid !== undefined && pid !== process.pid && process.kill(pid, 0);
-  } catch {
-    return false;
-  }
+  return pid !== undefined && pid !== process.pid && send(pid, 0);
 }
 
 /** Without a member list, the state has only a nameless placeholder for each endpoint. */
@@ -99,8 +95,7 @@ async function repeatUnfinished(
       : [`the command failed for ${member.name}: ${failure.message}`];
   });
   const failures = (await Promise.all(runs).finally(() => trap.release())).flat();
-  if (signal.aborted)
-    throw new CtlError(ExitCode.interrupted, `interrupted by ${String(signal.reason)}`);
+  if (signal.aborted) throw interruptedError(`interrupted by ${String(signal.reason)}`);
   if (failures.length > 0) throw commandError(failures.join("; "));
   io.err("Waiting for a leader.\n");
   if (hasLeader(await awaitLeader(observer, timeoutMs))) return;

@@ -3,7 +3,7 @@
  * and expires if its holder is killed. A lease does not expire while the cluster has no leader.
  */
 import type { Client } from "@kvorum/client";
-import { EtcdError, EtcdErrors, ROLL_LOCK_ID } from "@kvorum/proto";
+import { EtcdErrors, hasStatus, ROLL_LOCK_ID } from "@kvorum/proto";
 import { kvorumctl } from "../../../advice/suggested-command.ts";
 import { commandError } from "../../../ctl-error.ts";
 import { summarizeError } from "../../../session/error-summary.ts";
@@ -21,9 +21,6 @@ const OWNER_TTL = 30;
 const RENEW_MS = 2_000;
 
 type Leases = Pick<Client["lease"], "grant" | "revoke" | "timeToLive" | "keepAliveOnce">;
-
-const isError = (error: unknown, status: Parameters<EtcdError["is"]>[0]): boolean =>
-  error instanceof EtcdError && error.is(status);
 
 /** A lease with this ID tells the roll's own command, on whichever host it runs, that it may stop the member. */
 const getTurnId = (memberId: bigint): bigint => BigInt.asUintN(63, LOCK_ID ^ memberId);
@@ -85,7 +82,7 @@ export class RollLock {
         await this.#call((options) => this.#leases.grant({ ID, TTL: OWNER_TTL }, options));
       } catch (error) {
         // A full cluster grants no lease, and the roll may be what raises its quota.
-        if (isError(error, EtcdErrors.leaseExists) || isError(error, EtcdErrors.noSpace)) continue;
+        if (hasStatus(error, EtcdErrors.leaseExists, EtcdErrors.noSpace)) continue;
         return `the next turn cannot be announced: ${summarizeError(error)}`;
       }
     }
@@ -113,8 +110,8 @@ export class RollLock {
       this.#ownerId = (await grant(0n, OWNER_TTL)).ID;
       return true;
     } catch (error) {
-      if (isError(error, EtcdErrors.leaseExists)) return false;
-      const remedy = isError(error, EtcdErrors.noSpace)
+      if (hasStatus(error, EtcdErrors.leaseExists)) return false;
+      const remedy = hasStatus(error, EtcdErrors.noSpace)
         ? `free up space first, or restart each member yourself after ${kvorumctl("member ok-to-stop", ["NAME"], { skip: "alarms" })}`
         : `see ${kvorumctl("status")}`;
       const text = `cannot take the roll's lock, which is a lease: ${summarizeError(error)}; ${remedy}`;
@@ -136,7 +133,7 @@ export class RollLock {
       }
       return undefined;
     } catch (error) {
-      if (isError(error, EtcdErrors.leaseNotFound)) this.#isLost = true;
+      if (hasStatus(error, EtcdErrors.leaseNotFound)) this.#isLost = true;
       return `the roll's lock cannot be renewed: ${summarizeError(error)}`;
     }
   }

@@ -153,7 +153,7 @@ export class Roller {
     check: (reporter: WaitReporter) => Promise<string | undefined>,
   ): Promise<void> {
     const { io, signal, timeoutMs, isTimeoutExplicit } = this.#options;
-    const spinner = await openSpinner(io, title);
+    using spinner = await openSpinner(io, title);
     let printed = "";
     const reporter = new WaitReporter((reason) => {
       // Counts change with every sample, and are no news unless they show a transfer's progress.
@@ -162,17 +162,13 @@ export class Roller {
       else if (topic !== printed) io.err(`${title}: ${reason}\n`);
       printed = topic;
     });
-    try {
-      for (const startMs = performance.now(); ; await pausePolling(signal)) {
-        const reason = await check(reporter);
-        signal.throwIfAborted();
-        if (reason === undefined) return;
-        const fromMs = isTimeoutExplicit ? startMs : Math.max(startMs, reporter.progressMs);
-        if (performance.now() - fromMs < timeoutMs) continue;
-        throw commandError(`gave up after ${formatDurationMs(timeoutMs)}: ${reason}`);
-      }
-    } finally {
-      spinner.end();
+    for (const startMs = performance.now(); ; await pausePolling(signal)) {
+      const reason = await check(reporter);
+      signal.throwIfAborted();
+      if (reason === undefined) return;
+      const fromMs = isTimeoutExplicit ? startMs : Math.max(startMs, reporter.progressMs);
+      if (performance.now() - fromMs < timeoutMs) continue;
+      throw commandError(`gave up after ${formatDurationMs(timeoutMs)}: ${reason}`);
     }
   }
 

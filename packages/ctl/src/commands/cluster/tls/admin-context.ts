@@ -1,14 +1,10 @@
 /** The context that `cluster tls allow` creates for root, with its files where `kvorum init` puts them. */
 import { dirname, join } from "node:path";
+import { CONTEXT_NAME, contextsPath } from "@kvorum/proto";
 import type { CommandContext } from "../../../command.ts";
 import { includesCa, parseBundle } from "../../../contexts/ca-bundle.ts";
 import { PRIVATE_MODE, readIfPresent } from "../../../contexts/context-credentials.ts";
-import {
-  CONTEXT_NAME,
-  contextsPath,
-  readContexts,
-  writeContexts,
-} from "../../../contexts/context-file.ts";
+import { readContexts, writeContexts } from "../../../contexts/context-file.ts";
 import { badArguments } from "../../../ctl-error.ts";
 import type { FlagValue } from "../../../grammar/command-spec.ts";
 import { writeFiles } from "../../../io/write-files.ts";

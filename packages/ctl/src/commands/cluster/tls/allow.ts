@@ -3,6 +3,7 @@ import { win32 } from "node:path";
 import type { OwnCertificateFiles } from "@kvorum/server/offline";
 import type { Command, CommandContext } from "../../../command.ts";
 import { badArguments } from "../../../ctl-error.ts";
+import { listNames } from "../../../diagnosis/added-names.ts";
 import type { MemberState } from "../../../diagnosis/observations.ts";
 import { withOffline } from "../../../offline.ts";
 import { hexId } from "../../../printers/table-data.ts";
@@ -16,7 +17,7 @@ import {
   recordMode,
   refusal,
 } from "./mode-change.ts";
-import { getMode, listNames, toScheme } from "./route.ts";
+import { getMode, toScheme } from "./route.ts";
 
 const FILE_FLAGS = ["cert-file", "key-file", "trusted-ca-file"];
 const FILE_FLAGS_TEXT = "--cert-file, --key-file and --trusted-ca-file";

@@ -6,6 +6,7 @@ import type { HostReport, OwnCertificateFiles } from "@kvorum/server/offline";
 import type { CommandContext } from "../../../command.ts";
 import { tlsOptions } from "../../../connection/client-options.ts";
 import { badArguments, commandError, type CtlError } from "../../../ctl-error.ts";
+import { listNames } from "../../../diagnosis/added-names.ts";
 import { diagnose, listUnsafe, QUICK_CHECKS } from "../../../diagnosis/diagnose.ts";
 import type { ClusterState, MemberState } from "../../../diagnosis/observations.ts";
 import { hexId } from "../../../printers/table-data.ts";
@@ -14,7 +15,7 @@ import type { Session } from "../../../session/session.ts";
 import { checkOutputFormat, resultReport } from "../../shared/result.ts";
 import { observeListed } from "../roll/cluster-observer.ts";
 import { MemberHost } from "./member-host.ts";
-import { findUnsupported, getMode, listNames, rollCommand } from "./route.ts";
+import { findUnsupported, getMode, rollCommand } from "./route.ts";
 
 export interface InspectedHost extends HostReport {
   readonly host: MemberHost;

@@ -1,5 +1,6 @@
 /** `cluster tls off`: returns the members to their own plaintext settings. */
 import type { Command } from "../../../command.ts";
+import { listNames } from "../../../diagnosis/added-names.ts";
 import {
   beginChange,
   inspectHosts,
@@ -8,7 +9,7 @@ import {
   refusal,
   requireHealthy,
 } from "./mode-change.ts";
-import { getMode, listNames, listUpdates, modeCommand } from "./route.ts";
+import { getMode, listUpdates, modeCommand } from "./route.ts";
 
 export const tlsOff: Command = async (command) => {
   const state = await beginChange(command);

@@ -1,6 +1,7 @@
 /** `cluster tls require`: has the members close their plaintext ports, once nothing uses them. */
 import { formatDuration, MILLISECOND } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../../command.ts";
+import { listNames } from "../../../diagnosis/added-names.ts";
 import type { MemberState } from "../../../diagnosis/observations.ts";
 import { pause, POLL_MS } from "../../../io/pause.ts";
 import {
@@ -12,7 +13,7 @@ import {
   requireHealthy,
 } from "./mode-change.ts";
 import { type PlaintextClient, readPlaintextClients } from "./plaintext-clients.ts";
-import { getMode, listNames, listUpdates, modeCommand } from "./route.ts";
+import { getMode, listUpdates, modeCommand } from "./route.ts";
 
 const keyOf = ({ member, address, lastSeen }: PlaintextClient): string =>
   `${member} ${address} ${lastSeen}`;

@@ -4,9 +4,6 @@ import { kvorumctl, type SuggestedCommand } from "../../../advice/suggested-comm
 import type { MemberState } from "../../../diagnosis/observations.ts";
 import { hexId } from "../../../printers/table-data.ts";
 
-export const listNames = (members: readonly MemberState[]): string =>
-  members.map(({ name }) => name).join(", ");
-
 /** `configured` means that the member's own settings turn on TLS. */
 export function getMode({ about }: MemberState): TlsMode | "configured" | "unknown" {
   if (about?.tls === undefined) return "unknown";

@@ -6,6 +6,7 @@ import {
   EMPTY_BYTES,
   EtcdError,
   EtcdErrors,
+  hasStatus,
   type KeyValue,
   type RangeRequest,
   RangeRequest_SortOrder,
@@ -116,8 +117,9 @@ export class GlobSelection {
         const pages = scanRange(store, { key, rangeEnd, revision, serializable, keysOnly });
         return { ...(await this.select(pages)), header };
       } catch (error) {
-        const isCompacted = error instanceof EtcdError && error.is(EtcdErrors.compacted);
-        throw isCompacted && at === 0 ? new CompactedDuringReadError(revision, error) : error;
+        throw hasStatus(error, EtcdErrors.compacted) && at === 0
+          ? new CompactedDuringReadError(revision, error)
+          : error;
       }
     });
   }

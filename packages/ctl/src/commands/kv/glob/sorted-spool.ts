@@ -22,17 +22,13 @@ async function* merge(runs: readonly Spool[], compare: Comparator): Pairs {
     return;
   }
   const half = runs.length >> 1;
-  const right = merge(runs.slice(half), compare);
-  try {
-    let next = await right.next();
-    for await (const kv of merge(runs.slice(0, half), compare)) {
-      for (; !next.done && compare(next.value, kv) < 0; next = await right.next()) yield next.value;
-      yield kv;
-    }
-    for (; !next.done; next = await right.next()) yield next.value;
-  } finally {
-    await right.return();
+  await using right = merge(runs.slice(half), compare);
+  let next = await right.next();
+  for await (const kv of merge(runs.slice(0, half), compare)) {
+    for (; !next.done && compare(next.value, kv) < 0; next = await right.next()) yield next.value;
+    yield kv;
   }
+  for (; !next.done; next = await right.next()) yield next.value;
 }
 
 export interface SortOptions {

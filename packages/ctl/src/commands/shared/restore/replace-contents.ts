@@ -13,9 +13,14 @@ import {
 import type { SnapshotContents } from "@kvorum/server/offline";
 import { kvorumctl } from "../../../advice/suggested-command.ts";
 import type { CommandContext } from "../../../command.ts";
-import { badArguments, commandError, CtlError, exitCodeOf } from "../../../ctl-error.ts";
+import {
+  badArguments,
+  commandError,
+  CtlError,
+  exitCodeOf,
+  interruptedError,
+} from "../../../ctl-error.ts";
 import { refuseOldEndpoint } from "../../../diagnosis/old-release.ts";
-import { ExitCode } from "../../../exit-codes.ts";
 import { formatError } from "../../../format-error.ts";
 import { humanizeBytes } from "../../../go/humanize.ts";
 import { confirmOrAbort, requireInteractive } from "../../../io/confirm.ts";
@@ -297,7 +302,7 @@ function explainFailure(
       cause: error.cause,
     });
   }
-  if (signal.aborted) return new CtlError(ExitCode.interrupted, "interrupted; nothing was changed");
+  if (signal.aborted) return interruptedError("interrupted; nothing was changed");
   const code = exitCodeOf(error);
   // A refusal by a member is a complete sentence, without gRPC's prefix.
   const isRefusal =
@@ -346,7 +351,7 @@ export async function replaceContents(
     throw explainFailure(error, live, signal);
   } finally {
     trap.release();
-    spinner.end();
+    spinner[Symbol.dispose]();
     for (const message of warnings) logWarning(io, message);
   }
 }

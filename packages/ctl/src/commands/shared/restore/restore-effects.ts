@@ -4,13 +4,13 @@ import {
   EtcdError,
   EtcdErrors,
   GrpcCode,
+  hasStatus,
   type RestoreAccount,
   type RestoreContents,
   type RestorePurge,
   type RestoreResponse,
 } from "@kvorum/proto";
 import type { PurgedVersions, RestoredState, SnapshotContents } from "@kvorum/server/offline";
-import { isPermissionDenied } from "../../../bulk/read-keys.ts";
 import type { CommandContext } from "../../../command.ts";
 import { prefixRange } from "../../../input/key-range.ts";
 import { readPages, retryOnCompaction, type Store } from "../../../keyspace/pages.ts";
@@ -101,7 +101,7 @@ async function findOverwritten(
   };
   if (live.size === 0) return [];
   return compareAt(revision).catch((error: unknown) => {
-    if (!(error instanceof EtcdError && error.is(EtcdErrors.compacted))) throw error;
+    if (!hasStatus(error, EtcdErrors.compacted)) throw error;
     return retryOnCompaction(() => compareAt(0));
   });
 }
@@ -193,7 +193,7 @@ async function readPurges(store: Store): Promise<readonly RestorePurge[] | strin
   try {
     return (await requestPreview(store, 0)).contents?.purges ?? "the endpoint does not report them";
   } catch (error) {
-    if (isPermissionDenied(error)) return "that requires the root role";
+    if (hasStatus(error, EtcdErrors.permissionDenied)) return "that requires the root role";
     if (!(error instanceof EtcdError)) throw error;
     // etcd has no purges.
     if (error.code === GrpcCode.Unimplemented) return [];

@@ -2,8 +2,7 @@
 import { lstat } from "node:fs/promises";
 import { retryTransient } from "@kvorum/client";
 import { EtcdError, GrpcCode } from "@kvorum/proto";
-import { badArguments, CtlError, exitCodeOf } from "../../../ctl-error.ts";
-import { ExitCode } from "../../../exit-codes.ts";
+import { badArguments, CtlError, exitCodeOf, ioError } from "../../../ctl-error.ts";
 import { formatError } from "../../../format-error.ts";
 import type { FlagValues } from "../../../grammar/flag-values.ts";
 import { AtomicFile } from "../../../io/atomic-file.ts";
@@ -21,7 +20,7 @@ const exists = (path: string): Promise<boolean> =>
   );
 
 async function requireNew(path: string): Promise<void> {
-  if (await exists(path)) throw new CtlError(ExitCode.io, `${path} already exists`);
+  if (await exists(path)) throw ioError(`${path} already exists`);
 }
 
 function saveError(error: unknown): CtlError {

@@ -1,10 +1,11 @@
 /** `--live --prefix`: makes the keys under a prefix equal to those of a restored state, as `undo` does. */
+import type { KeyRange } from "@kvorum/proto";
 import type { RestoredState } from "@kvorum/server/offline";
 import { planWriteBack } from "../../../bulk/plan-undo.ts";
 import { runBulkChange } from "../../../bulk/run-bulk-change.ts";
 import { EMPTY_PREFIX_WARNING } from "../../../bulk/undo-hint.ts";
 import type { CommandContext } from "../../../command.ts";
-import { type KeyRange, prefixRange } from "../../../input/key-range.ts";
+import { prefixRange } from "../../../input/key-range.ts";
 import type { Page } from "../../../keyspace/pages.ts";
 import { formatKey, formatKeyCount } from "../../../printers/format-key.ts";
 

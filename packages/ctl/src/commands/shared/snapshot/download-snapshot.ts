@@ -424,15 +424,11 @@ class Download {
     const { provenance } = incoming.fields;
     let amended = amend ? await amend(provenance) : provenance;
     const needsCopy = amended === undefined || (mayBeStale && !canRestart);
-    const spool = needsCopy ? await openSpool?.(incoming.totalBytes) : undefined;
+    await using spool = needsCopy ? await openSpool?.(incoming.totalBytes) : undefined;
     if (spool === undefined) return this.#store(incoming, amended ?? provenance);
-    try {
-      for await (const chunk of incoming.chunks) await spool.append(chunk);
-      amended ??= await amend?.(provenance, spool.path);
-      return await this.#store({ ...incoming, chunks: readSpool(spool) }, amended ?? provenance);
-    } finally {
-      await spool.close();
-    }
+    for await (const chunk of incoming.chunks) await spool.append(chunk);
+    amended ??= await amend?.(provenance, spool.path);
+    return await this.#store({ ...incoming, chunks: readSpool(spool) }, amended ?? provenance);
   }
 
   async #store(

@@ -1,5 +1,6 @@
 /** Parses one key-value pair as printed by `etcdctl get -w json` or `kvorumctl get -o json|yaml`. */
 import { isDeepStrictEqual } from "node:util";
+import { attempt } from "@kvorum/proto";
 import { DECODED_INPUT_MESSAGE } from "../../../kubernetes/decoded-text.ts";
 import type { LocatedRecord } from "../record.ts";
 import { compactJson, isScalar, type Node } from "../syntax/tree.ts";
@@ -31,11 +32,7 @@ function isSameJson(left: string, right: string): boolean {
   // YAML prints -0 as 0.
   const parse = (text: string): unknown =>
     JSON.parse(text, (_, value: unknown) => (value === 0 ? 0 : value));
-  try {
-    return isDeepStrictEqual(parse(left), parse(right));
-  } catch {
-    return false;
-  }
+  return attempt(() => isDeepStrictEqual(parse(left), parse(right))) ?? false;
 }
 
 /**
