@@ -1,4 +1,5 @@
 /** JSON output of extension commands. Text stays readable, whereas etcdctl's JSON base64-encodes keys and values. */
+import { attempt } from "@kvorum/proto";
 
 /** Characters that JSON allows in strings, but that control a terminal or hide text from a reader. */
 export const CONTROL_CHARACTERS: RegExp =
@@ -23,9 +24,5 @@ export const isJson = (text: string): boolean => parseJson(text) !== undefined;
 export function parseJson(text: string, toNumber?: (text: string) => unknown): unknown {
   const revive = (_name: string, value: unknown, context?: { source: string }): unknown =>
     typeof value === "number" ? toNumber!(context!.source) : value;
-  try {
-    return JSON.parse(text, toNumber && revive);
-  } catch {
-    return undefined;
-  }
+  return attempt((): unknown => JSON.parse(text, toNumber && revive));
 }

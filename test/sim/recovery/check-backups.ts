@@ -82,7 +82,7 @@ async function checkPoint(
   try {
     const restored = await reader.load(await reader.plan({ timeline, revision }), REPLAY);
     for await (const page of restored.range(ALL_KEYS.key, ALL_KEYS.rangeEnd)) kvs.push(...page);
-    await restored.close();
+    await restored[Symbol.asyncDispose]();
   } catch (error) {
     return world.fail(`${point} cannot be restored: ${String(error)}`, error);
   }

@@ -42,11 +42,8 @@ function read(path: string | undefined): Ids {
 
 function write(path: string, ids: Ids): void {
   const text = `${JSON.stringify(ids, undefined, 2)}\n`;
-  try {
-    AtomicFile.writeSync({ path, text, mode: OWNER_ONLY, isShared: true });
-  } catch {
-    // Without the file, the ID is fetched whenever it is needed.
-  }
+  // Without the file, the ID is fetched whenever it is needed.
+  attempt(() => AtomicFile.writeSync({ path, text, mode: OWNER_ONLY, isShared: true }));
 }
 
 export function readCachedId(

@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { contextsPath } from "@kvorum/proto";
+import { attempt, contextsPath } from "@kvorum/proto";
 import { AtomicFile } from "../io/atomic-file.ts";
 import { getStateHome } from "../io/state-home.ts";
 import { type Context } from "./context-file.ts";
@@ -82,13 +82,8 @@ export function writeRecord(
 }
 
 export function removeRecord(env: NodeJS.ProcessEnv, context: Context): void {
-  for (const path of recordPaths(env, context)) {
-    try {
-      rmSync(path, { force: true });
-    } catch {
-      // A newer record in the other location takes precedence over one that is read-only.
-    }
-  }
+  // If one file is read-only, a newer record in the other location takes precedence over it.
+  for (const path of recordPaths(env, context)) attempt(() => rmSync(path, { force: true }));
 }
 
 /** Returns the context with the endpoints that it has learned in place of its own. */

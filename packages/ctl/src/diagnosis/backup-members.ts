@@ -5,13 +5,8 @@ import { type Step, step } from "../advice/step.ts";
 import { kvorumctl } from "../advice/suggested-command.ts";
 import { CLUSTER, type Finding, type Gap } from "./finding.ts";
 import { isKnownOnlyByLinks } from "./liveness.ts";
-import { type ClusterState, type MemberState, responsiveMembers } from "./observations.ts";
+import { type ClusterState, responsiveMembers } from "./observations.ts";
 import { findRecordedSettings } from "./recorded-settings.ts";
-
-interface BackupView {
-  readonly member: MemberState;
-  readonly status: BackupStatus;
-}
 
 interface Candidate {
   readonly name: string;
@@ -37,8 +32,8 @@ const COMPARED: Readonly<Record<string, (own: BackupMember) => string>> = {
  * Returns the best-informed view, or undefined if continuous backup is disabled. That is the archiver's own, provided
  * that the most up-to-date member agrees on who the archiver is.
  */
-export function findBackupView(state: ClusterState): BackupView | undefined {
-  const isStale = ({ status }: BackupView): number => +(status.state === BackupState.NO_QUORUM);
+export function findBackupStatus(state: ClusterState): BackupStatus | undefined {
+  const isStale = (status: BackupStatus): number => +(status.state === BackupState.NO_QUORUM);
   const views = responsiveMembers(state)
     .toSorted(([, a], [, b]) => b.raftAppliedIndex - a.raftAppliedIndex)
     .flatMap(([member]) => {
@@ -46,13 +41,11 @@ export function findBackupView(state: ClusterState): BackupView | undefined {
       if (status?.enabled !== true) return [];
       // A leader that has lost its quorum takes a while to notice.
       const isCut = member.readError !== undefined;
-      return { member, status: isCut ? { ...status, state: BackupState.NO_QUORUM } : status };
+      return isCut ? { ...status, state: BackupState.NO_QUORUM } : status;
     })
     .toSorted((a, b) => isStale(a) - isStale(b));
-  const isArchiver = (view: BackupView): boolean =>
-    view.status.member?.isArchiver === true &&
-    view.status.archiver === views[0]?.status.archiver &&
-    !isStale(view);
+  const isArchiver = (view: BackupStatus): boolean =>
+    view.member?.isArchiver === true && view.archiver === views[0]?.archiver && !isStale(view);
   return views.find(isArchiver) ?? views[0];
 }
 

@@ -6,7 +6,7 @@ import { formatDivergence, hasDivergedRecently } from "./checks/backups.ts";
 import { sanitize } from "./format-findings.ts";
 
 /** Returns null for 0, which means never. */
-export const isoTime = (timeMs: number): string | null =>
+export const isoTime = (timeMs = 0): string | null =>
   timeMs === 0 ? null : new Date(timeMs).toISOString();
 
 export function formatAgo(timeMs: number, now: number): string {

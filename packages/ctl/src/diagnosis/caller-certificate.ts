@@ -1,5 +1,6 @@
 /** Describes the client certificate that kvorumctl presents. */
 import { X509Certificate } from "node:crypto";
+import { attempt } from "@kvorum/proto";
 import { getCommonName } from "@kvorum/proto/go";
 
 export interface CallerCertificate {
@@ -19,12 +20,8 @@ const CLIENT_PURPOSE = /(?:^|, )(?:URI:|DirName:CN=)urn:kvorum:client(?:, |$)/;
 export function parseCallerCertificate(
   pem: string | Buffer | undefined,
 ): CallerCertificate | undefined {
-  let x509: X509Certificate;
-  try {
-    x509 = new X509Certificate(pem ?? "");
-  } catch {
-    return undefined;
-  }
+  const x509 = attempt(() => new X509Certificate(pem ?? ""));
+  if (x509 === undefined) return undefined;
   return {
     x509,
     user: getCommonName(x509),

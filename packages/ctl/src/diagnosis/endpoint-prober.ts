@@ -1,14 +1,6 @@
 /** Observes the member at one endpoint: as a client does if that works, and otherwise through its local view. */
 import { parseEndpoint, type TlsOptions } from "@kvorum/client";
-import {
-  EtcdErrors,
-  hasStatus,
-  Health,
-  PROBE_SERVICE,
-  type Member,
-  type MemberDetails,
-  type StatusResponse,
-} from "@kvorum/proto";
+import { EtcdErrors, hasStatus, Health, PROBE_SERVICE, type Member } from "@kvorum/proto";
 import { hexId } from "../printers/table-data.ts";
 import type { Session } from "../session/session.ts";
 import {
@@ -21,16 +13,13 @@ import {
 } from "./local-view.ts";
 import { type Page, readPage, requestPage } from "./member-http.ts";
 import { type Missing, type Observation, valueOf } from "./observations.ts";
-import type { Prober } from "./prober.ts";
+import type { Prober, StatusView } from "./prober.ts";
 import { timeLimit } from "../io/pause.ts";
 
 /** A member that takes longer to return its status is also queried over HTTP. */
 const FALLBACK_DELAY_MS = 1_000;
 
-export interface EndpointView {
-  readonly endpoint: string;
-  readonly status: Observation<StatusResponse>;
-  readonly about: MemberDetails | undefined;
+export interface EndpointView extends StatusView {
   /** Present if the status was obtained over HTTP. */
   readonly local?: LocalView;
   /** Why the Status RPC failed, if the member responded over HTTP. */
@@ -57,7 +46,7 @@ export class EndpointProber {
 
   async probe(endpoint: string): Promise<EndpointView> {
     const stop = new AbortController();
-    const rpc = this.requestStatus(endpoint, stop.signal);
+    const rpc = this.#prober.requestStatus(endpoint, stop.signal);
     const isForeign = this.#isForeign(endpoint, stop.signal);
     try {
       const early = await Promise.race([rpc, timeLimit(FALLBACK_DELAY_MS)]);
@@ -80,7 +69,7 @@ export class EndpointProber {
     if (view.about?.peers === undefined) return view;
     const about =
       view.local === undefined
-        ? (await this.requestStatus(view.endpoint)).about
+        ? (await this.#prober.requestStatus(view.endpoint)).about
         : valueOf(await this.#readReport(view.endpoint, { shouldRead: false }))?.about;
     return { ...view, about: about ?? view.about };
   }
@@ -179,25 +168,13 @@ export class EndpointProber {
     if ("value" in status || status.advice !== undefined) return view;
     if (local !== undefined) {
       // The token may have been requested from a member that cannot issue one. The client now avoids that member.
-      const retry = await this.requestStatus(endpoint);
+      const retry = await this.#prober.requestStatus(endpoint);
       return "value" in retry.status ? retry : fromLocal(endpoint, local, retry.status);
     }
     if (failure?.kind === "silent") return { ...view, status: failure };
     if (failure?.kind === "unreachable") return view;
     const open = await readOpenEndpoints(this.#requester(endpoint));
     return open === undefined ? view : fromLocal(endpoint, open, status);
-  }
-
-  /** Like `probe`, but only over gRPC. */
-  async requestStatus(endpoint: string, signal?: AbortSignal): Promise<EndpointView> {
-    let about: MemberDetails | undefined;
-    const onAbout = (details: MemberDetails): void => void (about = details);
-    const status = await this.#prober.probe(
-      endpoint,
-      (client, options) => client.maintenance.status(endpoint, { ...options, onAbout }),
-      signal,
-    );
-    return { endpoint, status, about: "value" in status ? about : undefined };
   }
 
   /** Reads a page that needs a user while auth is enabled. */

@@ -4,7 +4,6 @@ import {
   EtcdErrors,
   type LocalReport,
   type Member,
-  type MemberDetails,
   MemberListResponse,
   ResponseHeader,
   STARTUP_DISK_FULL,
@@ -14,14 +13,10 @@ import {
 import type { Login } from "../connection/token-source.ts";
 import type { Page } from "./member-http.ts";
 import { Metrics } from "./metrics.ts";
-import { type Observation, UNKNOWN_LEADER } from "./observations.ts";
+import { type Observation, type RelayedReport, UNKNOWN_LEADER } from "./observations.ts";
 
-export interface LocalView {
-  readonly status: StatusResponse;
-  readonly about: MemberDetails | undefined;
+export interface LocalView extends RelayedReport {
   readonly members: Observation<readonly Member[]>;
-  readonly isReady: boolean;
-  readonly readError: string | undefined;
 }
 
 /** Resolves to the response, whatever its status code. */

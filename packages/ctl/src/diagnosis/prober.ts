@@ -9,7 +9,13 @@ import {
   type NoLeaderError,
   UnreachableError,
 } from "@kvorum/client";
-import { EtcdError, EtcdErrors, hasStatus } from "@kvorum/proto";
+import {
+  EtcdError,
+  EtcdErrors,
+  hasStatus,
+  type MemberDetails,
+  type StatusResponse,
+} from "@kvorum/proto";
 import { connectionAdvice } from "../session/causes.ts";
 import type { Session } from "../session/session.ts";
 import { summarizeError } from "../session/error-summary.ts";
@@ -18,6 +24,12 @@ import type { Observation, Missing } from "./observations.ts";
 /** The reason for a probe that timed out. */
 export const NO_RESPONSE = "no response";
 export const AUTHENTICATE_ADVICE = "authenticate as a user with the root role: --user=root";
+
+export interface StatusView {
+  readonly endpoint: string;
+  readonly status: Observation<StatusResponse>;
+  readonly about: MemberDetails | undefined;
+}
 
 interface PendingProbe {
   readonly endpoints: readonly string[];
@@ -59,6 +71,24 @@ export class Prober {
     } finally {
       this.#pending.delete(call);
     }
+  }
+
+  async requestStatus(
+    endpoint: string,
+    cancel?: AbortSignal,
+    timeoutMs?: number,
+  ): Promise<StatusView> {
+    let about: MemberDetails | undefined;
+    const own = {
+      ...(timeoutMs !== undefined && { timeoutMs }),
+      onAbout: (details: MemberDetails) => (about = details),
+    };
+    const status = await this.probe(
+      endpoint,
+      (client, options) => client.maintenance.status(endpoint, { ...options, ...own }),
+      cancel,
+    );
+    return { endpoint, status, about: "value" in status ? about : undefined };
   }
 
   /**

@@ -67,10 +67,9 @@ export async function findLongestHistory(
   });
   if (endpoints.length === 1) return first;
   const timeoutMs = PROBE_TIMEOUT_MS + 2 * (performance.now() - startMs);
-  const timer = setTimeout(() => controller.abort(), timeoutMs);
+  using _timer = setTimeout(() => controller.abort(), timeoutMs);
   const responses = await Promise.all(
     endpoints.map((endpoint) => early.get(endpoint) ?? ask(endpoint)),
   );
-  clearTimeout(timer);
   return responses.flat().toSorted((a, b) => a.reach.revision - b.reach.revision)[0] ?? first;
 }

@@ -80,13 +80,12 @@ async function replayArchive(
   const warn = (message: string): void => logWarning(io, message);
   const options = { identities: await readIdentities(argument), environment: io.env };
   return withWorkDirectory(spoolFallbacks, async (workDirectory) => {
-    await using opened = new AsyncDisposableStack();
+    using opened = new DisposableStack();
     const archive = await withOffline((offline) => offline.openArchive(url, options));
     opened.defer(() => archive.close());
     const plan = await archive.plan({});
     if (plan.isSuspect) warn(`the last "backup verify" of timeline ${plan.timeline} failed`);
-    const state = await archive.load(plan, { workDirectory, warn, advance: () => undefined });
-    opened.defer(() => state.close());
+    await using state = await archive.load(plan, { workDirectory, warn, advance: () => undefined });
     const { revision, timeline } = state.point;
     io.err(
       `Using the latest state of ${archive.url}, revision ${revision} of timeline ${timeline}\n`,

@@ -8,6 +8,7 @@ import { Socket } from "node:net";
 import { constants } from "node:os";
 import { isatty } from "node:tty";
 import { getSystemErrorName } from "node:util";
+import { attempt } from "@kvorum/proto";
 import { toBytes } from "@kvorum/proto/go";
 import { loadKoffi, wasIgnored } from "@kvorum/proto/unix";
 import { encodeEnvironment, findInheritedDescriptors } from "./inherited-input.ts";
@@ -248,11 +249,8 @@ class NativeChild extends EventEmitter implements Child {
   }
 
   kill(signal: NodeJS.Signals): void {
-    try {
-      if (!this.#hasExited) process.kill(this.pid, signal);
-    } catch {
-      // The child has changed its user, as sudo does.
-    }
+    // This fails if the child has changed its user, as sudo does.
+    if (!this.#hasExited) attempt(() => process.kill(this.pid, signal));
   }
 }
 

@@ -34,7 +34,7 @@ import {
 } from "@kvorum/proto";
 import { jsonArray, jsonBytes, jsonMessage, jsonObject, jsonString } from "../go/json.ts";
 import { toSafeJson } from "../plain-json.ts";
-import type { EndpointHealth, FileHash, MemberOutcome, SnapshotStatus } from "../report.ts";
+import type { EndpointHealth, MemberOutcome, SnapshotStatus } from "../report.ts";
 import type { Output } from "./output.ts";
 import { formatJson, JsonText } from "./plain/json-text.ts";
 import { valuesAsText } from "./plain/stored-value.ts";
@@ -124,14 +124,6 @@ function formatSnapshotStatus(status: SnapshotStatus): string {
     totalKey: String(status.totalKey),
     totalSize: String(status.totalSize),
     version: jsonString(status.version),
-  });
-}
-
-function formatFileHash({ hash, hashRevision, compactRevision }: FileHash): string {
-  return jsonObject({
-    hash: String(hash),
-    hashRevision: String(hashRevision),
-    compactRevision: String(compactRevision),
   });
 }
 
@@ -251,7 +243,8 @@ export function createJsonPrinter(hex: boolean): Printer {
     roleList: messageFormatter(AuthRoleListResponse),
     userGet: messageFormatter(AuthUserGetResponse),
     userList: messageFormatter(AuthUserListResponse),
-    hashKv: ({ hash }, output) => output.line(formatFileHash(hash)),
+    hashKv: ({ hash: { hash, hashRevision, compactRevision } }, output) =>
+      output.line(JSON.stringify({ hash, hashRevision, compactRevision })),
     snapshotStatus: ({ status }, output) => output.line(formatSnapshotStatus(status)),
   });
 }

@@ -78,7 +78,7 @@ export class ConnectionCache {
     return { ...authentication, authToken };
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     for (const connection of this.#connections.values()) connection.close();
     this.#connections.clear();
   }

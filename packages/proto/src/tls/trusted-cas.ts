@@ -2,6 +2,7 @@
 import { type Dirent, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import tls from "node:tls";
+import { attempt } from "../attempt.ts";
 
 const PEM_CERTIFICATE = /-----BEGIN (?:X509 )?CERTIFICATE-----([^-]*)-----END /g;
 
@@ -25,11 +26,7 @@ function readPemCertificates(pem: string): Buffer[] {
 
 /** As in Go, what cannot be read is skipped. */
 function readFile(path: string): string {
-  try {
-    return readFileSync(path, "latin1");
-  } catch {
-    return "";
-  }
+  return attempt(() => readFileSync(path, "latin1")) ?? "";
 }
 
 function readDirectory(path: string): string[] {

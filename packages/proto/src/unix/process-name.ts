@@ -1,6 +1,7 @@
 /** The name and the command line that `ps`, `pgrep` and `pidof` see, which would otherwise be those of Node.js. */
 import { closeSync, openSync, readSync, writeFileSync, writeSync } from "node:fs";
 import { basename } from "node:path";
+import { attempt } from "../attempt.ts";
 import { redactArguments } from "../text/redact.ts";
 import { readProc } from "./read-proc.ts";
 
@@ -69,9 +70,6 @@ export function nameProcess(hide = (args: string[]): string[] => args): void {
   );
   // On Windows, the title is that of the user's console window.
   if (!isSet && process.platform !== "win32") process.title = [name, ...args].join(" ");
-  try {
-    writeFileSync("/proc/self/comm", name, { flag: "r+" });
-  } catch {
-    // Only Linux has this file.
-  }
+  // Only Linux has this file.
+  attempt(() => writeFileSync("/proc/self/comm", name, { flag: "r+" }));
 }

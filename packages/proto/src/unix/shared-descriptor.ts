@@ -3,6 +3,7 @@
  * open file description, so every process that shares the descriptor would get EAGAIN.
  */
 import { constants, openSync, readSync, writeSync } from "node:fs";
+import { attempt } from "../attempt.ts";
 import { isKoffiLoaded, loadKoffi } from "./load-koffi.ts";
 
 const POLLIN = 1;
@@ -23,11 +24,7 @@ function loadPoll(): Poll | undefined {
 function reopen(fd: number): number | undefined {
   if (process.platform !== "linux") return undefined;
   const access = fd === 0 ? constants.O_RDONLY : constants.O_WRONLY;
-  try {
-    return openSync(`/proc/self/fd/${fd}`, access | constants.O_NONBLOCK);
-  } catch {
-    return undefined;
-  }
+  return attempt(() => openSync(`/proc/self/fd/${fd}`, access | constants.O_NONBLOCK));
 }
 
 function unlessBusy(transfer: () => number): number | undefined {

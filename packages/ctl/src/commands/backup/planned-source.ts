@@ -96,13 +96,9 @@ export function withRestoredState<T>(
   work: (state: RestoredState) => Promise<T>,
 ): Promise<T> {
   return withWorkDirectory(["."], async (workDirectory) => {
-    const state = await withReplayProgress(io, `reading ${archive.url}`, (progress) =>
+    await using state = await withReplayProgress(io, `reading ${archive.url}`, (progress) =>
       archive.load(plan, { ...progress, workDirectory }),
     );
-    try {
-      return await work(state);
-    } finally {
-      await state.close();
-    }
+    return await work(state);
   });
 }

@@ -4,13 +4,12 @@ import { formatTime } from "@kvorum/proto/time";
 import { findResumeStep } from "../../advice/resume-backup.ts";
 import type { Command } from "../../command.ts";
 import { badArguments, SilentExit } from "../../ctl-error.ts";
-import { examineMembers, membersJson } from "../../diagnosis/backup-members.ts";
+import { examineMembers, findBackupStatus, membersJson } from "../../diagnosis/backup-members.ts";
 import { backupJson, formatAgo, formatLag } from "../../diagnosis/backup-summary.ts";
 import {
   archive,
   ENABLE_STEP,
   examineArchive,
-  findBackupStatus,
   formatDivergence,
 } from "../../diagnosis/checks/backups.ts";
 import { openCollector } from "../../diagnosis/collect.ts";

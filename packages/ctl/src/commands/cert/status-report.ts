@@ -1,5 +1,6 @@
 /** Renders the output of `cert status`. */
 import { kvorumctl } from "../../advice/suggested-command.ts";
+import { isoTime } from "../../diagnosis/backup-summary.ts";
 import { formatExpiry, formatRelative, shortFingerprint } from "../../diagnosis/cluster-pki.ts";
 import { diagnosisJson, diagnosisLines, sanitize } from "../../diagnosis/format-findings.ts";
 import type { Style } from "../../io/style.ts";
@@ -75,9 +76,6 @@ function statusLines(summary: StatusSummary, style: Style): readonly string[] {
   const sections = [details, problems, next].filter((lines) => lines.length > 0);
   return [style.dim(header), ...rows, ...sections.flatMap((lines) => ["", ...lines])];
 }
-
-const isoTime = (time: number | undefined): string | null =>
-  time === undefined ? null : new Date(time).toISOString();
 
 function statusJson(summary: StatusSummary): unknown {
   const { members, cas, keyHolders, caller, rotation, staleClients, diagnosis } = summary;

@@ -10,13 +10,7 @@ export async function readDetails(
 ): Promise<Observation<MemberDetails | undefined>> {
   const done = new AbortController();
   const reads = session.endpoints.map(async (endpoint) => {
-    let value: MemberDetails | undefined;
-    const onAbout = (about: MemberDetails): void => void (value = about);
-    const status = await prober.probe(
-      endpoint,
-      (client, options) => client.maintenance.status(endpoint, { ...options, onAbout }),
-      done.signal,
-    );
+    const { status, about: value } = await prober.requestStatus(endpoint, done.signal);
     if ("missing" in status) throw new Error(status.missing);
     return { value };
   });

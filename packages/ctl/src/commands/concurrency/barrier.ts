@@ -2,7 +2,7 @@ import { Barrier, DoubleBarrier } from "@kvorum/client";
 import { toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import { badArguments, commandError, CtlError } from "../../ctl-error.ts";
-import type { Listing } from "../../report.ts";
+import { textListing } from "../../report.ts";
 import { withLease, leaseTimingFromFlags, LOST, runWhileHeld } from "./held-lease.ts";
 
 const LOST_MESSAGE = "lost the barrier slot; the program was terminated";
@@ -15,22 +15,18 @@ function parseBarrierName({ args }: CommandContext, command: string): Uint8Array
   return toBytes(name);
 }
 
-function stateReport(state: "held" | "released"): Listing {
-  return { kind: "listing", lines: () => [state], json: () => ({ state }) };
-}
-
 export const barrierHold: Command = async (context) => {
   const name = parseBarrierName(context, "hold");
   const { client, call } = await context.session();
   await call((options) => new Barrier(client, name).hold(options));
-  return stateReport("held");
+  return textListing(["held"], { state: "held" });
 };
 
 export const barrierRelease: Command = async (context) => {
   const name = parseBarrierName(context, "release");
   const { client, call } = await context.session();
   await call((options) => new Barrier(client, name).release(options));
-  return stateReport("released");
+  return textListing(["released"], { state: "released" });
 };
 
 export const barrierWait: Command = async (context) => {
@@ -39,7 +35,7 @@ export const barrierWait: Command = async (context) => {
   // Waiting for the barrier has no timeout, so first check that the cluster responds within the command timeout.
   await call((options) => client.kv.get(name, options));
   await new Barrier(client, name).wait();
-  return stateReport("released");
+  return textListing(["released"], { state: "released" });
 };
 
 /** Waits for all participants to enter, runs the program if there is one, and waits for all to leave. */

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { Session as LeaseSession, type SessionOptions } from "@kvorum/client";
 import type { CommandContext } from "../../command.ts";
-import { badArguments, commandError, CtlError, Explanation } from "../../ctl-error.ts";
+import { badArguments, commandError, type CtlError, Explanation } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
 import { type SignalTrap, trapSignals } from "../../io/signals.ts";
 import type { Session } from "../../session/session.ts";

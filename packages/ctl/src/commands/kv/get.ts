@@ -202,12 +202,8 @@ async function getMatching(context: CommandContext): Promise<undefined> {
   checkFormat(flags, output.printer);
   const format = flags.string("output") || output.printer.format;
   const printsCount = ["json", "yaml", "fields", "protobuf"].includes(format);
-  const selection = new GlobSelection(glob, request, printsCount);
-  try {
-    await printSelection(context, selection, await readReport(context, request, selection), output);
-  } finally {
-    await selection.close();
-  }
+  await using selection = new GlobSelection(glob, request, printsCount);
+  await printSelection(context, selection, await readReport(context, request, selection), output);
 }
 
 export const get: Command = async (context) => {

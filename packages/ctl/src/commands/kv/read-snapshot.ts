@@ -16,15 +16,11 @@ async function readFile(
 ): Promise<RangeResponse> {
   // A copy of etcd's database file has no digest.
   const skipHashCheck = !hasDigest((await stat(file)).size);
-  const state = await withOffline((offline) =>
+  await using state = await withOffline((offline) =>
     offline.loadSnapshot(file, { workDirectory, skipHashCheck }),
   );
-  try {
-    const header = ResponseHeader.create({ revision: state.point.revision });
-    return { ...(await select(state.range(request.key, request.rangeEnd))), header };
-  } finally {
-    await state.close();
-  }
+  const header = ResponseHeader.create({ revision: state.point.revision });
+  return { ...(await select(state.range(request.key, request.rangeEnd))), header };
 }
 
 export function readSnapshot(

@@ -1,8 +1,8 @@
 /** `status`: shows all members and any problems. */
 import type { Command, CommandContext } from "../../command.ts";
 import { badArguments, SilentExit } from "../../ctl-error.ts";
+import { findBackupStatus } from "../../diagnosis/backup-members.ts";
 import { backupJson, backupLine } from "../../diagnosis/backup-summary.ts";
-import { findBackupStatus } from "../../diagnosis/checks/backups.ts";
 import { type Collector, openCollector } from "../../diagnosis/collect.ts";
 import type { ClusterState } from "../../diagnosis/observations.ts";
 import { diagnosisJson, diagnosisLines } from "../../diagnosis/format-findings.ts";

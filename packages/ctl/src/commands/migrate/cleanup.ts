@@ -54,10 +54,9 @@ export const migrateCleanup: Command = async (context) => {
     throw refuse(`the migration is not finalized: run ${kvorumctl("migrate finalize")} first`);
   }
   await session.checkWritable();
-  if (!context.flags.bool("yes")) {
-    requireInteractive(context.io);
-    await confirmOrAbort(context.io, PROMPT);
-  }
+
+  requireInteractive(context.io);
+  await confirmOrAbort(context.io, PROMPT);
   const members = await Promise.all(state.members.map((member) => cleanUp(session, member)));
   const rows = members.map(({ name, removed, error }) =>
     [

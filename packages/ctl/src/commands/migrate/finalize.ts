@@ -76,11 +76,10 @@ export const migrateFinalize: Command = async (context) => {
   if (!isMigrating(state)) return unchanged;
   requireSafe(cluster);
   await session.checkWritable();
-  const isConfirmed = context.flags.bool("yes");
-  if (!isConfirmed) requireInteractive(context.io);
+  requireInteractive(context.io);
   await checkHashes(cluster);
   const question = "After this, no etcd member can join the cluster. Continue?";
-  if (!isConfirmed) await confirmOrAbort(context.io, question);
+  await confirmOrAbort(context.io, question);
   const { client, call } = session;
   const { changed } = await call((options) => client.call(Migration.finalize, {}, options));
   const lines = ["The migration is finalized: all of Kvorum's features are available"];

@@ -1,15 +1,14 @@
 /** Prints a command's result: etcdctl's text for any `--write-out`, or structured data for `--output`. */
 import { formatDuration } from "@kvorum/proto/go";
 import type { CommandContext } from "../../command.ts";
+import { textListing } from "../../report.ts";
 
 export function printResult(
   { flags, io, print }: Pick<CommandContext, "flags" | "io" | "print">,
   text: string,
   fields: Readonly<Record<string, unknown>>,
 ): Promise<void> {
-  if (flags.string("output") !== "") {
-    return print({ kind: "listing", lines: () => [text], json: () => fields });
-  }
+  if (flags.string("output") !== "") return print(textListing([text], fields));
   io.out(`${text}\n`);
   return Promise.resolve();
 }

@@ -43,10 +43,7 @@ export const shell: Command = async (context) => {
   const { args, io } = context;
   const file = args[0] === "-" ? undefined : args[0];
   const state = new ShellState(context);
-  try {
-    if (file !== undefined || !io.stdinIsTerminal) await runScript(context, state, file);
-    else await (await import("./interactive-shell.ts")).runInteractive(context, state);
-  } finally {
-    state.cache.close();
-  }
+  using _connections = state.cache;
+  if (file !== undefined || !io.stdinIsTerminal) await runScript(context, state, file);
+  else await (await import("./interactive-shell.ts")).runInteractive(context, state);
 };

@@ -56,18 +56,14 @@ async function restorePrefix(
   skipHashCheck: boolean,
 ): Promise<void> {
   await withWorkDirectory(["."], async (workDirectory) => {
-    const state = await withOffline((offline) =>
+    await using state = await withOffline((offline) =>
       offline.loadSnapshot(file, { workDirectory, skipHashCheck }),
     );
-    try {
-      if (context.io.isQuiet !== true) {
-        context.io.err(`Read revision ${state.point.revision} of ${name}\n`);
-      }
-      await warnAboutPurgedPrefix(context, state);
-      await writeBackPrefix(context, state, "run the command again");
-    } finally {
-      await state.close();
+    if (context.io.isQuiet !== true) {
+      context.io.err(`Read revision ${state.point.revision} of ${name}\n`);
     }
+    await warnAboutPurgedPrefix(context, state);
+    await writeBackPrefix(context, state, "run the command again");
   });
 }
 

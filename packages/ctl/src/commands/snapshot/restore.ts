@@ -147,5 +147,4 @@ export async function restoreFileToDataDir(
     if (snapshot.isChosen === true && memberNames(target).length > 1) logWarning(io, SAME_DATA);
     if (wantsSummary(context)) printRestored(context, options, description);
   });
-  return undefined;
 }

@@ -52,22 +52,18 @@ export async function saveDataDirectory(
   const walDir = resolve(flags.string("wal-dir") || join(dataDir, "member", "wal"));
   const skipsCorrupt = flags.bool("skip-corrupt");
   const provenance = await withWorkDirectory([dirname(path)], async (workDirectory) => {
-    const state = await withOffline((offline) =>
+    await using state = await withOffline((offline) =>
       offline.loadDataDirectory({ dataDir, walDir }, workDirectory, skipsCorrupt),
     );
-    try {
-      const record = { ...state.provenance, ...(flags.bool("compress") && { isCompressed: true }) };
-      await writeState(io, state, target, record);
-      for (const loss of state.losses) {
-        logWarning(
-          io,
-          `${loss}; the rest is complete up to revision ${record.revision}, and any later writes are missing`,
-        );
-      }
-      return record;
-    } finally {
-      await state.close();
+    const record = { ...state.provenance, ...(flags.bool("compress") && { isCompressed: true }) };
+    await writeState(io, state, target, record);
+    for (const loss of state.losses) {
+      logWarning(
+        io,
+        `${loss}; the rest is complete up to revision ${record.revision}, and any later writes are missing`,
+      );
     }
+    return record;
   });
   for (const warning of provenanceWarnings(provenance)) logWarning(io, warning);
   if (target.stream?.isStdout === true) return;

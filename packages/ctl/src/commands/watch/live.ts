@@ -58,8 +58,6 @@ export async function watchLive(
       hasKeyboard,
     });
   } catch (error) {
-    throw interruptedError(`watch was canceled (${formatError(error)})`, {
-      cause: error,
-    });
+    throw interruptedError(`watch was canceled (${formatError(error)})`, { cause: error });
   }
 }

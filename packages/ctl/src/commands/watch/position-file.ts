@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { RestoreDetector } from "@kvorum/client";
 import type { KeyRange, ResponseHeader } from "@kvorum/proto";
 import { toUtf8 } from "@kvorum/proto/text";
-import { badArguments, CtlError, interruptedError, ioError } from "../../ctl-error.ts";
+import { badArguments, type CtlError, interruptedError, ioError } from "../../ctl-error.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
 import { runOnExit } from "../../io/run-on-exit.ts";
 import { formatOsError } from "../../io/os-error.ts";

@@ -5,7 +5,7 @@ import { kvorumctl } from "../../advice/suggested-command.ts";
 import { resumeStep } from "../../advice/resume-backup.ts";
 import { findRecordedSettings } from "../recorded-settings.ts";
 import { formatAge } from "../../printers/format-age.ts";
-import { examineMembers, findBackupView } from "../backup-members.ts";
+import { examineMembers, findBackupStatus } from "../backup-members.ts";
 import { type Check, CLUSTER, type Finding, type Gap, type Note } from "../finding.ts";
 import { processStartTime } from "../metrics.ts";
 import {
@@ -23,11 +23,6 @@ const VERIFICATION_AGE_MS_MAX = 2 * DAY_MS;
 
 export const ENABLE_STEP: Step = step`enable continuous backup: ${kvorumctl("config set", ["backup-to", "s3://BUCKET/PATH"])} (or file:///PATH), or start the members with --backup-to`;
 const LOG_STEP = "look for backup errors in the archiver's log";
-
-/** Returns undefined if continuous backup is disabled. */
-export function findBackupStatus(state: ClusterState): BackupStatus | undefined {
-  return findBackupView(state)?.status;
-}
 
 /** Detects continuous backup that is failing, lagging, incomplete or unverified, or that depends on who archives. */
 export const archive: Check = {

@@ -9,10 +9,7 @@ import { type ClusterState, valueOf } from "../observations.ts";
 export const divergence: Check = {
   name: "divergence",
   isQuick: true,
-  examine: (state) => {
-    const finding = findDivergence(state);
-    return finding === undefined ? [] : [finding];
-  },
+  examine: findDivergence,
 };
 
 interface Party {
@@ -24,9 +21,9 @@ interface Party {
   readonly servingAt?: string | undefined;
 }
 
-function findDivergence(state: ClusterState): Finding | undefined {
+function findDivergence(state: ClusterState): Finding[] {
   const sides = findSides(state);
-  if (sides.length === 0) return undefined;
+  if (sides.length === 0) return [];
   const described = sides.map((side) => {
     const names = side.map(({ name }) => name).join(", ");
     const revision = Math.max(...side.map((party) => party.revision));
@@ -46,7 +43,7 @@ function findDivergence(state: ClusterState): Finding | undefined {
     'then choose the side to continue with: see "Divergent histories" in docs/guides/repair.md',
   ];
   const problem = `the members hold different histories, probably because disks were reverted: ${described.join(" versus ")}`;
-  return { where: CLUSTER, severity: "critical", problem, next };
+  return [{ where: CLUSTER, severity: "critical", problem, next }];
 }
 
 function isServing(side: readonly Party[]): boolean {

@@ -69,9 +69,7 @@ export class MemberFinder {
   async find(): Promise<readonly FoundMember[]> {
     const probes = new Map<string, Promise<EndpointView>>();
     const probe = (endpoint: string): Promise<EndpointView> =>
-      probes.getOrInsertComputed(toAddress(endpoint), () =>
-        this.#endpoints.requestStatus(endpoint),
-      );
+      probes.getOrInsertComputed(toAddress(endpoint), () => this.#prober.requestStatus(endpoint));
     const configured = this.#session.endpoints.map(probe);
     const { members, clusterId } = await this.#listMembers(configured);
     const grace = timeLimit(CONFIGURED_GRACE_MS);

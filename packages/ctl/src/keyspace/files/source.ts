@@ -40,9 +40,7 @@ async function* stdinChunks({ stdin }: Io): AsyncGenerator<Buffer> {
   try {
     yield* stdin as AsyncIterable<Buffer>;
   } catch (error) {
-    throw ioError(formatOsError("read", error, inputName(STDIN)), {
-      cause: error,
-    });
+    throw ioError(formatOsError("read", error, inputName(STDIN)), { cause: error });
   }
 }
 

@@ -1,6 +1,6 @@
 /** A key's value, which formats display according to its content: JSON, text, a Kubernetes object or binary data. */
 import { isUtf8 } from "node:buffer";
-import { toBuffer } from "@kvorum/proto";
+import { attempt, toBuffer } from "@kvorum/proto";
 import { textField } from "../format-key.ts";
 import { JsonText } from "./json-text.ts";
 
@@ -8,11 +8,8 @@ const [BRACE, BRACKET] = [0x7b, 0x5b];
 const WHITESPACE_BYTES: ReadonlySet<number> = new Set([0x20, 0x09, 0x0a, 0x0d]);
 
 function isCompact(json: string): boolean {
-  try {
-    return JSON.stringify(JSON.parse(json)) === json;
-  } catch {
-    return false; // Nested too deeply for the stack.
-  }
+  // The value may be nested too deeply for the stack.
+  return attempt(() => JSON.stringify(JSON.parse(json))) === json;
 }
 
 /** The bytes alias the response buffer, so print the value before the next response arrives. */

@@ -151,7 +151,7 @@ async function checkRestore(
   try {
     for await (const page of state.range(ALL_KEYS.key, ALL_KEYS.rangeEnd)) found.push(...page);
   } finally {
-    await state.close();
+    await state[Symbol.asyncDispose]();
   }
   const actual = found.map(formatKv).join(" ");
   const expected = model.range(RangeRequest.create({ ...ALL_KEYS, revision }));

@@ -136,21 +136,10 @@ export class ClusterView {
   }
 
   async #probe(endpoint: string): Promise<StatusReply | undefined> {
-    let details: MemberDetails | undefined;
-    const onAbout = (about: MemberDetails): void => {
-      details = about;
-      this.#isKvorum = true;
-    };
-    const status = valueOf(
-      await this.#prober.probe(endpoint, (client, options) =>
-        client.maintenance.status(endpoint, {
-          ...options,
-          timeoutMs: this.#probeTimeoutMs,
-          onAbout,
-        }),
-      ),
-    );
-    return status && { endpoint, status, details };
+    const view = await this.#prober.requestStatus(endpoint, undefined, this.#probeTimeoutMs);
+    const status = valueOf(view.status);
+    this.#isKvorum ||= view.about !== undefined;
+    return status && { endpoint, status, details: view.about };
   }
 
   async #toWitness(reply: StatusReply): Promise<Witness> {

@@ -73,14 +73,13 @@ export const tlsStatus: Command = async ({ args, session: openSession, print }) 
     address,
     connected ? "connected" : formatRelative(Date.parse(lastSeen), Date.now()),
   ]);
-  const align = (table: readonly string[][]): readonly string[] => alignLines(table);
   await print({
     kind: "listing",
     lines: () => [
-      ...align([HEADER.map((cell) => cell.toUpperCase()), ...rows]),
+      ...alignLines([HEADER.map((cell) => cell.toUpperCase()), ...rows]),
       ...(clients.length === 0
         ? []
-        : ["", ...align([["PLAINTEXT CLIENT", "LAST SEEN"], ...clientRows])]),
+        : ["", ...alignLines([["PLAINTEXT CLIENT", "LAST SEEN"], ...clientRows])]),
       ...(next.length === 0 ? [] : ["", "Next:", ...next.map((line) => `  ${line}`)]),
     ],
     table: () => ({ header: HEADER, rows }),

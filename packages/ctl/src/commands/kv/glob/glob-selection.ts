@@ -89,7 +89,7 @@ export class GlobSelection {
     const request = this.#request;
     const options = sortOptions(request);
     const stopsAtLimit = !this.#needsCount && options.compare === undefined;
-    await this.close();
+    await this.#spool?.close();
     const spool = new SortedSpool(options);
     this.#spool = spool;
     let count = 0;
@@ -140,7 +140,7 @@ export class GlobSelection {
     yield { kvs, isFirst, isLast: true };
   }
 
-  async close(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     await this.#spool?.close();
   }
 }

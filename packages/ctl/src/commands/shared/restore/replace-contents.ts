@@ -298,9 +298,7 @@ function explainFailure(
 ): CtlError {
   if (error instanceof UnknownOutcomeError) {
     const saved = previousFile === undefined ? "" : `; the previous state is in ${previousFile}`;
-    return new CtlError(error.exitCode, `${error.message}${saved}`, {
-      cause: error.cause,
-    });
+    return new CtlError(error.exitCode, `${error.message}${saved}`, { cause: error.cause });
   }
   if (signal.aborted) return interruptedError("interrupted; nothing was changed");
   const code = exitCodeOf(error);

@@ -8,7 +8,8 @@ import type { FlagValues } from "../../../grammar/flag-values.ts";
 import { AtomicFile } from "../../../io/atomic-file.ts";
 import { withOffline } from "../../../offline.ts";
 import type { Session } from "../../../session/session.ts";
-import { downloadSnapshot, SourceError } from "../snapshot/download-snapshot.ts";
+import { downloadSnapshot } from "../snapshot/download-snapshot.ts";
+import { SourceError } from "../snapshot/source-error.ts";
 import { STEP_LIMIT_MS } from "./restore-steps.ts";
 
 const REMEDY = "name another file with --save-previous, or pass --no-save-previous";

@@ -43,7 +43,7 @@ export async function surveySources(
   const startMs = performance.now();
   const [decided, silent] = [new AbortController(), new AbortController()];
   const signal = AbortSignal.any([options.signal, decided.signal]);
-  const timers: NodeJS.Timeout[] = [];
+  using timers = new DisposableStack();
   const failures = new Map<string, unknown>();
   const examine = async (route: Route): Promise<SnapshotSource> => {
     let latencyMs = 0;
@@ -56,11 +56,11 @@ export async function surveySources(
         // The time so far includes a few round trips, so it scales the waits with the distance.
         latencyMs ||= performance.now() - startMs;
         const confirmMs = options.confirmMs + latencyMs;
-        timers.push(setTimeout(() => silent.abort(), confirmMs));
+        timers.use(setTimeout(() => silent.abort(), confirmMs));
         return confirmMs;
       },
     });
-    if (source.read) timers.push(setTimeout(() => decided.abort(), GRACE_MS + latencyMs));
+    if (source.read) timers.use(setTimeout(() => decided.abort(), GRACE_MS + latencyMs));
     return source;
   };
   const found = await Promise.all(
@@ -68,7 +68,6 @@ export async function surveySources(
       examine(route).catch((error: unknown) => void failures.set(route.endpoint, error)),
     ),
   );
-  for (const timer of timers) clearTimeout(timer);
   const sources = found.filter((source) => source !== undefined).toSorted(compareSources);
   return { sources, failures };
 }

@@ -35,8 +35,6 @@ import {
   StaleError,
 } from "./source-error.ts";
 
-export { SourceError } from "./source-error.ts";
-
 export interface DownloadedSnapshot {
   readonly endpoint: string;
   /** Holds the connection that worked. */
@@ -314,27 +312,23 @@ class Download {
     let skipped = "";
     this.#scanned = undefined;
     const onSkipped = skipsCorrupt === true ? (names: string) => (skipped = names) : undefined;
-    const parts = this.#receive(source, expectation, onSkipped);
-    try {
-      const { done, value: first } = await parts.next();
-      if (done === true) throw new SourceError("the member sent an empty snapshot");
-      const own = readProvenance(toBuffer(first.blob));
-      const record = own ?? expectation.provenance;
-      this.#checkRecord(record, source);
-      const isPartial = record.isPartial || skipped !== "";
-      const provenance = {
-        ...record,
-        isPartial,
-        ...(compresses === true && { isCompressed: true }),
-      };
-      const fields = { endpoint, client, provenance, memberIds, version: first.version, skipped };
-      const received = this.#readChunks(first, parts);
-      const chunks = own ? received : this.#checkPosition(received, fields, expectation);
-      const totalBytes = first.blob.length + first.remainingBytes;
-      return await this.#stage({ chunks, totalBytes, fields }, own === undefined && isBalanced);
-    } finally {
-      await parts.return();
-    }
+    await using parts = this.#receive(source, expectation, onSkipped);
+    const { done, value: first } = await parts.next();
+    if (done === true) throw new SourceError("the member sent an empty snapshot");
+    const own = readProvenance(toBuffer(first.blob));
+    const record = own ?? expectation.provenance;
+    this.#checkRecord(record, source);
+    const isPartial = record.isPartial || skipped !== "";
+    const provenance = {
+      ...record,
+      isPartial,
+      ...(compresses === true && { isCompressed: true }),
+    };
+    const fields = { endpoint, client, provenance, memberIds, version: first.version, skipped };
+    const received = this.#readChunks(first, parts);
+    const chunks = own ? received : this.#checkPosition(received, fields, expectation);
+    const totalBytes = first.blob.length + first.remainingBytes;
+    return await this.#stage({ chunks, totalBytes, fields }, own === undefined && isBalanced);
   }
 
   /** Streams one Snapshot call, and fails if the member stalls. Time spent on a slow destination does not count. */
@@ -425,7 +419,7 @@ class Download {
     let amended = amend ? await amend(provenance) : provenance;
     const needsCopy = amended === undefined || (mayBeStale && !canRestart);
     await using spool = needsCopy ? await openSpool?.(incoming.totalBytes) : undefined;
-    if (spool === undefined) return this.#store(incoming, amended ?? provenance);
+    if (spool === undefined) return await this.#store(incoming, amended ?? provenance);
     for await (const chunk of incoming.chunks) await spool.append(chunk);
     amended ??= await amend?.(provenance, spool.path);
     return await this.#store({ ...incoming, chunks: readSpool(spool) }, amended ?? provenance);

@@ -63,8 +63,8 @@ export interface RestoredPoint {
   readonly backupSettings?: RecordedBackupSettings | undefined;
 }
 
-/** A restored state in temporary files. The caller must close it. */
-export interface RestoredState {
+/** A restored state in temporary files, which the caller must dispose of. */
+export interface RestoredState extends AsyncDisposable {
   readonly point: RestoredPoint;
   /** Yields the live keys of an etcd key range in order, in pages. */
   range(key: Uint8Array, rangeEnd: Uint8Array): AsyncIterable<readonly KeyValue[]>;
@@ -77,7 +77,6 @@ export interface RestoredState {
   snapshot(
     newRevision: number,
   ): Promise<{ readonly totalBytes: number; readonly chunks: AsyncIterable<Buffer> }>;
-  close(): Promise<void>;
 }
 
 export interface DataDirOptions extends ReplayOptions, MemberOptions {

@@ -124,7 +124,7 @@ test("an older snapshot replaces one that is corrupt, or that disappears after p
   ]);
   await archive.store.delete([name]);
   const state = await test.reader.load(plan, await test.options());
-  await state.close();
+  await state[Symbol.asyncDispose]();
   assert.deepEqual([state.point.revision, state.point.replayedEntries], [5, 4]);
 });
 

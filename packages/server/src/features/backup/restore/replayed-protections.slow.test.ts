@@ -66,7 +66,7 @@ async function replay(
     }
     return keys;
   } finally {
-    await state.close();
+    await state[Symbol.asyncDispose]();
   }
 }
 

@@ -20,7 +20,7 @@ test("a store that is built from a restored file knows the point that it was res
     await test.options(),
   );
   await store.put("restored.db", await collect((await state.snapshot(1000)).chunks));
-  await state.close();
+  await state[Symbol.asyncDispose]();
   const deps = createRestoreDeps(env, new MemoryEngines(env.fs));
   const directory = await createStoreDirectory(deps, "/imported");
   await importFile(deps, store.localPath("restored.db"), directory);

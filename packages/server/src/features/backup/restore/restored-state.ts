@@ -21,7 +21,7 @@ export function toRestoredState(store: ReplayedStore, point: RestoredPoint): Res
       await store.finish(newRevision);
       return store.openSnapshot();
     },
-    close: () => store.close(),
+    [Symbol.asyncDispose]: () => store.close(),
   };
 }
 

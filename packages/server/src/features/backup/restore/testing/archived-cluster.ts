@@ -71,7 +71,7 @@ export class TestReader {
       }
       return { ...state.point, pairs, warnings };
     } finally {
-      await state.close();
+      await state[Symbol.asyncDispose]();
     }
   }
 
