@@ -8,7 +8,9 @@ import { Backoff, EtcdErrors, hasStatus } from "@kvorum/proto";
 import { kvorumctl } from "../advice/suggested-command.ts";
 import { commandError } from "../ctl-error.ts";
 import { pause } from "../io/pause.ts";
-import type { Store } from "./pages.ts";
+import type { Session } from "../session/session.ts";
+
+type Store = Pick<Session, "client" | "call">;
 
 const [DELAY_MIN_MS, DELAY_MAX_MS] = [100, 2_000];
 const PATIENCE_MS = 60_000;
