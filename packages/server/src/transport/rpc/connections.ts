@@ -38,7 +38,7 @@ export interface ConnectionsOptions {
   readonly reads?: ReadAdmission | undefined;
   readonly onRejection?: OnRejection | undefined;
   /** Serves HTTP/1 connections. If omitted, they are closed. */
-  readonly onHttp1: RequestListener | undefined;
+  readonly onHttp1?: RequestListener | undefined;
   readonly acceptsLongHeads?: boolean | undefined;
   readonly openStream: (
     stream: Http2Stream,
@@ -104,19 +104,11 @@ export class Connections implements ConnectionServer {
       this.#sockets.delete(socket);
       this.#notifyIfEmpty();
     });
-    const onProtocolDetected = (): void => {
+    readPreface(socket, (bytes, isHttp2) => {
       timer.cancel();
       this.#pending.delete(socket);
-    };
-    readPreface(socket, {
-      onHttp2: (_, rest) => {
-        onProtocolDetected();
-        this.#serveHttp2(socket, rest);
-      },
-      onOther: (_, bytes) => {
-        onProtocolDetected();
-        this.#serveHttp1(socket, bytes);
-      },
+      if (isHttp2) this.#serveHttp2(socket, bytes.subarray(PREFACE.length));
+      else this.#serveHttp1(socket, bytes);
     });
   }
 
@@ -190,8 +182,8 @@ export class Connections implements ConnectionServer {
   /** Flushes pending output, then closes every connection. */
   closeAll(): void {
     for (const connection of this.#open) connection.flush();
-    for (const socket of [...this.#sockets]) socket.destroySoon();
     for (const socket of [...this.#sockets]) {
+      socket.destroySoon();
       const timer = this.clock.setTimer(FORCE_CLOSE_TIMEOUT_MS, () => socket.destroy());
       socket.once("close", () => timer.cancel());
     }
@@ -237,18 +229,14 @@ export class Connections implements ConnectionServer {
 /** How long a closing connection may take to send its last bytes before it is destroyed. */
 const FORCE_CLOSE_TIMEOUT_MS = 200;
 
-interface PrefaceEvents {
-  /** Called if the client speaks HTTP/2. `rest` is the data that followed the preface. */
-  onHttp2(socket: Socket, rest: Buffer): void;
-  /** Called if the client speaks another protocol. `bytes` is everything it has sent so far. */
-  onOther(socket: Socket, bytes: Buffer): void;
-}
-
 /**
  * Reads until the first bytes distinguish HTTP/2 from HTTP/1 (RFC 9113, section 3.4). The caller handles the
  * socket's other events.
  */
-function readPreface(socket: Socket, events: PrefaceEvents): void {
+function readPreface(
+  socket: Socket,
+  onDetected: (received: Buffer, isHttp2: boolean) => void,
+): void {
   let bytes: Buffer = Buffer.alloc(0);
   const onData = (chunk: Buffer): void => {
     bytes = bytes.length === 0 ? chunk : Buffer.concat([bytes, chunk]);
@@ -256,8 +244,7 @@ function readPreface(socket: Socket, events: PrefaceEvents): void {
     const isPreface = bytes.compare(PREFACE, 0, common, 0, common) === 0;
     if (isPreface && common < PREFACE.length) return;
     socket.off("data", onData);
-    if (isPreface) events.onHttp2(socket, bytes.subarray(PREFACE.length));
-    else events.onOther(socket, bytes);
+    onDetected(bytes, isPreface);
   };
   socket.on("data", onData);
 }

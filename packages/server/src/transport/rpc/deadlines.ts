@@ -16,8 +16,6 @@ export interface Expiring {
 
 /** Timers can fire this much early, so a deadline this close counts as expired. */
 const EARLY_MS = 0.5;
-/** Node's timer delays are limited to 31 bits. For a later deadline, the timer is rearmed when it fires. */
-const DELAY_MAX_MS = 2 ** 30;
 
 export class Deadlines {
   readonly #clock: Clock;
@@ -93,7 +91,7 @@ export class Deadlines {
   #setTimer(atMs: number): void {
     this.#timer?.cancel();
     this.#timerAtMs = atMs;
-    const delayMs = Math.min(atMs - this.#clock.monotonicMs(), DELAY_MAX_MS);
+    const delayMs = atMs - this.#clock.monotonicMs();
     this.#timer = this.#clock.setTimer(Math.max(0, Math.ceil(delayMs)), () => this.#expire());
   }
 

@@ -100,15 +100,11 @@ async function bind(server: Server, address: ListenAddress): Promise<void> {
   );
 }
 
-export function hasLiveListener(socketPath: string): Promise<boolean> {
-  return new Promise((resolve) => {
-    const probe = connect(socketPath);
-    probe.once("error", () => resolve(false));
-    probe.once("connect", () => {
-      probe.destroy();
-      resolve(true);
-    });
-  });
+export async function hasLiveListener(socketPath: string): Promise<boolean> {
+  const probe = connect(socketPath);
+  const isLive = (await once(probe, "connect").catch(() => undefined)) !== undefined;
+  probe.destroy();
+  return isLive;
 }
 
 /** A killed process leaves its socket file behind, which must not prevent the next process from starting. */
@@ -123,14 +119,6 @@ async function bindReplacingStaleSocket(server: Server, address: ListenAddress):
     await removeSocket(socketPath);
     await bind(server, address);
   }
-}
-
-function closeServer(server: Server): Promise<void> {
-  return new Promise((resolve) => {
-    server.close(() => resolve());
-    // The close() callback also waits for accepted connections, but only the port needs to be free here.
-    if (!server.listening) resolve();
-  });
 }
 
 const STALENESS_STEP_MS = 0.1;
@@ -148,7 +136,7 @@ async function drainServer(server: Server): Promise<void> {
     const isRecent = nodeClock.monotonicMs() - startMs <= iteration * STALENESS_STEP_MS;
     if (accepted === before && isRecent) break;
   }
-  await closeServer(server);
+  server.close();
 }
 
 function withTls(address: ListenAddress, onSecure: (socket: Socket) => void) {
@@ -189,7 +177,8 @@ export async function listen(
   return {
     url: address.url,
     port: typeof bound === "object" && bound !== null ? bound.port : 0,
-    close: () => closeServer(server),
+    // The port is free at once. The callback of `close` would also wait for the accepted connections.
+    close: async () => void server.close(),
     drain: () => drainServer(server),
   };
 }

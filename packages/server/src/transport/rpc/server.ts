@@ -116,17 +116,12 @@ export class RpcServer {
       openCalls: 0,
     };
     this.#connections = new Connections({
-      clock: options.clock,
+      ...options,
       connection: {
         concurrentStreamsMax: options.concurrentStreamsMax,
         messageBytesMax: options.receiveBytesMax,
         keepalive: getKeepalivePolicies(options),
       },
-      memoryBytesMax: options.memoryBytesMax,
-      reads: options.reads,
-      onRejection: options.onRejection,
-      onHttp1: options.onHttp1,
-      acceptsLongHeads: options.acceptsLongHeads,
       openStream: (stream, head, connection) => this.#openCall(stream, head, connection),
     });
   }
