@@ -92,8 +92,7 @@ export class LogObjects {
     group: readonly LogObject[],
     held?: (object: LogObject) => Buffer | undefined,
   ): Promise<LoadedObject> {
-    const parts: Buffer[] = [];
-    for await (const { frames } of this.readAll(group, held)) parts.push(frames);
+    const parts = await Array.fromAsync(this.readAll(group, held), ({ frames }) => frames);
     const object = await this.write(group[0]!.first, group.at(-1)!, Buffer.concat(parts));
     // The originals are the only other copy.
     const frames = await this.read(object);

@@ -19,7 +19,7 @@ import { buckets } from "../storage/buckets.ts";
 import { entryBatches } from "../storage/entry-batches.ts";
 import { type AuthState, decodeAuth, encodeAuth } from "./auth-records.ts";
 import { type Caller, isMember, isNonUser } from "./caller.ts";
-import { GrantedKeys, type KeySet } from "./granted-keys.ts";
+import { GrantedKeys, type KeySet, toRanges } from "./granted-keys.ts";
 
 /** The name of the root user and the root role, which have all permissions. */
 export const ROOT = "root";
@@ -283,10 +283,8 @@ export class AuthStore {
   /** Returns the ranges in the order of the user's roles and their permissions. */
   grantedRanges({ roles }: User, access: KeyAccess): KeyInterval[] {
     const type = access === "read" ? Permission_Type.READ : Permission_Type.WRITE;
-    return roles
-      .flatMap((role) => this.#roles.get(role)?.keyPermission ?? [])
-      .filter(({ permType }) => permType === type || permType === Permission_Type.READWRITE)
-      .map(({ key, rangeEnd }) => toKeyInterval(key, rangeEnd));
+    const permissions = roles.flatMap((role) => this.#roles.get(role)?.keyPermission ?? []);
+    return toRanges(permissions, type);
   }
 
   #mergePermissions(user: User): UserPermissions {

@@ -8,12 +8,12 @@
 import { Permission_Type } from "@kvorum/proto";
 import { prefixEnd } from "../../base/lib/bytes.ts";
 import { partitionPoint } from "../../base/lib/partition-point.ts";
-import { intersect, type KeyInterval, toKeyInterval } from "../mvcc/key-interval.ts";
+import { intersect, type KeyInterval } from "../mvcc/key-interval.ts";
 import { type Backend, readJson } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { entryBatches } from "../storage/entry-batches.ts";
 import { type AuthStore, ROOT } from "./auth-store.ts";
-import { GrantedKeys } from "./granted-keys.ts";
+import { GrantedKeys, toRanges } from "./granted-keys.ts";
 
 const AUTH_REVISION_KEY = Buffer.from("grantsAuthRevision");
 const PREFIX = "grants/";
@@ -47,7 +47,6 @@ export interface GrantHolder {
   readonly role?: string;
 }
 
-const { READ, READWRITE } = Permission_Type;
 const NEVER: Moment = [Infinity, Infinity];
 const ROOT_GRANTS: readonly Grant[] = [{ of: JSON.stringify(["", null]), from: [0, 0] }];
 
@@ -147,10 +146,10 @@ export class GrantLog {
   }
 
   #updateRole(name: string, revision: number): void {
-    const ranges = (this.#auth.roleExists(name) ? this.#auth.rolePermissions(name) : [])
-      .filter(({ permType }) => permType === READ || permType === READWRITE)
-      .map(({ key, rangeEnd }) => toKeyInterval(key, rangeEnd))
-      .map(({ start, end }) => JSON.stringify([start, end ?? null]));
+    const permissions = this.#auth.roleExists(name) ? this.#auth.rolePermissions(name) : [];
+    const ranges = toRanges(permissions, Permission_Type.READ).map(({ start, end }) =>
+      JSON.stringify([start, end ?? null]),
+    );
     this.#update(ROLE + name, ranges, revision);
   }
 

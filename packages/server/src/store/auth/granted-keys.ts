@@ -1,10 +1,18 @@
+import { type Permission, Permission_Type } from "@kvorum/proto";
 import { runToEnd, UNMETERED } from "../../base/lib/steps.ts";
-import { type KeyInterval, mergeIntervals } from "../mvcc/key-interval.ts";
+import { type KeyInterval, mergeIntervals, toKeyInterval } from "../mvcc/key-interval.ts";
 
 /** Keys as latin1 strings. */
 export interface KeySet extends Iterable<string> {
   /** Returns the lowest key that is not below `key`. Only a sorted set has this. */
   ceiling?(key: string): string | undefined;
+}
+
+/** Returns the ranges that the permissions open to reading or to writing, in their order. */
+export function toRanges(permissions: readonly Permission[], type: Permission_Type): KeyInterval[] {
+  return permissions
+    .filter(({ permType }) => permType === type || permType === Permission_Type.READWRITE)
+    .map(({ key, rangeEnd }) => toKeyInterval(key, rangeEnd));
 }
 
 /** A union of key ranges, such as those granted by all of a user's roles. */

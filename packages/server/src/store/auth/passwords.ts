@@ -1,8 +1,9 @@
 import { timingSafeEqual } from "node:crypto";
-import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import type { Clock } from "../../base/env/env.ts";
 import { getHost } from "../../base/lib/client-share.ts";
 import { FairLimiter } from "../../base/lib/fair-limiter.ts";
+import { invalidArgument } from "../../base/lib/status-errors.ts";
 import { parseBcryptHash } from "./password-hash.ts";
 
 /** Runs bcrypt off the event loop, because each operation takes nearly 100 ms of CPU. */
@@ -19,8 +20,6 @@ export interface PasswordHasher {
  */
 const PASSWORD_BYTES_MAX = 72;
 const TOO_LONG = `bcrypt: password length exceeds ${PASSWORD_BYTES_MAX} bytes`;
-const GRPC_UNKNOWN = 2;
-const GRPC_INVALID_ARGUMENT = 3;
 /** A check at this cost takes seconds, and one at the highest takes days. Other logins wait for it. */
 const SUPPLIED_COST_MAX = 16;
 
@@ -63,8 +62,7 @@ export function isEmptyPassword(password: string): boolean {
 export function checkSuppliedHash(hash: string): void {
   const cost = parseBcryptHash(hash)?.cost ?? 0;
   if (cost <= SUPPLIED_COST_MAX) return;
-  throw new EtcdError(
-    GRPC_INVALID_ARGUMENT,
+  throw invalidArgument(
     `hashedPassword has bcrypt cost ${cost}; hash the password with a cost of at most ${SUPPLIED_COST_MAX}`,
   );
 }
@@ -90,7 +88,7 @@ export class Passwords {
   /** Rejects a password that bcrypt would truncate. */
   async hash(password: string): Promise<string> {
     if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX) {
-      throw new EtcdError(GRPC_UNKNOWN, TOO_LONG);
+      throw new EtcdError(GrpcCode.Unknown, TOO_LONG);
     }
     return this.#limiter.run(NEW_PASSWORDS, () => this.#hasher.hash(password));
   }
@@ -105,7 +103,7 @@ export class Passwords {
     const arrivedMs = this.#clock.monotonicMs();
     const login = { password: Buffer.from(truncated), call, arrivedMs, controller };
     const account = `${hash} ${user}`;
-    this.#waiting.set(account, (this.#waiting.get(account) ?? new Set<Login>()).add(login));
+    this.#waiting.getOrInsert(account, new Set()).add(login);
     call?.onCancel(() => controller.abort(EtcdError.from(EtcdErrors.contextCanceled)));
     const check = async (): Promise<boolean> => {
       this.#removeWaiting(account, login);

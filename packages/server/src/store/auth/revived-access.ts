@@ -1,22 +1,10 @@
-import {
-  type Permission,
-  Permission_Type,
-  type RestoreAccount,
-  type RestoreContents,
-} from "@kvorum/proto";
+import { Permission_Type, type RestoreAccount, type RestoreContents } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
-import { type KeyInterval, toKeyInterval } from "../mvcc/key-interval.ts";
 import type { Accounts } from "./account-digests.ts";
 import { ROOT } from "./auth-store.ts";
-import { GrantedKeys } from "./granted-keys.ts";
+import { GrantedKeys, toRanges } from "./granted-keys.ts";
 
 const SHOWN_MAX = 5;
-
-function toRanges(permissions: readonly Permission[], type: Permission_Type): KeyInterval[] {
-  return permissions
-    .filter(({ permType }) => permType === type || permType === Permission_Type.READWRITE)
-    .map(({ key, rangeEnd }) => toKeyInterval(key, rangeEnd));
-}
 
 function grantsMore(restored: RestoreAccount, current: RestoreAccount): boolean {
   if (restored.grantsDigest === current.grantsDigest) return false;

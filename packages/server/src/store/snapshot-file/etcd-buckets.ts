@@ -96,14 +96,13 @@ function getStorageVersion(view: FrozenView): string {
 
 function metaEntries(view: FrozenView, storageVersion: string): BucketEntry[] {
   const applied = decodeApplied(view.applied);
-  const reader = { get: (bucket: Bucket, key: Uint8Array) => view.get(bucket, key) };
   return encodeMeta({
     consistentIndex: applied.index,
     term: applied.term,
     confState: applied.confState,
     storageVersion: storageVersion || undefined,
-    scheduledCompactRev: readCompactRevision(reader, scheduledCompactKey),
-    finishedCompactRev: readCompactRevision(reader, finishedCompactKey),
+    scheduledCompactRev: readCompactRevision(view, scheduledCompactKey),
+    finishedCompactRev: readCompactRevision(view, finishedCompactKey),
   });
 }
 

@@ -7,7 +7,6 @@ import { once } from "node:events";
 import { platform, setPriority } from "node:os";
 import { parentPort, workerData } from "node:worker_threads";
 import { isBytes } from "@kvorum/proto";
-import type { BucketSource } from "./bolt/bucket-source.ts";
 import { openSnapshotStream, type SnapshotStream } from "./snapshot-stream.ts";
 import { nodeClock } from "../../base/env/node-env.ts";
 import { createFileSystem } from "../../base/env/root-file-system.ts";
@@ -88,9 +87,11 @@ async function send(
   const omitted: VersionId[] = [];
   const view = new EngineView(engine);
   const buckets = await etcdBuckets(view, isPartial ? omitted : undefined);
-  const throttled = buckets.map((bucket) =>
-    throttledSource(bucket, requestCounter, shutdown.signal),
-  );
+  const throttled = buckets.map((bucket) => ({
+    name: bucket.name,
+    lengths: () => throttle(bucket.lengths(), requestCounter),
+    entries: () => throttle(bucket.entries(), requestCounter),
+  }));
   const stream = await openSnapshotStream(throttled, CHUNK_BYTES, provenance, omitted);
   chunksInFlight = 0;
   release = (chunk) => stream.release(chunk);
@@ -120,29 +121,16 @@ const sleepCell = new Int32Array(new SharedArrayBuffer(4));
  * this thread, however low its priority.
  *
  * Sleeps by blocking the current thread, which must be the snapshot thread. `requestCounter` changes with each
- * request served. Reading throws once `signal` is aborted.
+ * request served. Reading throws once the thread stops.
  */
-function throttledSource(
-  source: BucketSource,
-  requestCounter: Int32Array,
-  signal: AbortSignal,
-): BucketSource {
-  return {
-    name: source.name,
-    lengths: () => throttle(source.lengths(), requestCounter, signal),
-    entries: () => throttle(source.entries(), requestCounter, signal),
-  };
-}
-
 async function* throttle<T>(
   batches: AsyncIterable<T>,
   requestCounter: Int32Array,
-  signal: AbortSignal,
 ): AsyncGenerator<T> {
   let sliceStartMs = nodeClock.monotonicMs();
   let lastCount = requestCounter[0];
   for await (const batch of batches) {
-    signal.throwIfAborted();
+    shutdown.signal.throwIfAborted();
     yield batch;
     if (nodeClock.monotonicMs() < sliceStartMs + SLICE_MS) continue;
     if (requestCounter[0] !== lastCount) Atomics.wait(sleepCell, 0, 0, SLEEP_MS);

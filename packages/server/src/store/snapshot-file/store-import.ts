@@ -37,7 +37,7 @@ const COPIED_BUCKETS: Readonly<Record<string, Bucket>> = {
   [BUCKET_NAME.lease]: buckets.lease,
 };
 
-const COMPACT_MARKS: ReadonlySet<string> = new Set(
+export const COMPACT_MARKS: ReadonlySet<string> = new Set(
   [finishedCompactKey, scheduledCompactKey].map((key) => Buffer.from(key).toString()),
 );
 

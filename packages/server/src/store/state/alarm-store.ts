@@ -59,6 +59,10 @@ export class AlarmStore {
   }
 }
 
+export function alarmName(alarm: AlarmType): string {
+  return Object.entries(AlarmType).find(([, type]) => type === alarm)?.[0] ?? String(alarm);
+}
+
 function toMapKey(entry: AlarmMember): string {
   return `${entry.memberID} ${entry.alarm}`;
 }

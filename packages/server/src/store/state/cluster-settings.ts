@@ -60,12 +60,9 @@ export class ClusterSettings {
     this.#rawValues = rawValues;
     this.#values = parseSettings(rawValues);
     this.#rules = parseRules(rawValues);
-    this.#backend.put(buckets.cluster, clusterSettingsKey, encode(rawValues));
+    const json = JSON.stringify(Object.fromEntries(rawValues));
+    this.#backend.put(buckets.cluster, clusterSettingsKey, Buffer.from(json));
   }
-}
-
-function encode(rawValues: RawSettings): Uint8Array {
-  return Buffer.from(JSON.stringify(Object.fromEntries(rawValues)));
 }
 
 export function decodeSettings(bytes: Uint8Array): RawSettings {

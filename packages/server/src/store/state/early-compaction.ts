@@ -5,7 +5,7 @@
 import type { CompactionRequest, EarlyCompactionDetails } from "@kvorum/proto";
 import type { AutoCompaction } from "../../base/lib/auto-compaction.ts";
 import type { Store } from "../mvcc/store.ts";
-import type { Backend } from "../storage/backend.ts";
+import { type Backend, readJson } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 
 const KEY = Buffer.from("earlyCompaction");
@@ -37,10 +37,9 @@ export function findEarlyCompaction(
   policy: AutoCompaction,
   nowMs: number,
 ): EarlyCompactionDetails | undefined {
-  const stored = store.isClosed ? undefined : backend.get(buckets.meta, KEY);
-  if (stored === undefined) return undefined;
-  const record = JSON.parse(Buffer.from(stored).toString()) as EarlyCompactionDetails;
+  if (store.isClosed) return undefined;
+  const record = readJson(backend, buckets.meta, KEY) as EarlyCompactionDetails | undefined;
   const reportMs = policy.mode === "periodic" ? policy.periodMs : REPORT_MS;
-  const isCurrent = record.revision === store.compactRevision && nowMs < record.timeMs + reportMs;
+  const isCurrent = record?.revision === store.compactRevision && nowMs < record.timeMs + reportMs;
   return isCurrent ? record : undefined;
 }

@@ -83,6 +83,12 @@ export class RevisionMetaPage {
     return isObserved ? undefined : { user, address, leaseExpired, timeMs: this.#times[position]! };
   }
 
+  /** Returns undefined if the revision has no metadata. */
+  find(main: number): RevisionMeta | undefined {
+    const position = this.findPosition(main);
+    return this.#mains[position] === main ? this.metaAt(position) : undefined;
+  }
+
   get span(): TimeSpan {
     return { earliestMs: Math.min(...this.#times), latestMs: Math.max(...this.#times) };
   }

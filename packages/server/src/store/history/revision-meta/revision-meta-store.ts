@@ -5,7 +5,7 @@
  * newest page is also held in memory and rewritten at each checkpoint until it is full. Revisions created before
  * members recorded timestamps have no metadata.
  */
-import { EMPTY, getUint64, prefixEnd, putUint64 } from "../../../base/lib/bytes.ts";
+import { EMPTY, encodeUint64, getUint64, prefixEnd } from "../../../base/lib/bytes.ts";
 import { CorruptionError } from "../../../base/lib/corruption-error.ts";
 import { partitionPoint } from "../../../base/lib/partition-point.ts";
 import type { Backend } from "../../storage/backend.ts";
@@ -93,10 +93,7 @@ export class RevisionMetaStore {
 
   /** Records that `revision` was current at `timeMs`, unless it already has metadata. */
   observe(revision: number, timeMs: number): void {
-    const { length } = this.#openPage;
-    if (length === 0 || this.#openPage.mainAt(length - 1) < revision) {
-      this.record(revision, timeMs, OBSERVER);
-    }
+    if (this.lastRevision < revision) this.record(revision, timeMs, OBSERVER);
   }
 
   /** The newest revision that has metadata; 0 if there is none. */
@@ -119,9 +116,7 @@ export class RevisionMetaStore {
 
   /** Returns undefined if the revision has no metadata. */
   find(revision: number): RevisionMeta | undefined {
-    const page = this.#findPage(revision);
-    const position = page.findPosition(revision);
-    return position >= 0 && page.mainAt(position) === revision ? page.metaAt(position) : undefined;
+    return this.#findPage(revision).find(revision);
   }
 
   /** Returns the timestamp high-water mark at the first known revision ≥ `revision`. A slow clock cannot lower it. */
@@ -244,18 +239,10 @@ export class RevisionMetaStore {
   #pageAt(pageIndex: number): RevisionMetaPage {
     const first = this.#firstRevisions[pageIndex];
     if (first === undefined) return this.#openPage;
-    let page = this.#cache.get(first);
-    if (page === undefined) {
-      page = this.#read(first);
-      if (this.#cache.size >= CACHED_PAGES) {
-        for (const oldest of this.#cache.keys()) {
-          this.#cache.delete(oldest);
-          break;
-        }
-      }
-      this.#cache.set(first, page);
-    }
-    return page;
+    return this.#cache.getOrInsertComputed(first, () => {
+      if (this.#cache.size >= CACHED_PAGES) this.#cache.delete(this.#cache.keys().next().value!);
+      return this.#read(first);
+    });
   }
 
   /** A corrupt page is treated as empty, so its revisions have no metadata. */
@@ -280,8 +267,5 @@ function copyLive(
 }
 
 function pageKey(first: number): Uint8Array {
-  const key = Buffer.alloc(PREFIX.length + 8);
-  key.set(PREFIX);
-  putUint64(key, PREFIX.length, first);
-  return key;
+  return Buffer.concat([PREFIX, encodeUint64(first)]);
 }

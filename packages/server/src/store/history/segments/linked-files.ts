@@ -27,7 +27,7 @@ export class LinkedFiles {
     );
   }
 
-  async close(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     for (const file of this.#files.values()) await file.close();
   }
 }

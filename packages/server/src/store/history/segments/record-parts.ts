@@ -57,21 +57,17 @@ export async function* recordParts(
 ): AsyncGenerator<RecordPart, void, void> {
   let length = FIRST_PART_VERSIONS;
   for (let start = 0; start < versions.length;) {
-    const part = new RecordPart(start, Math.min(start + length, versions.length), slabs);
+    using part = new RecordPart(start, Math.min(start + length, versions.length), slabs);
     length = part.end - start;
-    try {
-      if (await part.read(source, versions, partBytes, pause)) {
-        yield part;
-        start = part.end;
-        const recordBytes = part.bytes / length;
-        const wanted = wantedPartBytes(recordBytes, versions.length);
-        const planned = Math.min(wanted, partBytes * TARGET_FILL) / recordBytes;
-        length = Math.ceil(Math.min(planned, length * GROWTH_MAX));
-      } else {
-        length = Math.ceil(length / 2);
-      }
-    } finally {
-      part.release();
+    if (await part.read(source, versions, partBytes, pause)) {
+      yield part;
+      start = part.end;
+      const recordBytes = part.bytes / length;
+      const wanted = wantedPartBytes(recordBytes, versions.length);
+      const planned = Math.min(wanted, partBytes * TARGET_FILL) / recordBytes;
+      length = Math.ceil(Math.min(planned, length * GROWTH_MAX));
+    } else {
+      length = Math.ceil(length / 2);
     }
   }
 }
@@ -131,7 +127,7 @@ export class RecordPart {
     return true;
   }
 
-  release(): void {
+  [Symbol.dispose](): void {
     this.#records.release();
   }
 

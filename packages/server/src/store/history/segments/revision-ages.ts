@@ -115,7 +115,8 @@ export class RevisionAges {
     const ages = this.#samples.map(
       ({ revision, atMs }) => [revision, Math.floor(nowMs - atMs)] as const,
     );
-    const bytes = encode({ wallMs: Math.floor(clock.wallMs()), ages });
+    const saved: SavedAges = { wallMs: Math.floor(clock.wallMs()), ages };
+    const bytes = withChecksum(JSON.stringify(saved));
     this.#saving = replaceFile(fs, directory, this.#kind.file, bytes).catch(() => undefined);
     await this.#saving;
     this.#saving = undefined;
@@ -125,10 +126,6 @@ export class RevisionAges {
 /** Two lines: the JSON document, and its CRC-32C. */
 function withChecksum(line: string): Buffer {
   return Buffer.from(`${line}\n${crc32c(Buffer.from(line))}\n`);
-}
-
-function encode(saved: SavedAges): Buffer {
-  return withChecksum(JSON.stringify(saved));
 }
 
 function decode(bytes: Buffer): SavedAges | undefined {

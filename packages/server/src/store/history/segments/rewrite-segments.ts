@@ -65,18 +65,14 @@ export async function mergeSegments(
 ): Promise<Segment> {
   const { previous } = segments[0]!;
   const { revision, timeMs } = segments.at(-1)!;
-  const links = new LinkedFiles(files.fs, clock);
+  await using links = new LinkedFiles(files.fs, clock);
   const readers = segments.map((segment) => new SegmentReader(files.fs, segment, links));
-  try {
-    const merged = await files.write({ previous, revision, timeMs }, Infinity, async (writer) => {
-      await copyVersions(readers, writer, () => false, slicer);
-      await mergeRevisionMeta(readers, writer, slicer);
-      return true;
-    });
-    return merged!;
-  } finally {
-    await links.close();
-  }
+  const merged = await files.write({ previous, revision, timeMs }, Infinity, async (writer) => {
+    await copyVersions(readers, writer, () => false, slicer);
+    await mergeRevisionMeta(readers, writer, slicer);
+    return true;
+  });
+  return merged!;
 }
 
 async function copyVersions(

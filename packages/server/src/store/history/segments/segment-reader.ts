@@ -149,10 +149,10 @@ export class SegmentReader {
   }
 
   async revisionMeta(revision: number): Promise<RevisionMeta | undefined> {
-    const page = await this.#findRevisionMetaPage(({ firstRevision }) => firstRevision <= revision);
-    const position = page?.findPosition(revision) ?? -1;
-    const isFound = position >= 0 && page?.mainAt(position) === revision;
-    return isFound ? page.metaAt(position) : undefined;
+    const { origins } = await this.#open();
+    const pos = searchLast(origins, ({ firstRevision }) => firstRevision <= revision);
+    if (pos < 0) return undefined;
+    return (await this.#revisionMetaPage(pos)).find(revision);
   }
 
   /** Returns all revision metadata pages, oldest first. */
@@ -165,14 +165,6 @@ export class SegmentReader {
   async *revisionMetaPages(): AsyncGenerator<RevisionMetaPage> {
     const { origins } = await this.#open();
     for (let pos = 0; pos < origins.length; pos++) yield await this.#revisionMetaPage(pos);
-  }
-
-  async #findRevisionMetaPage(
-    predicate: (page: { readonly firstRevision: number }) => boolean,
-  ): Promise<RevisionMetaPage | undefined> {
-    const { origins } = await this.#open();
-    const pos = searchLast(origins, predicate);
-    return pos < 0 ? undefined : this.#revisionMetaPage(pos);
   }
 
   async #revisionMetaPage(pos: number): Promise<RevisionMetaPage> {
@@ -198,22 +190,16 @@ export class SegmentReader {
   }
 
   async #open(): Promise<SegmentDirectory> {
+    if (this.#directory !== undefined) return this.#directory;
+    const { path, bytes } = this.segment;
     try {
-      return await this.#openFile();
+      const handle = decodeFooter(path, await this.#read(bytes - FOOTER_BYTES, FOOTER_BYTES));
+      this.#directory = decodeDirectory(path, handle, await this.#read(handle[0], handle[1]));
+      return this.#directory;
     } catch (error) {
       this.#isUnreadable = true;
       throw error;
     }
-  }
-
-  async #openFile(): Promise<SegmentDirectory> {
-    if (this.#directory === undefined) {
-      const { path, bytes } = this.segment;
-      const footer = await this.#read(bytes - FOOTER_BYTES, FOOTER_BYTES);
-      const handle = decodeFooter(path, footer);
-      this.#directory = decodeDirectory(path, handle, await this.#read(handle[0], handle[1]));
-    }
-    return this.#directory;
   }
 
   async #readPart(handle: PartHandle): Promise<Buffer> {

@@ -1,7 +1,7 @@
 import { deflateRawSync } from "node:zlib";
 import { KeyValue } from "@kvorum/proto";
 import type { Deflate } from "../../../base/env/env.ts";
-import { writevFully } from "../../../base/env/file-io.ts";
+import { OVERWRITE, writevFully } from "../../../base/env/file-io.ts";
 import type { File, FileSystem } from "../../../base/env/file-system.ts";
 import { keyToBytes } from "../../../base/lib/bytes.ts";
 import { crc32c } from "../../../base/lib/crc32c.ts";
@@ -95,12 +95,7 @@ export class SegmentWriter {
     bytesMax: number,
     deflate?: Deflate,
   ): Promise<SegmentWriter> {
-    const file = await fs.open(path, {
-      access: "read-write",
-      create: "if-missing",
-      truncate: true,
-    });
-    return new SegmentWriter(file, bytesMax, deflate);
+    return new SegmentWriter(await fs.open(path, OVERWRITE), bytesMax, deflate);
   }
 
   addPut(key: string, main: number, sub: number, record: Uint8Array): void {

@@ -5,38 +5,31 @@ class RwLock {
   readonly #waiters: { readonly isWriter: boolean; readonly grant: () => void }[] = [];
 
   async read<T>(work: () => Promise<T>): Promise<T> {
-    const release = await this.#acquire(false);
-    try {
-      return await work();
-    } finally {
-      release();
-    }
+    using _lock = await this.#acquire(false);
+    return await work();
   }
 
   async write<T>(work: () => Promise<T>): Promise<T> {
-    const release = await this.acquireWrite();
-    try {
-      return await work();
-    } finally {
-      release();
-    }
+    using _lock = await this.acquireWrite();
+    return await work();
   }
 
-  /** Acquires the write lock. Call the returned function exactly once to release it. */
-  acquireWrite(): Promise<() => void> {
+  /** Dispose of the result exactly once. */
+  acquireWrite(): Promise<Disposable> {
     return this.#acquire(true);
   }
 
-  async #acquire(isWriter: boolean): Promise<() => void> {
+  async #acquire(isWriter: boolean): Promise<Disposable> {
     await new Promise<void>((resolve) => {
       this.#waiters.push({ isWriter, grant: resolve });
       this.#grantWaiters();
     });
-    return () => {
+    const release = (): void => {
       if (isWriter) this.#isWriting = false;
       else this.#readers--;
       this.#grantWaiters();
     };
+    return { [Symbol.dispose]: release };
   }
 
   #grantWaiters(): void {
@@ -65,12 +58,8 @@ export class UpgradableLock {
 
   /** Runs `work` with exclusive access, after all earlier writers. */
   async write<T>(work: () => Promise<T>): Promise<T> {
-    const guard = await this.acquire();
-    try {
-      return await guard.exclusive(work);
-    } finally {
-      guard.release();
-    }
+    using _writer = await this.#writers.acquireWrite();
+    return await this.#lock.write(work);
   }
 
   /** Runs `work` while no reader and no upgraded writer is active. A writer that has not upgraded may run meanwhile. */
@@ -86,32 +75,32 @@ export class UpgradableLock {
 
 export class LockGuard {
   readonly #lock: RwLock;
-  readonly #release: () => void;
-  #releaseExclusive: (() => void) | undefined;
+  readonly #writer: Disposable;
+  #exclusive: Disposable | undefined;
 
-  constructor(lock: RwLock, release: () => void) {
+  constructor(lock: RwLock, writer: Disposable) {
     this.#lock = lock;
-    this.#release = release;
+    this.#writer = writer;
   }
 
   /** Runs `work` with exclusive access. */
   async exclusive<T>(work: () => Promise<T>): Promise<T> {
-    return this.#releaseExclusive === undefined ? this.#lock.write(work) : work();
+    return this.#exclusive === undefined ? this.#lock.write(work) : work();
   }
 
   /** Waits for active readers and blocks new ones until `downgrade` or `release`. */
   async upgrade(): Promise<void> {
-    this.#releaseExclusive ??= await this.#lock.acquireWrite();
+    this.#exclusive ??= await this.#lock.acquireWrite();
   }
 
   downgrade(): void {
-    this.#releaseExclusive?.();
-    this.#releaseExclusive = undefined;
+    this.#exclusive?.[Symbol.dispose]();
+    this.#exclusive = undefined;
   }
 
   /** Must be called exactly once, even after an error. */
   release(): void {
     this.downgrade();
-    this.#release();
+    this.#writer[Symbol.dispose]();
   }
 }

@@ -152,9 +152,8 @@ async function readMeta(source: RandomAccessSource): Promise<Meta> {
 }
 
 async function readMetaAt(source: RandomAccessSource, offset: number): Promise<Meta | string> {
-  const length = Math.max(0, Math.min(META_BYTES, source.size - offset));
-  if (length < META_BYTES) return "file too short for a meta page";
-  return decodeMeta(toBuffer(await source.read(offset, length)));
+  if (source.size - offset < META_BYTES) return "file too short for a meta page";
+  return decodeMeta(toBuffer(await source.read(offset, META_BYTES)));
 }
 
 function assertBounds(meta: Meta, file: string): Meta {

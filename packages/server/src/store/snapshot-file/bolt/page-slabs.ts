@@ -13,7 +13,7 @@ export class PageSlabs {
   readonly #pools: readonly SlabPool[];
   #slab: Buffer = Buffer.alloc(0);
   #used = 0;
-  #full: Buffer[] = [];
+  readonly #full: Buffer[] = [];
 
   constructor(slabBytes: number = SLAB_BYTES) {
     this.#slabBytes = slabBytes;
@@ -34,9 +34,7 @@ export class PageSlabs {
 
   /** Returns the full slabs in order. The caller takes ownership of them. */
   takeFull(): Buffer[] {
-    const full = this.#full;
-    this.#full = [];
-    return full;
+    return this.#full.splice(0);
   }
 
   /** Returns the remaining slabs. Call this after the last page. */

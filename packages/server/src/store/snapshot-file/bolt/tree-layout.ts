@@ -98,11 +98,9 @@ export class TreeLayout {
   }
 
   #level(index: number): Level {
-    const level = this.#levels[index];
-    if (level !== undefined) return level;
-    const created = new Level(index === 0 ? LEAF_ELEMENTS_MIN : BRANCH_ELEMENTS_MIN);
-    this.#levels[index] = created;
-    return created;
+    return (this.#levels[index] ??= new Level(
+      index === 0 ? LEAF_ELEMENTS_MIN : BRANCH_ELEMENTS_MIN,
+    ));
   }
 }
 

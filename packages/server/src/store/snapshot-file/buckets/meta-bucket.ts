@@ -47,7 +47,10 @@ export function encodeMeta(records: MetaRecords): BucketEntry[] {
     [META_KEY.consistentIndex, encodeUint64(records.consistentIndex)],
     [META_KEY.finishedCompactRev, encodeOptionalRevision(records.finishedCompactRev)],
     [META_KEY.scheduledCompactRev, encodeOptionalRevision(records.scheduledCompactRev)],
-    [META_KEY.storageVersion, encodeOptionalString(records.storageVersion)],
+    [
+      META_KEY.storageVersion,
+      records.storageVersion ? Buffer.from(records.storageVersion) : undefined,
+    ],
     [META_KEY.term, encodeUint64(records.term)],
   ];
   return entries.flatMap(([key, value]) =>
@@ -71,8 +74,4 @@ function encodeConfState(state: StoredConfState): string {
 
 function encodeOptionalRevision(revision: number | undefined): Uint8Array | undefined {
   return revision === undefined ? undefined : encodeRevision(revision, 0);
-}
-
-function encodeOptionalString(text: string | undefined): Uint8Array | undefined {
-  return text === undefined ? undefined : Buffer.from(text);
 }

@@ -37,25 +37,21 @@ export interface SnapshotDescription {
 }
 
 export async function readDescription(fs: FileSystem, path: string): Promise<SnapshotDescription> {
-  const source = await FileSource.open(fs, path);
-  try {
-    const image = await ImageReader.open(source);
-    const head = toBuffer(await source.read(0, PROVENANCE_END));
-    const members = [...(await readBucket(image, BUCKET_NAME.members))].map(toMember);
-    const index = (await readBucket(image, BUCKET_NAME.meta)).get(META_KEY.consistentIndex);
-    const backupSettings = findBackupSettings(await readBucket(image, BUCKET_NAME.cluster));
-    return {
-      // A file without a digest may have been modified since it was saved.
-      provenance: hasDigest(source.size) ? readProvenance(head) : undefined,
-      members: members.toSorted((a, b) => (a.name < b.name ? -1 : 1)),
-      removedMemberIds: [...(await readBucket(image, BUCKET_NAME.membersRemoved)).keys()],
-      index: index?.length === 8 ? Number(index.readBigUInt64BE()) : 0,
-      isAuthEnabled: (await readBucket(image, BUCKET_NAME.auth)).get("authEnabled")?.[0] === 1,
-      ...(backupSettings && { backupSettings }),
-    };
-  } finally {
-    await source.close();
-  }
+  await using source = await FileSource.open(fs, path);
+  const image = await ImageReader.open(source);
+  const head = toBuffer(await source.read(0, PROVENANCE_END));
+  const members = [...(await readBucket(image, BUCKET_NAME.members))].map(toMember);
+  const index = (await readBucket(image, BUCKET_NAME.meta)).get(META_KEY.consistentIndex);
+  const backupSettings = findBackupSettings(await readBucket(image, BUCKET_NAME.cluster));
+  return {
+    // A file without a digest may have been modified since it was saved.
+    provenance: hasDigest(source.size) ? readProvenance(head) : undefined,
+    members: members.toSorted((a, b) => (a.name < b.name ? -1 : 1)),
+    removedMemberIds: [...(await readBucket(image, BUCKET_NAME.membersRemoved)).keys()],
+    index: index?.length === 8 ? Number(index.readBigUInt64BE()) : 0,
+    isAuthEnabled: (await readBucket(image, BUCKET_NAME.auth)).get("authEnabled")?.[0] === 1,
+    ...(backupSettings && { backupSettings }),
+  };
 }
 
 export async function readBucket(image: ImageReader, name: string): Promise<Map<string, Buffer>> {

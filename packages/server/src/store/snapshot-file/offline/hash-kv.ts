@@ -9,8 +9,8 @@ import { FileSource } from "../../../base/env/random-access-source.ts";
 import type { FileSystem } from "../../../base/env/file-system.ts";
 import { bytesToKey } from "../../../base/lib/bytes.ts";
 import { crc32c } from "../../../base/lib/crc32c.ts";
-import { finishedCompactKey, scheduledCompactKey } from "../../mvcc/compaction/compact-marks.ts";
 import { checkRevisionKey, isTombstoneKey, revisionMain } from "../../mvcc/revision.ts";
+import { COMPACT_MARKS } from "../store-import.ts";
 import { walkSnapshot } from "./read-snapshot.ts";
 
 export interface FileHash {
@@ -19,10 +19,6 @@ export interface FileHash {
   /** −1 before the first compaction. */
   readonly compactRevision: number;
 }
-
-const COMPACT_MARKS: ReadonlySet<string> = new Set(
-  [finishedCompactKey, scheduledCompactKey].map((key) => Buffer.from(key).toString()),
-);
 
 /** The compact and current revisions that a member would have after loading the file. */
 class RevisionRange {
@@ -50,26 +46,16 @@ class RevisionRange {
   }
 }
 
-/** Tracks the record key of each key's latest version as of a revision. */
-class LatestVersions {
-  readonly #byKey = new Map<string, string>();
-  readonly #revision: number;
-
-  constructor(revision: number) {
-    this.#revision = revision;
-  }
-
-  visit(bucket: string, { key, value }: BucketEntry): void {
-    if (bucket !== BUCKET_NAME.key || revisionMain(key) > this.#revision) return;
+/** Returns the keys of the records that a compaction to `revision` keeps. As in etcd, an empty set keeps everything. */
+async function findRetainedKeys(source: FileSource, revision: number): Promise<Set<string>> {
+  const latest = new Map<string, string>();
+  await walkSnapshot(source, (bucket, { key, value }) => {
+    if (bucket !== BUCKET_NAME.key || revisionMain(key) > revision) return;
     const userKey = bytesToKey(KeyValue.decode(value).key);
-    if (isTombstoneKey(key)) this.#byKey.delete(userKey);
-    else this.#byKey.set(userKey, bytesToKey(key));
-  }
-
-  /** Returns the keys of the records that a compaction keeps. As in etcd, an empty set keeps everything. */
-  retainedKeys(): ReadonlySet<string> {
-    return new Set(this.#byKey.values());
-  }
+    if (isTombstoneKey(key)) latest.delete(userKey);
+    else latest.set(userKey, bytesToKey(key));
+  });
+  return new Set(latest.values());
 }
 
 /** A `revision` of 0 means the latest. Throws `CorruptionError` if the file is not a valid bbolt database. */
@@ -78,30 +64,12 @@ export async function readHashKv(
   path: string,
   revision: number,
 ): Promise<FileHash> {
-  const source = await FileSource.open(fs, path);
-  try {
-    const history = new RevisionRange();
-    await walkSnapshot(source, (bucket, entry) => history.visit(bucket, entry));
-    const hashRevision = history.revision(revision);
-    const latest = new LatestVersions(hashRevision);
-    await walkSnapshot(source, (bucket, entry) => latest.visit(bucket, entry));
-    const { compactRevision } = history;
-    const hash = await computeHash(source, {
-      hashRevision,
-      compactRevision,
-      retainedKeys: latest.retainedKeys(),
-    });
-    return { hash, hashRevision, compactRevision };
-  } finally {
-    await source.close();
-  }
-}
-
-async function computeHash(
-  source: FileSource,
-  scope: Omit<FileHash, "hash"> & { readonly retainedKeys: ReadonlySet<string> },
-): Promise<number> {
-  const { hashRevision, compactRevision, retainedKeys } = scope;
+  await using source = await FileSource.open(fs, path);
+  const history = new RevisionRange();
+  await walkSnapshot(source, (bucket, entry) => history.visit(bucket, entry));
+  const hashRevision = history.revision(revision);
+  const retainedKeys = await findRetainedKeys(source, hashRevision);
+  const { compactRevision } = history;
   let crc = crc32c(Buffer.from(BUCKET_NAME.key));
   await walkSnapshot(source, (bucket, { key, value }) => {
     if (bucket !== BUCKET_NAME.key) return;
@@ -112,5 +80,5 @@ async function computeHash(
     if (main > hashRevision || isCompacted || isOldTombstone) return;
     crc = crc32c(value, crc32c(key, crc));
   });
-  return crc;
+  return { hash: crc, hashRevision, compactRevision };
 }

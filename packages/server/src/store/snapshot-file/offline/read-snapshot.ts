@@ -16,16 +16,12 @@ export async function readVerified<T>(
   read: (source: RandomAccessSource) => Promise<T>,
   onProgress?: ProgressListener,
 ): Promise<T> {
-  const source = await FileSource.open(fs, path);
-  try {
-    return await withProgress(source.size, onProgress, (report) =>
-      isBareImage(source.size)
-        ? read(countReads(source, report))
-        : readAndVerify(source, read, report),
-    );
-  } finally {
-    await source.close();
-  }
+  await using source = await FileSource.open(fs, path);
+  return await withProgress(source.size, onProgress, (report) =>
+    isBareImage(source.size)
+      ? read(countReads(source, report))
+      : readAndVerify(source, read, report),
+  );
 }
 
 async function readAndVerify<T>(

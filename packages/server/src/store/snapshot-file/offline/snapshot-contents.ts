@@ -79,21 +79,17 @@ export async function readFileContents(
   const roles: RestoreAccount[] = [];
   const matcher = new PurgeMatcher(purges);
   let revision = 0;
-  const source = await FileSource.open(fs, path);
-  try {
-    await walkSnapshot(source, (bucket, { key, value }) => {
-      if (bucket === BUCKET_NAME.authUsers) {
-        users.push(describeUser(User.decode(value)));
-      } else if (bucket === BUCKET_NAME.authRoles) {
-        roles.push(describeRole(Buffer.from(key).toString(), Role.decode(value).keyPermission));
-      } else if (bucket === BUCKET_NAME.key && purges.length > 0) {
-        revision = revisionMain(key);
-        matcher.add(bytesToKey(KeyValue.decode(value).key), revision, isTombstoneKey(key));
-      }
-    });
-  } finally {
-    await source.close();
-  }
+  await using source = await FileSource.open(fs, path);
+  await walkSnapshot(source, (bucket, { key, value }) => {
+    if (bucket === BUCKET_NAME.authUsers) {
+      users.push(describeUser(User.decode(value)));
+    } else if (bucket === BUCKET_NAME.authRoles) {
+      roles.push(describeRole(Buffer.from(key).toString(), Role.decode(value).keyPermission));
+    } else if (bucket === BUCKET_NAME.key && purges.length > 0) {
+      revision = revisionMain(key);
+      matcher.add(bytesToKey(KeyValue.decode(value).key), revision, isTombstoneKey(key));
+    }
+  });
   return { users, roles, purged: matcher.finish(revision) };
 }
 
