@@ -18,6 +18,5 @@ const plaintext = new ReadableStream<Uint8Array>({
   },
 });
 
-const reader = (await encrypter.encrypt(plaintext)).getReader();
-for (let next = await reader.read(); !next.done; next = await reader.read()) send(next.value);
+for await (const chunk of await encrypter.encrypt(plaintext)) send(chunk);
 send("end");

@@ -5,6 +5,7 @@
 import { isBytes, isError } from "@kvorum/proto";
 import { redact, redactArguments } from "@kvorum/proto/text";
 import { getCallSites } from "node:util";
+import { toError } from "../lib/error-code.ts";
 import type { Clock, Log, LogFields, LogFormat, LogLevel } from "./env.ts";
 import { formatTimestamp } from "./timestamp.ts";
 
@@ -96,12 +97,8 @@ function jsonReplacer(this: Record<string, unknown>, name: string, value: unknow
   if (name === "args" && Array.isArray(value)) return redactArguments(value.map(String));
   if (isError(value)) {
     const { message, cause } = value;
-    return redact(cause === undefined ? message : `${message}: ${formatCause(cause)}`);
+    return redact(cause === undefined ? message : `${message}: ${toError(cause).message}`);
   }
   const raw = this[name];
   return isBytes(raw) ? Buffer.from(raw).toString("base64") : value;
-}
-
-function formatCause(cause: unknown): string {
-  return isError(cause) ? cause.message : String(cause);
 }

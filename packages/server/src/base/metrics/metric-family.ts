@@ -45,7 +45,12 @@ export function counter(name: string, help: string, value: number | Samples<numb
   return { type: "counter", name, help, samples: toSamples(value) };
 }
 
-export function gauge(name: string, help: string, value: number | Samples<number>): MetricFamily {
+/** Without a value, the gauge is omitted. */
+export function gauge(
+  name: string,
+  help: string,
+  value: number | Samples<number> = [],
+): MetricFamily {
   return { type: "gauge", name, help, samples: toSamples(value) };
 }
 

@@ -70,7 +70,5 @@ export async function readObject(
   name: string,
   expectedBytes?: number,
 ): Promise<Buffer> {
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of store.get(name, 0, expectedBytes)) chunks.push(chunk);
-  return Buffer.concat(chunks);
+  return Buffer.concat(await Array.fromAsync(store.get(name, 0, expectedBytes)));
 }

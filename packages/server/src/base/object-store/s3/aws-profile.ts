@@ -88,8 +88,7 @@ function parseSections(text: string): Map<string, Section> {
     const line = rawLine.replace(/(?:^|\s)[#;].*/s, "").trim();
     const title = /^\[(.*)\]$/.exec(line)?.[1]?.replaceAll(/["']/g, "").trim().replace(/\s+/, " ");
     if (title !== undefined) {
-      section = sections.get(title) ?? new Map<string, string>();
-      sections.set(title, section);
+      section = sections.getOrInsert(title, new Map());
       parent = undefined;
       continue;
     }

@@ -3,6 +3,7 @@ import { pemToUtf8 } from "@kvorum/proto/text";
 import { quote } from "@kvorum/proto/go";
 import type { Env } from "../../env/env.ts";
 import { readFile } from "../../env/file-io.ts";
+import { silentLog } from "../../env/silent-log.ts";
 import { toError } from "../../lib/error-code.ts";
 import { ValueError } from "../../lib/value-error.ts";
 import { parseEndpoint, parseRegion, type S3Url } from "../store-url.ts";
@@ -19,9 +20,6 @@ import { S3Failure, safeDetail } from "./s3-failure.ts";
 
 export const DEFAULT_REGION = "us-east-1";
 const ROLE_TIMEOUT_MS = 20_000;
-const ignore = (): void => undefined;
-/** Without a logger, the SDK prints warnings to the console. */
-const SILENT = { debug: ignore, info: ignore, warn: ignore, error: ignore };
 
 export interface Credentials {
   readonly accessKeyId: string;
@@ -103,7 +101,8 @@ export async function resolveSettings(
     configFilepath: profile.configFile,
     filepath: profile.credentialsFile,
     ignoreCache: true,
-    logger: SILENT,
+    // Without a logger, the SDK prints warnings to the console.
+    logger: silentLog,
     clientConfig: { requestHandler },
     parentClientConfig: { region: region ?? DEFAULT_REGION },
   });
