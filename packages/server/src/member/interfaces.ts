@@ -69,7 +69,6 @@ import type { Backend } from "../store/storage/backend.ts";
 export type { OfferedSegment } from "../store/history/segments/backfill.ts";
 export type { HeaderFields } from "../store/mvcc/watch/watch-response.ts";
 export type { MemberRelease };
-export { getRequiredCapability } from "../store/state/entry-kinds.ts";
 export type { AuthChangeKind, AuthChanges } from "../store/state/raft-request.ts";
 
 /** A large response has an `encode` method, which sends it without decoding it. See `isEncodable`. */
@@ -480,8 +479,8 @@ export interface Transport {
    * valid only until the next one is requested.
    */
   sendSnapshot(message: Message, chunks: AsyncIterable<Uint8Array>): Promise<void>;
+  /** Also changes the URLs of a known peer. */
   addPeer(id: NodeId, peerURLs: readonly string[]): void;
-  updatePeer(id: NodeId, peerURLs: readonly string[]): void;
   removePeer(id: NodeId): void;
   /** The monotonic time since which this peer has been continuously active, or undefined if it is inactive. */
   activeSince(id: NodeId): number | undefined;

@@ -108,10 +108,6 @@ export class MixedTransport implements Transport {
     if (this.#etcd(id) === undefined) this.#options.native.addPeer(id, peerURLs);
   }
 
-  updatePeer(id: NodeId, peerURLs: readonly string[]): void {
-    this.addPeer(id, peerURLs);
-  }
-
   removePeer(id: NodeId): void {
     this.#options.native.removePeer(id);
     this.#removed.add(id);

@@ -45,22 +45,28 @@ const PERMANENT_STATUSES: ReadonlySet<number> = new Set([
   STATUS_TOO_OLD,
 ]);
 
-export interface OutgoingStreamOptions {
+/** The settings that the links to all peers share. */
+export interface LinkSettings {
   readonly dialer: Dialer;
   readonly identity: PeerIdentity;
   /** This member's peer URLs, in case the peer does not know this member yet. */
   readonly localUrls: readonly string[];
+  /** Our `--leader-priority`. Defaults to 0. */
+  readonly leaderPriority?: number;
+  /** Timeout for requests to a peer, other than snapshot uploads. */
+  readonly requestTimeoutMs: number;
+  /** How long to wait for a peer to accept a stream. */
+  readonly dialTimeoutMs: number;
+  /** The stream is considered dead if nothing is received for this long. */
+  readonly streamIdleTimeoutMs: number;
+}
+
+export interface OutgoingStreamOptions extends LinkSettings {
   readonly hasMoved: () => boolean;
-  readonly leaderPriority: number;
   readonly peerId: bigint;
   readonly traffic: Traffic;
   readonly clock: Clock;
   readonly random: Random;
-  /** The stream is considered dead if nothing is received for this long. */
-  readonly idleTimeoutMs: number;
-  readonly dialTimeoutMs: number;
-  /** Timeout for calls on the stream. */
-  readonly requestTimeoutMs: number;
   /** Called once per outage, when the connection breaks or cannot be established. */
   readonly onDown: (reason: string) => void;
   readonly onUp: () => void;
@@ -257,7 +263,7 @@ export class OutgoingStream {
 
   #request(): void {
     const token = Buffer.from(this.#options.random.bytes(16)).toString("hex");
-    const { dialer, identity, peerId, localUrls, hasMoved, leaderPriority } = this.#options;
+    const { dialer, identity, peerId, localUrls, hasMoved, leaderPriority = 0 } = this.#options;
     const dial = dialer.request(this.#url, PATHS.stream, {
       agent: false,
       timeout: this.#options.dialTimeoutMs,
@@ -332,10 +338,10 @@ export class OutgoingStream {
       socket.destroy();
       return;
     }
-    const { clock, idleTimeoutMs, requestTimeoutMs, traffic } = this.#options;
+    const { clock, streamIdleTimeoutMs, requestTimeoutMs, traffic } = this.#options;
     this.#socket = socket;
     this.#calls = new StreamCalls(socket, clock, requestTimeoutMs);
-    this.#idle = new IdleDetector(clock, idleTimeoutMs);
+    this.#idle = new IdleDetector(clock, streamIdleTimeoutMs);
     const connectedMs = clock.monotonicMs();
     this.#confirmedMs = connectedMs;
     this.#isDown = false;
@@ -420,7 +426,7 @@ export class OutgoingStream {
     this.#options.onDialFailed();
   }
 
-  #redial(failure: LinkFailure, delayMs = REDIAL_DELAY_MS): void {
+  #redial(failure: LinkFailure, delayMs: number): void {
     this.#endDial();
     if (this.#isClosed) return;
     this.#failure = failure;

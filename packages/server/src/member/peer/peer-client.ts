@@ -71,7 +71,11 @@ export function openRequest(baseUrl: string, call: PeerCall, agent?: Agent): Cli
 
 function readReply(request: ClientRequest): Promise<PeerReply> {
   return new Promise((resolve, reject) => {
-    request.on("error", (error) => reject(isStale(request, error) ? toStaleError(error) : error));
+    request.on("error", (error) => {
+      const isStale =
+        request.reusedSocket && ["ECONNRESET", "EPIPE"].includes(errorCode(error) ?? "");
+      reject(isStale ? new StaleConnectionError(error.message, { cause: error }) : error);
+    });
     request.once("response", (response) => {
       readBody(response, RESPONSE_BYTES_MAX, "peer response").then(
         (body) => resolve({ status: response.statusCode ?? 0, headers: response.headers, body }),
@@ -79,15 +83,6 @@ function readReply(request: ClientRequest): Promise<PeerReply> {
       );
     });
   });
-}
-
-function isStale(request: ClientRequest, error: Error): boolean {
-  const code = errorCode(error);
-  return request.reusedSocket && (code === "ECONNRESET" || code === "EPIPE");
-}
-
-function toStaleError(cause: Error): StaleConnectionError {
-  return new StaleConnectionError(cause.message, { cause });
 }
 
 /**

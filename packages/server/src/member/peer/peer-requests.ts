@@ -8,15 +8,8 @@ import {
   LeaseKeepAliveResponse,
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
-  type LocalReport,
 } from "@kvorum/proto";
-import type {
-  DiskBudget,
-  LogReport,
-  MemoryReport,
-  OfferedSegment,
-  PeerRequests,
-} from "../interfaces.ts";
+import type { PeerRequests } from "../interfaces.ts";
 import type { Dialer } from "./dialer.ts";
 import type { PeerIdentity } from "./identity.ts";
 import { callPeer, type PeerCall, type PeerReply } from "./peer-client.ts";
@@ -79,6 +72,8 @@ async function post(
 export function createPeerRequests(options: PeerRequestsOptions): PeerRequests {
   const postJson = (path: string, request: object): Promise<Buffer> =>
     post(options, path, pooled, Buffer.from(JSON.stringify(request)));
+  const callJson = async <T>(path: string, request: object): Promise<T> =>
+    JSON.parse((await postJson(path, request)).toString()) as T;
   return {
     needsConnectionPerLease: () => options.getCalls() === undefined,
     promoteMember: async (id) => {
@@ -107,17 +102,12 @@ export function createPeerRequests(options: PeerRequestsOptions): PeerRequests {
     },
     hasFreeSpace: async () => (await post(options, PATHS.freeSpace, pooled)).toString() === "true",
     announceBackup: async (timeMs) => void (await postJson(PATHS.lastBackup, { timeMs })),
-    exchangeMemory: async (report) =>
-      JSON.parse((await postJson(PATHS.memory, report)).toString()) as MemoryReport,
-    restoreSpace: async (totalBytes) =>
-      JSON.parse((await postJson(PATHS.restoreSpace, { totalBytes })).toString()) as DiskBudget[],
-    diagnose: async () =>
-      JSON.parse((await postJson(PATHS.diagnosis, {})).toString()) as LocalReport,
-    erase: async (step) => (await postJson(PATHS.erase, step)).toString() === "true",
-    historySegments: async (index) =>
-      JSON.parse((await postJson(PATHS.historySegments, { index })).toString()) as OfferedSegment[],
-    compareLog: async (report) =>
-      JSON.parse((await postJson(PATHS.compareLog, report)).toString()) as LogReport,
+    exchangeMemory: (report) => callJson(PATHS.memory, report),
+    restoreSpace: (totalBytes) => callJson(PATHS.restoreSpace, { totalBytes }),
+    diagnose: () => callJson(PATHS.diagnosis, {}),
+    erase: (step) => callJson(PATHS.erase, step),
+    historySegments: (index) => callJson(PATHS.historySegments, { index }),
+    compareLog: (report) => callJson(PATHS.compareLog, report),
     historyChunk: (request) => postJson(PATHS.historyChunk, request),
   };
 }

@@ -8,30 +8,19 @@ import type { Clock, Log, Random, Timer } from "../../base/env/env.ts";
 import type { PeerRequests } from "../interfaces.ts";
 import { formatId } from "../../store/membership/member.ts";
 import type { Message } from "../../consensus/raft/messages.ts";
-import type { Dialer } from "./dialer.ts";
-import type { PeerIdentity } from "./identity.ts";
 import { MessageLanes } from "./message-lanes.ts";
-import type { LinkFailure } from "./outgoing-stream.ts";
+import { type LinkFailure, type LinkSettings } from "./outgoing-stream.ts";
 import { PeerConnections } from "./peer-connections.ts";
 import { createPeerRequests, type RequestRoute } from "./peer-requests.ts";
 import { LINK_HEARTBEAT_INTERVAL_MS } from "./protocol.ts";
 import { Traffic } from "./traffic.ts";
 
-export interface PeerOptions {
-  readonly dialer: Dialer;
-  readonly identity: PeerIdentity;
-  /** This member's peer URLs, in case the peer does not know this member yet. */
-  readonly localUrls: readonly string[];
+export interface PeerOptions extends LinkSettings {
   readonly hasMoved: () => boolean;
   /** The last argument of `onReached` before this member was restarted. */
   readonly reachedUrl: string | undefined;
   /** Called, possibly repeatedly, with an assigned URL at which the peer has accepted a stream. */
   readonly onReached: (url: string) => void;
-  readonly leaderPriority: number;
-  readonly requestTimeoutMs: number;
-  readonly dialTimeoutMs: number;
-  /** The stream is considered dead if nothing is received for this long. */
-  readonly streamIdleTimeoutMs: number;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -74,8 +63,7 @@ export class Peer {
     this.#known = { listed: urls, planned: [], announced: [], advertised: [] };
     this.#reachedUrl = options.reachedUrl;
     this.requests = createPeerRequests({
-      dialer: options.dialer,
-      identity: options.identity,
+      ...options,
       to: id,
       timeoutMs: options.requestTimeoutMs,
       getRoutes: () => this.#routes,
@@ -206,7 +194,6 @@ export class Peer {
       ...options,
       peerId: this.id,
       traffic: this.traffic,
-      idleTimeoutMs: options.streamIdleTimeoutMs,
       isSpare: () => !isInUse() && this.isConnected,
       onUp: () => this.#onUp(url),
       onDown: ifInUse((reason) => this.#onDown(reason)),

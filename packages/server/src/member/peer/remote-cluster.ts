@@ -16,17 +16,13 @@ export interface RemoteCluster {
 }
 
 /** Queries the member at `peerURL`. Returns undefined if there is no valid response. */
-export async function fetchRemoteCluster(
+export function fetchRemoteCluster(
   dialer: Dialer,
   peerURL: string,
   timeoutMs: number,
 ): Promise<RemoteCluster | undefined> {
-  try {
-    return await queryRemoteCluster(dialer, peerURL, timeoutMs);
-  } catch {
-    // The URL is unreachable, or the server there is not a member. Either way, the caller tries the next URL.
-    return undefined;
-  }
+  // The URL is unreachable, or the server there is not a member. Either way, the caller tries the next URL.
+  return queryRemoteCluster(dialer, peerURL, timeoutMs).catch(() => undefined);
 }
 
 /** Like `fetchRemoteCluster`, but rejects if there is no response or its body cannot be decoded. */

@@ -219,15 +219,11 @@ export async function readSnapshotUpload(
   const end = header.bytes + length;
   await readUntil(end);
   const frame = buffered.subarray(header.bytes, end);
-  return { frame, chunks: remainingChunks(buffered.subarray(end), source) };
-}
-
-async function* remainingChunks(
-  first: Buffer,
-  source: AsyncIterator<Buffer>,
-): AsyncIterable<Uint8Array> {
-  if (first.length > 0) yield first;
-  for (let next = await source.next(); next.done !== true; next = await source.next()) {
-    yield next.value;
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    if (buffered.length > end) yield buffered.subarray(end);
+    for (let next = await source.next(); next.done !== true; next = await source.next()) {
+      yield next.value;
+    }
   }
+  return { frame, chunks: chunks() };
 }

@@ -161,7 +161,7 @@ test("a peer whose URL changes is dialed at the new URL", async () => {
   await two.host.messages.next();
   await two.close();
   const moved = await startPeer({ id: 2n });
-  one.transport.updatePeer(2n, [moved.url]);
+  one.transport.addPeer(2n, [moved.url]);
   const received = await sendUntilReceived(one, { ...heartbeat(1n, 2n), commit: 5 }, moved);
   assert.equal(received.commit, 5);
 });
@@ -222,7 +222,7 @@ test("metrics report each peer's traffic and round-trip time", async () => {
   one.transport.send([heartbeat(1n, 2n)]);
   assert.ok(samples(one).includes('etcd_network_active_peers{Local="1",Remote="2"} 0'));
   assert.ok(samples(one).includes('etcd_network_peer_sent_failures_total{To="2"} 1'));
-  one.transport.updatePeer(2n, [two.url]);
+  one.transport.addPeer(2n, [two.url]);
   await sendWhenUp(one, heartbeat(1n, 2n));
   await two.host.messages.next();
   const bytes = encodeMessage(heartbeat(1n, 2n)).length;
@@ -238,7 +238,7 @@ test("metrics report each peer's traffic and round-trip time", async () => {
 
 test("snapshots are sent to any reachable URL, and only to the intended member", async () => {
   const [one, two] = await startPair();
-  one.transport.updatePeer(2n, ["http://127.0.0.1:1", two.url]);
+  one.transport.addPeer(2n, ["http://127.0.0.1:1", two.url]);
   await sendWhenUp(one, heartbeat(1n, 2n));
   async function* chunks(): AsyncGenerator<Uint8Array> {
     yield Buffer.from("all ");

@@ -8,10 +8,9 @@ import { formatId } from "../../store/membership/member.ts";
 import { encodeMessage } from "../../consensus/raft/codec.ts";
 import type { MetricFamily } from "../../base/metrics/metric-family.ts";
 import type { Message, NodeId } from "../../consensus/raft/messages.ts";
-import type { Dialer } from "./dialer.ts";
 import { frameHeader } from "./framing.ts";
-import type { PeerIdentity } from "./identity.ts";
 import { isRecent } from "./idle-detector.ts";
+import type { LinkSettings } from "./outgoing-stream.ts";
 import { type LogRequirements, PeerBuilds } from "./peer-builds.ts";
 import { uploadToPeer } from "./peer-client.ts";
 import { bodyOrThrow } from "./peer-error.ts";
@@ -29,22 +28,10 @@ const SNAPSHOT_IDLE_TIMEOUT_MS = 30_000;
 /** A silent stream is noticed well before it is closed, which leaves time for an election. */
 const SILENCE_SHARE_OF_IDLE_TIMEOUT = 0.6;
 
-export interface PeerTransportOptions {
+export interface PeerTransportOptions extends LinkSettings {
   readonly env: Pick<Env, "clock" | "log" | "random">;
-  readonly dialer: Dialer;
-  readonly identity: PeerIdentity;
-  /** This member's peer URLs, sent to peers that may not know it yet. */
-  readonly localUrls: readonly string[];
   /** Without it, a restart forgets the former URLs of peers. */
   readonly reached?: ReachedUrls | undefined;
-  /** Our `--leader-priority`, advertised to all peers. Defaults to 0. */
-  readonly leaderPriority?: number;
-  /** Timeout for requests to a peer, other than snapshot uploads. */
-  readonly requestTimeoutMs: number;
-  /** How long to wait for a peer to accept a stream. */
-  readonly dialTimeoutMs: number;
-  /** An outgoing stream is considered dead if nothing is received for this long. */
-  readonly streamIdleTimeoutMs: number;
   readonly receiver: Pick<PeerHandler, "reportUnreachable" | "reportDown"> & LogRequirements;
   /** Called when a peer reports that this member was removed from the cluster. */
   readonly onRemoved: (reporter: NodeId) => void;
@@ -74,7 +61,7 @@ export class PeerTransport implements Transport {
 
   send(messages: Message[]): Message[] {
     const unsent: Message[] = [];
-    for (const [to, batch] of groupByRecipient(messages)) {
+    for (const [to, batch] of Map.groupBy(messages, ({ to }) => to)) {
       let sendable = batch;
       // A rejected peer cannot respond, and a request for its vote could disturb the elections among its own peers.
       if (this.#builds.isRejected(to)) {
@@ -110,35 +97,23 @@ export class PeerTransport implements Transport {
 
   addPeer(id: NodeId, peerURLs: readonly string[]): void {
     this.#unknownPeers.delete(id);
-    if (this.#peers.has(id)) this.updatePeer(id, peerURLs);
-    else this.#createPeer(id, peerURLs);
+    this.#mismatchedClusters.delete(id);
+    const peer = this.#peers.get(id);
+    if (peer === undefined) this.#createPeer(id, peerURLs);
+    else peer.setUrls({ listed: peerURLs });
   }
 
   #createPeer(id: NodeId, peerURLs: readonly string[]): void {
-    const { dialer, env, identity, localUrls, reached, receiver, onRemoved } = this.#options;
-    const {
-      leaderPriority = 0,
-      requestTimeoutMs,
-      dialTimeoutMs,
-      streamIdleTimeoutMs,
-    } = this.#options;
+    const { env, reached, receiver, onRemoved } = this.#options;
     const peer = new Peer(id, peerURLs, {
-      dialer,
-      identity,
-      localUrls,
+      ...this.#options,
+      ...env,
       reachedUrl: reached?.get(id),
       onReached: (url) => {
         // No operator has assigned the URLs of an unknown peer.
         if (!this.#unknownPeers.has(id)) reached?.set(id, url);
       },
       hasMoved: () => this.#hasMoved,
-      leaderPriority,
-      requestTimeoutMs,
-      dialTimeoutMs,
-      streamIdleTimeoutMs,
-      clock: env.clock,
-      log: env.log,
-      random: env.random,
       onRemoved: () => onRemoved(id),
       onUp: () => this.#mismatchedClusters.delete(id),
       // A callback may have used the plaintext URL.
@@ -148,11 +123,6 @@ export class PeerTransport implements Transport {
       onDialFailed: () => this.#reportIfDown(id),
     });
     this.#peers.set(id, peer);
-  }
-
-  updatePeer(id: NodeId, peerURLs: readonly string[]): void {
-    this.#mismatchedClusters.delete(id);
-    this.#peers.get(id)?.setUrls({ listed: peerURLs });
   }
 
   /** Also dials the URLs that peers are moving to. With `hasMoved`, tells them to dial this member's own URLs. */
@@ -351,16 +321,6 @@ export class PeerTransport implements Transport {
 
 const isAppend = ({ type }: Message): boolean => type === "MsgApp";
 
-function groupByRecipient(messages: Message[]): Map<NodeId, Message[]> {
-  const groups = new Map<NodeId, Message[]>();
-  for (const message of messages) {
-    const group = groups.get(message.to);
-    if (group === undefined) groups.set(message.to, [message]);
-    else group.push(message);
-  }
-  return groups;
-}
-
 /** Yields a snapshot upload: the framed Raft message, then the snapshot data. */
 async function* withMessage(
   message: Message,
@@ -394,13 +354,12 @@ class IncomingStreams {
 
   add(id: NodeId, socket: PeerStream): void {
     const nowMs = this.#clock.monotonicMs();
-    const streams = this.#streams.get(id) ?? {
+    const streams = this.#streams.getOrInsert(id, {
       sockets: new Set(),
       silence: new SilentStreamDetector(),
       sinceMs: nowMs,
       receivedMs: 0,
-    };
-    this.#streams.set(id, streams);
+    });
     streams.sockets.add(socket);
     streams.receivedMs = nowMs;
     streams.silence.onOpen(socket, nowMs);

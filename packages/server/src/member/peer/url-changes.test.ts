@@ -65,7 +65,7 @@ const USELESS_URLS: Record<string, (two: PeerFixture) => Promise<string> | strin
 for (const [name, createUrl] of Object.entries(USELESS_URLS)) {
   test(`the old URL is used, and redialed, while the new one ${name}`, async () => {
     const { one, two, old } = await connect();
-    one.transport.updatePeer(2n, [await createUrl(two)]);
+    one.transport.addPeer(2n, [await createUrl(two)]);
     await assertAllTrafficArrives(one, two);
     const { accepted } = old;
     old.dropConnections();
@@ -78,10 +78,10 @@ for (const [name, createUrl] of Object.entries(USELESS_URLS)) {
 test("a second update and a reverted one leave the connections alone", async () => {
   const { one, old } = await connect();
   for (const url of [CLOSED_URL, "http://127.0.0.2:1"]) {
-    one.transport.updatePeer(2n, [url]);
+    one.transport.addPeer(2n, [url]);
     await until(() => linkOf(one).listedURLError?.includes(new URL(url).host) === true);
   }
-  one.transport.updatePeer(2n, [old.url]);
+  one.transport.addPeer(2n, [old.url]);
   assert.ok(isListed(one));
   assert.equal(old.accepted, 2);
 });
@@ -91,7 +91,7 @@ test("a new URL that works takes over, and no call in flight fails", async () =>
   const renewal = Promise.withResolvers<number>();
   two.host.leaseRenew = () => renewal.promise;
   const call = one.transport.peer(2n)!.leaseRenew(7n);
-  one.transport.updatePeer(2n, [two.url]);
+  one.transport.addPeer(2n, [two.url]);
   await until(() => isListed(one));
   renewal.resolve(7);
   assert.equal(await call, 7);
@@ -103,7 +103,7 @@ test("a request to an old URL that has gone silent is repeated at the new one", 
   const { one, two, old } = await connect();
   old.isBlackholed = true;
   const request = one.transport.peer(2n)!.hasFreeSpace();
-  one.transport.updatePeer(2n, [two.url]);
+  one.transport.addPeer(2n, [two.url]);
   assert.equal(await request, true);
 });
 
@@ -147,7 +147,7 @@ test("once TLS has worked, only an operator can bring back plaintext", async () 
   const { read } = await createDirectory();
   const { one, old } = await connect({ tls, reached: await read() });
   const secure = await startPeer({ id: 2n, tls });
-  one.transport.updatePeer(2n, [secure.url]);
+  one.transport.addPeer(2n, [secure.url]);
   await until(() => isListed(one));
   await secure.close();
   const assertStaysDown = async (member: PeerFixture): Promise<void> => {
@@ -162,6 +162,6 @@ test("once TLS has worked, only an operator can bring back plaintext", async () 
   const restarted = await startPeer({ id: 1n, tls, reached: await read() });
   restarted.transport.addPeer(2n, [secure.url]);
   await assertStaysDown(restarted);
-  restarted.transport.updatePeer(2n, [old.url]);
+  restarted.transport.addPeer(2n, [old.url]);
   await until(() => isListed(restarted));
 });

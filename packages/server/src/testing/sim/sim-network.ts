@@ -294,8 +294,6 @@ export class SimTransport implements Transport {
     this.#peers.add(id);
   }
 
-  updatePeer(): void {}
-
   removePeer(id: NodeId): void {
     this.#peers.delete(id);
   }
