@@ -1,5 +1,6 @@
 import { EtcdError } from "@kvorum/proto";
 import { identifyClient } from "../base/lib/client-share.ts";
+import { orRejection } from "../base/lib/status-errors.ts";
 import type { Slicer } from "../base/lib/steps.ts";
 import type { ClientConnection, Credentials } from "./interfaces.ts";
 import type { Member } from "./member.ts";
@@ -10,12 +11,8 @@ export function clientSlicer(
   connection: ClientConnection,
   credentials: Credentials | undefined,
 ): Slicer {
-  let user = "";
-  try {
-    if (credentials !== undefined) user = auth.resolveCaller(credentials).user;
-  } catch (error) {
-    // The request is rejected later, and until then its address pays for it.
-    if (!(error instanceof EtcdError)) throw error;
-  }
+  const caller = credentials && orRejection(() => auth.resolveCaller(credentials));
+  // The request is rejected later, and until then its address pays for it.
+  const user = caller instanceof EtcdError ? "" : (caller?.user ?? "");
   return core.state.scheduler.slicerFor({ user, client: identifyClient(connection) });
 }

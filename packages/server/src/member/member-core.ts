@@ -19,6 +19,7 @@ import { campaignTermMin } from "./bootstrap/repeated-restore.ts";
 import { CannotApplyError } from "../store/state/cannot-apply-error.ts";
 import { authorize } from "../store/state/entry-kinds.ts";
 import { LinearizableReads } from "./log/linearizable-reads.ts";
+import { entriesAfter } from "./log/logged-members.ts";
 import { LostProposals } from "./log/lost-proposals.ts";
 import { Proposals } from "./log/proposals.ts";
 import { RaftDriver } from "./log/raft-driver.ts";
@@ -396,11 +397,7 @@ export class MemberCore {
     this.checkpointer.suspend();
     await this.applyQueue.waitForLongApply();
     const { state, stableLog } = opened;
-    const unapplied = stableLog.entries(
-      state.applied.index + 1,
-      stableLog.lastIndex() + 1,
-      Infinity,
-    );
+    const unapplied = entriesAfter(stableLog, state.applied.index);
     this.#lostProposals.onLogReplaced(unapplied, message.snapshot?.metadata.index ?? 0);
     const mustRestart = deps.fitsSecondStore?.() === false;
     const target = { ...opened, snapshots: this.snapshots, mustRestart };

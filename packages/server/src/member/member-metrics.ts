@@ -14,6 +14,7 @@ import {
 } from "../base/metrics/metric-family.ts";
 import type { WatchableStore } from "../store/mvcc/watch/watchable-store.ts";
 import { NONE } from "../consensus/raft/messages.ts";
+import { alarmName } from "../store/state/alarm-store.ts";
 import type { MemberCore } from "./member-core.ts";
 import type { OpenedMember } from "./open-member.ts";
 import type { LeaseExpiry } from "./routines/lease-expiry.ts";
@@ -49,9 +50,7 @@ export function memberMetrics(member: MetricSources): MetricFamily[] {
     gauge(
       "kvorum_last_backup_time_seconds",
       "Unix time when a complete, confirmed snapshot of the cluster was last saved or archived.",
-      member.lastBackupMs === undefined
-        ? []
-        : [[labels({}), Math.floor(member.lastBackupMs / 1000)]],
+      member.lastBackupMs && Math.floor(member.lastBackupMs / 1000),
     ),
   ];
 }
@@ -210,10 +209,6 @@ function requestMetrics({ opened, core }: MetricSources): MetricFamily[] {
   ];
 }
 
-function alarmName(alarm: AlarmType): string {
-  return Object.entries(AlarmType).find(([, type]) => type === alarm)?.[0] ?? String(alarm);
-}
-
 function storeMetrics({ opened }: MetricSources): MetricFamily[] {
   const { store } = opened.state;
   const { puts, putBytes, deletes, ranges, txns } = store.counts;
@@ -302,8 +297,6 @@ function diskMetrics(member: MetricSources): MetricFamily[] {
   const { opened, space, disk, maintenance } = member;
   const { quotaBytes, reportedSizes } = space;
   const { measurements } = opened;
-  const growth = space.growth.bytes;
-  const { freeBytes } = disk;
   return [
     gauge(
       "etcd_mvcc_db_total_size_in_bytes",
@@ -318,24 +311,24 @@ function diskMetrics(member: MetricSources): MetricFamily[] {
     gauge(
       "kvorum_db_hourly_growth_in_bytes",
       "Typical hourly growth of the store over the last day. Available six hours after startup.",
-      growth === undefined ? [] : [[labels({}), growth]],
+      space.growth.bytes,
     ),
     // Without a quota there is no limit to report.
     gauge(
       "etcd_server_quota_backend_bytes",
       "The quota on live data, in bytes.",
-      quotaBytes === 0 ? [] : [[labels({}), quotaBytes]],
+      quotaBytes || undefined,
     ),
     gauge(
       "kvorum_quota_warning_percent",
       "Threshold of the last quota warning: 75 or 90 percent, or 0 for none.",
-      quotaBytes === 0 ? [] : [[labels({}), space.warningPercent]],
+      quotaBytes === 0 ? undefined : space.warningPercent,
     ),
     // Some file systems do not report free space.
     gauge(
       "kvorum_disk_free_bytes",
       "Free disk space in bytes. If the WAL is on a separate disk, the lower of the two.",
-      freeBytes === undefined ? [] : [[labels({}), freeBytes]],
+      disk.freeBytes,
     ),
     gauge(
       "kvorum_disk_short",

@@ -63,10 +63,7 @@ export function createAuth(parts: MemberParts, timer: PasswordTimer): AuthServic
   return new AuthService({ ...options, passwords, tokens, usesCertificates });
 }
 
-export function createMembership(
-  components: MemberParts,
-  releases: ReleaseTracker,
-): MembershipService {
+export function createMembership(components: MemberParts): MembershipService {
   const { settings, deps, opened, core } = components;
   const { ids, driver, proposals, reads, transport } = core;
   const { clock } = deps.env;
@@ -74,7 +71,7 @@ export function createMembership(
   const localId = opened.identity.memberId;
   const cluster = () => opened.state.cluster;
   const guard = new ReconfigurationGuard({ localId, clock, transport, cluster, strict });
-  const parts = { clock, ids, cluster, driver, proposals, reads, transport, guard, releases };
+  const parts = { clock, ids, cluster, driver, proposals, reads, transport, guard };
   const invitations = () => opened.state.invitations;
   return new MembershipService({
     ...parts,

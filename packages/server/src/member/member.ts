@@ -185,7 +185,7 @@ export class Member<F extends Features = Features> {
     this.leases = createLeases(parts, this.#leaseExpiry);
     this.auth = createAuth(parts, this.#passwordTimer.methods);
     this.releases = createReleases(parts);
-    this.membership = createMembership(parts, this.releases);
+    this.membership = createMembership(parts);
     this.lastBackup = createLastBackup(parts);
     this.maintenance = createMaintenance(parts);
     const hasLeader = (): boolean => this.leaderId !== NONE;
@@ -454,8 +454,7 @@ export class Member<F extends Features = Features> {
 
   #stopWith(failure: Error | undefined): void {
     this.#deps.onStopping?.();
-    this.#stopping ??= this.#shutDown();
-    this.#stopping.then(
+    this.stop().then(
       () => this.#deps.onStopped(failure),
       (error: unknown) => this.#deps.onStopped(failure ?? toError(error)),
     );

@@ -1,4 +1,4 @@
-import { EtcdError } from "@kvorum/proto";
+import { passes } from "../base/lib/status-errors.ts";
 import type { AuthStore } from "../store/auth/auth-store.ts";
 import type { GetCaller } from "../store/auth/caller.ts";
 import type { StreamAccess } from "../store/mvcc/watch/watch-stream.ts";
@@ -40,15 +40,11 @@ export class WatchAccess implements StreamAccess {
   isRevoked(stream: { readonly watchers: Iterable<WatchedRange> }): boolean {
     if (!this.#changes.take()) return false;
     const { auth } = this.#state;
-    try {
+    return !passes(() => {
       const caller = this.#getCaller();
-      if (auth.isRoot(caller)) return false;
+      if (auth.isRoot(caller)) return;
       for (const watcher of stream.watchers) auth.checkKeys(caller, "read", watcher);
-      return false;
-    } catch (error) {
-      if (error instanceof EtcdError) return true;
-      throw error;
-    }
+    });
   }
 }
 

@@ -12,13 +12,6 @@ export const STORAGE_VERSION = "3.7.0";
 /** The cluster version of this release: the etcd minor version with patch 0. */
 export const CLUSTER_VERSION = "3.7.0";
 
-/** Reports whether a cluster version predates this release's, as one restored from a snapshot file may. */
-export function isOlderVersion(version: string): boolean {
-  const [major = 0, minor = 0] = version.split(".").map(Number);
-  const [ownMajor = 0, ownMinor = 0] = CLUSTER_VERSION.split(".").map(Number);
-  return major < ownMajor || (major === ownMajor && minor < ownMinor);
-}
-
 /** The first release of Kvorum. Members that run it do not report a release. */
 export const FIRST_VERSION = "0.1.0";
 

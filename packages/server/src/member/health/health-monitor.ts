@@ -2,6 +2,7 @@
 import { AlarmType, EtcdErrors, type MemberFault, type MemberHealth } from "@kvorum/proto";
 import { checkFile } from "../../base/env/file-damage.ts";
 import { formatId } from "../../store/membership/member.ts";
+import { alarmName } from "../../store/state/alarm-store.ts";
 import { POINTER } from "../../store/storage/store-pointer.ts";
 import { DIVERGED } from "../divergence/divergence-monitor.ts";
 import { electionTimeoutMs, type MemberDeps, type MemberSettings } from "../member-options.ts";
@@ -126,7 +127,7 @@ export class HealthMonitor {
       faults: this.faults,
       alarms: alarms.list(AlarmType.NONE).map(({ memberID, alarm }) => ({
         member: formatId(memberID),
-        alarm: Object.entries(AlarmType).find(([, type]) => type === alarm)?.[0] ?? String(alarm),
+        alarm: alarmName(alarm),
       })),
       corruptRecords: store.corruptRecords.size,
       ...(disk.isLow && { lowDiskBytes: disk.freeBytes ?? 0 }),

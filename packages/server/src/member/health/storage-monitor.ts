@@ -6,7 +6,7 @@
 import type { MemberFault } from "@kvorum/proto";
 import type { Env } from "../../base/env/env.ts";
 import type { FileDamage } from "../../base/env/file-damage.ts";
-import { writeFully } from "../../base/env/file-io.ts";
+import { withFile, writeFully } from "../../base/env/file-io.ts";
 import { isOutOfSpace } from "../../base/env/out-of-space.ts";
 import { sleep } from "../../base/env/sleep.ts";
 import { errorCode, toError } from "../../base/lib/error-code.ts";
@@ -141,14 +141,12 @@ export class StorageMonitor {
   }
 
   async #probe(directory: string): Promise<MemberFault[]> {
+    const path = `${directory}/${PROBE_NAME}`;
     const options = { access: "read-write", create: "if-missing", dataSync: true } as const;
     try {
-      const file = await this.#options.env.fs.open(`${directory}/${PROBE_NAME}`, options);
-      try {
-        await writeFully(file, PROBE_DATA, 0);
-      } finally {
-        await file.close();
-      }
+      await withFile(this.#options.env.fs, path, options, (file) =>
+        writeFully(file, PROBE_DATA, 0),
+      );
     } catch (error) {
       // A full disk and a deleted directory are reported as such, and the disk did respond.
       if (!isOutOfSpace(error) && errorCode(error) !== "ENOENT") throw error;

@@ -1,4 +1,5 @@
 import { EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
+import { orRejection } from "../../base/lib/status-errors.ts";
 import type { GetCaller } from "../../store/auth/caller.ts";
 import type { Clock } from "../../base/env/env.ts";
 import { FairQueue, type Share } from "../../base/lib/fair-queue.ts";
@@ -105,13 +106,11 @@ const TURN_MS = 2;
 const CREDIT_READS = 16;
 
 function getShareOf(getCaller: GetCaller): Share {
-  try {
-    return getShare(getCaller());
-  } catch (error) {
-    // The read reports invalid credentials itself.
-    if (!(error instanceof EtcdError)) throw error;
-    return { user: undefined, connection: undefined };
-  }
+  const caller = orRejection(getCaller);
+  // The read reports invalid credentials itself.
+  return caller instanceof EtcdError
+    ? { user: undefined, connection: undefined }
+    : getShare(caller);
 }
 
 /**

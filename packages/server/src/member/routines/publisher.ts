@@ -6,7 +6,7 @@ import { ClusterMemberAttrSetRequest } from "@kvorum/proto";
 import { MEMBER } from "../../store/auth/caller.ts";
 import type { Clock, Log } from "../../base/env/env.ts";
 import { LOCAL_BUILD } from "../../base/lib/capabilities.ts";
-import { CLUSTER_VERSION, isOlderVersion } from "../../base/lib/version.ts";
+import { CLUSTER_VERSION, isReleaseBefore } from "../../base/lib/version.ts";
 import type { StateMachine } from "../../store/state/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
@@ -120,7 +120,8 @@ export class Publisher {
     const { version } = state.cluster;
     if (this.#isPostponed && !rules.isShadow()) this.start();
     const isDecided =
-      !rules.allows("raise-cluster-version") || (version !== undefined && !isOlderVersion(version));
+      !rules.allows("raise-cluster-version") ||
+      (version !== undefined && !isReleaseBefore(version, CLUSTER_VERSION));
     if (isDecided || this.#isSettingVersion || !isLeader()) return;
     this.#isSettingVersion = true;
     proposals

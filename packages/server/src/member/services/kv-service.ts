@@ -5,7 +5,6 @@ import {
   type DeleteRangeRequest,
   type DeleteRangeResponse,
   EtcdError,
-  GrpcCode,
   type PutRequest,
   type PutResponse,
   type RangeRequest,
@@ -13,13 +12,14 @@ import {
   type TxnRequest,
   type TxnResponse,
 } from "@kvorum/proto";
+import { invalidArgument, orRejection, passes } from "../../base/lib/status-errors.ts";
 import type { GetCaller } from "../../store/auth/caller.ts";
 import { type ReadMemory, runWithAdmission } from "../../base/memory/read-memory.ts";
 import { type AsyncResult, listenTo, Reply } from "../../base/lib/reply.ts";
 import { type Meter, runSliced, runToEnd, type Slicer, type Steps } from "../../base/lib/steps.ts";
 import { rangeStream } from "../../store/mvcc/range/range-stream.ts";
 import { CorruptRecordError } from "../../store/mvcc/records/corrupt-records.ts";
-import { type Requester, UNKNOWN_REQUESTER } from "../../base/lib/client-share.ts";
+import { UNKNOWN_REQUESTER } from "../../base/lib/client-share.ts";
 import { toDeleteTxn, toPutTxn, type TxnResult } from "../../store/mvcc/txn/apply-txn.ts";
 import type { ReadView } from "../../store/mvcc/txn/compare.ts";
 import { sizeDeletion } from "../../store/mvcc/txn/deletion-size.ts";
@@ -241,24 +241,15 @@ export class KvService {
 
   /** Invalid credentials are reported when permissions are checked, after the request has been validated. */
   #slicerFor(getCaller: GetCaller): Slicer {
-    let requester: Requester = UNKNOWN_REQUESTER;
-    try {
-      requester = getCaller();
-    } catch (error) {
-      if (!(error instanceof EtcdError)) throw error;
-    }
-    return this.#options.state.scheduler.slicerFor(requester);
+    const caller = orRejection(getCaller);
+    return this.#options.state.scheduler.slicerFor(
+      caller instanceof EtcdError ? UNKNOWN_REQUESTER : caller,
+    );
   }
 
   #isPermitted(request: TxnRequest, getCaller: GetCaller): boolean {
     const { auth, permissions } = this.#options.state;
-    try {
-      if (auth.isEnabled) permissions.txn(getCaller(), request);
-      return true;
-    } catch (error) {
-      if (error instanceof EtcdError) return false;
-      throw error;
-    }
+    return !auth.isEnabled || passes(() => permissions.txn(getCaller(), request));
   }
 
   /**
@@ -366,8 +357,7 @@ function limitBytes(meter: Meter, bytesMax: number): Meter {
 }
 
 function tooExpensive(work: string): EtcdError {
-  return new EtcdError(
-    GrpcCode.InvalidArgument,
+  return invalidArgument(
     `kvorum: the transaction would ${work} while all other writes wait; split it into several transactions`,
   );
 }

@@ -3,6 +3,7 @@
  * leadership, or it could promise a TTL that its successor does not honor.
  */
 import { AlarmType, EtcdError, EtcdErrors } from "@kvorum/proto";
+import { passes } from "../../base/lib/status-errors.ts";
 import { isMember } from "../../store/auth/caller.ts";
 import { MEMBER } from "../../store/auth/caller.ts";
 import { LEASE_TTL_SECONDS_MAX } from "../../store/lease/lessor.ts";
@@ -107,15 +108,5 @@ export class LeaderRenewals {
       },
     );
     return ttlSeconds;
-  }
-}
-
-function passes(check: () => void): boolean {
-  try {
-    check();
-    return true;
-  } catch (error) {
-    if (error instanceof EtcdError) return false;
-    throw error;
   }
 }

@@ -12,7 +12,6 @@ import {
   type LeaseRevokeResponse,
   type LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
-  ResponseHeader,
   ROLL_LOCK_ID,
 } from "@kvorum/proto";
 import { type Caller, type GetCaller, isNonUser, MEMBER } from "../../store/auth/caller.ts";
@@ -25,7 +24,8 @@ import { type ReadMemory, runWithAdmission } from "../../base/memory/read-memory
 import { type AsyncResult, listenTo, Reply, type ReplyListener } from "../../base/lib/reply.ts";
 import { runSliced } from "../../base/lib/steps.ts";
 import { NONE } from "../../consensus/raft/messages.ts";
-import { leaseGrantCost } from "../../store/state/quota.ts";
+import { currentHeader } from "../../store/state/apply.ts";
+import { LEASE_COST } from "../../store/state/quota.ts";
 import type { LogLookahead } from "../log/log-lookahead.ts";
 import type { ServiceOptions } from "./service-options.ts";
 import { getShare } from "../../base/lib/client-share.ts";
@@ -90,7 +90,7 @@ export class LeaseService {
     const ID = isIdGenerated ? this.#generateId() : request.ID;
     const submit = (): Reply<LeaseGrantResponse> =>
       proposals.submit("leaseGrant", { ...request, ID, isIdGenerated }, getCaller());
-    return space.check(leaseGrantCost(request))?.then(submit) ?? submit();
+    return space.check(LEASE_COST)?.then(submit) ?? submit();
   }
 
   leaseRevoke(request: LeaseRevokeRequest, getCaller: GetCaller): Reply<LeaseRevokeResponse> {
@@ -145,7 +145,7 @@ export class LeaseService {
         state.permissions.lease(auth.revision === revision ? caller : getCaller(), "read", id);
       };
       reserveForLeases(lessor.size, memory);
-      const header = this.#header();
+      const header = currentHeader(this.#options.state);
       const meter = scheduler.slicerFor(caller);
       const steps = listLeases(lessor.list(), { meter, isPrimary: lessor.isPrimary, check });
       return { ...(await runSliced(steps, meter)), header };
@@ -159,12 +159,14 @@ export class LeaseService {
 
   /** Only etcd members ask for the keys. */
   async timeToLiveAsLeader({ ID, keys }: LeaseTimeToLiveRequest): Promise<LeaseTimeToLiveResponse> {
-    await this.#confirmLeadership();
+    if (!this.#options.driver.isLeader) throw EtcdError.from(EtcdErrors.notLeader);
+    await this.#options.reads.runAsLeader(() => undefined);
     const { lessor } = this.#options.state;
     const lease = lessor.get(ID);
     const TTL = lessor.remainingSeconds(ID);
     if (lease === undefined || TTL === undefined || TTL < 0) return this.#noLease(ID);
-    const fields = { header: this.#header(), ID, TTL, grantedTTL: lease.ttlSeconds };
+    const header = currentHeader(this.#options.state);
+    const fields = { header, ID, TTL, grantedTTL: lease.ttlSeconds };
     const response = LeaseTimeToLiveResponse.create(fields);
     return keys ? this.#addKeys(response, () => MEMBER) : response;
   }
@@ -181,14 +183,15 @@ export class LeaseService {
     if (lease === undefined) return this.#noLease(response.ID);
     const caller = getCaller();
     state.permissions.lease(caller, "read", lease.id);
-    const header = this.#header();
+    const header = currentHeader(this.#options.state);
     const meter = state.scheduler.slicerFor(caller);
     const steps = listKeys(lease.keys[Symbol.iterator](), { meter, memory });
     return { ...response, header, ...(await runSliced(steps, meter)) };
   }
 
   #noLease(ID: bigint): LeaseTimeToLiveResponse {
-    return LeaseTimeToLiveResponse.create({ header: this.#header(), ID, TTL: NO_LEASE_TTL });
+    const header = currentHeader(this.#options.state);
+    return LeaseTimeToLiveResponse.create({ header, ID, TTL: NO_LEASE_TTL });
   }
 
   #renewOnLeader(id: bigint, caller: Caller): Promise<number> {
@@ -253,24 +256,11 @@ export class LeaseService {
     });
   }
 
-  async #confirmLeadership(): Promise<void> {
-    this.#checkIsLeader();
-    await this.#options.reads.runAsLeader(() => undefined);
-  }
-
-  #checkIsLeader(): void {
-    if (!this.#options.driver.isLeader) throw EtcdError.from(EtcdErrors.notLeader);
-  }
-
   /** Returns a random positive 63-bit ID. On a collision, the grant is rejected at apply time. */
   #generateId(): bigint {
     let id = 0n;
     while (id === 0n) id = BigInt.asUintN(63, this.#options.random.nextUint64());
     return id;
-  }
-
-  #header(): ResponseHeader {
-    return ResponseHeader.create({ revision: this.#options.state.store.currentRevision });
   }
 }
 

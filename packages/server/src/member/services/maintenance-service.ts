@@ -33,6 +33,8 @@ import {
   type VersionId,
 } from "../../store/mvcc/records/corrupt-records.ts";
 import { NONE } from "../../consensus/raft/messages.ts";
+import { alarmName } from "../../store/state/alarm-store.ts";
+import { currentHeader } from "../../store/state/apply.ts";
 import type { FrozenView } from "../../store/storage/backend.ts";
 import { readCheckpointPosition } from "../../store/state/checkpoint-position.ts";
 import type { ServiceOptions } from "./service-options.ts";
@@ -87,7 +89,7 @@ export class MaintenanceService {
     const { state, driver, space } = this.#options;
     const { id, term, commit } = driver.basicStatus();
     return StatusResponse.create({
-      header: ResponseHeader.create({ revision: state.store.currentRevision }),
+      header: currentHeader(state),
       version: ETCD_VERSION,
       storageVersion: STORAGE_VERSION,
       ...space.reportedSizes,
@@ -109,7 +111,7 @@ export class MaintenanceService {
       return proposals.submit("alarm", request, getCaller());
     }
     return AlarmResponse.create({
-      header: ResponseHeader.create({ revision: state.store.currentRevision }),
+      header: currentHeader(state),
       alarms: state.alarms.list(request.alarm),
     });
   }
@@ -125,8 +127,7 @@ export class MaintenanceService {
     const view = await state.freeze();
     try {
       const hash = await hashBuckets(await etcdBuckets(view));
-      const header = ResponseHeader.create({ revision: state.store.currentRevision });
-      return HashResponse.create({ header, hash });
+      return HashResponse.create({ header: currentHeader(state), hash });
     } finally {
       await view.close();
     }
@@ -419,8 +420,7 @@ function mebibytes(bytes = 0): number {
 /** Formats the alarm as Go prints the message, omitting zero values. */
 function formatAlarm({ memberID, alarm }: AlarmMember): string {
   const member = memberID === 0n ? [] : [`memberID:${memberID}`];
-  const name = Object.entries(AlarmType).find(([, type]) => type === alarm)?.[0] ?? alarm;
-  return [...member, ...(alarm === AlarmType.NONE ? [] : [`alarm:${name}`])].join(" ");
+  return [...member, ...(alarm === AlarmType.NONE ? [] : [`alarm:${alarmName(alarm)}`])].join(" ");
 }
 
 /** Forwards the chunks, and reports how reading them ends. */

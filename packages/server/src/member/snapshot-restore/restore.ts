@@ -20,7 +20,7 @@ import { recordSourceCas } from "../../store/state/source-cluster.ts";
 import { bootstrap, type BootstrapState } from "../bootstrap/bootstrap.ts";
 import { writeRestoreRecord } from "../bootstrap/restore-record.ts";
 import { Cluster } from "../../store/membership/cluster.ts";
-import { decodeMemberChange, type MemberChange } from "../../store/membership/member-change.ts";
+import { decodeMemberChange } from "../../store/membership/member-change.ts";
 import { computeRestoredClusterId, formatId } from "../../store/membership/member.ts";
 import {
   bumpRevision,
@@ -28,7 +28,7 @@ import {
   scheduledCompactKey,
 } from "../../store/mvcc/compaction/compact-marks.ts";
 import { decodeConfChangeV1 } from "../../consensus/raft/codec.ts";
-import { createConfState, type SnapshotMetadata } from "../../consensus/raft/messages.ts";
+import { createConfState } from "../../consensus/raft/messages.ts";
 import type { Backend } from "../../store/storage/backend.ts";
 import type { Engines } from "../../store/storage/engine.ts";
 import { openBackend } from "../../store/storage/open-backend.ts";
@@ -254,20 +254,16 @@ async function writeBootstrapState(
   recordSourceCas(backend);
   for (const change of changes) {
     cluster.apply("add", change);
-    logAddedMember(options, bootstrap, change);
+    options.log("added member", {
+      "cluster-id": formatId(bootstrap.clusterId),
+      "local-member-id": "0",
+      "added-peer-id": formatId(change.member.id),
+      "added-peer-peer-urls": `[${change.member.peerURLs.map(quote).join(" ")}]`,
+    });
   }
-  const applied = encodeApplied(toAppliedState(bootstrap, changes));
-  await backend.checkpoint(() => applied);
-}
-
-/** Returns the log position and membership right after bootstrap. */
-function toAppliedState(
-  { hardState }: BootstrapState,
-  changes: readonly MemberChange[],
-): SnapshotMetadata {
-  const voters = changes.map(({ member }) => member.id);
-  const confState = { ...createConfState(), voters };
-  return { index: hardState.commit, term: hardState.term, confState };
+  const { commit: index, term } = bootstrap.hardState;
+  const confState = { ...createConfState(), voters: changes.map(({ member }) => member.id) };
+  await backend.checkpoint(() => encodeApplied({ index, term, confState }));
 }
 
 function applyBump(
@@ -294,19 +290,6 @@ function applyBump(
     options.log("the revision is provisional, and the cluster raises it at its first start", {});
   }
   writeProvisionalRevision(backend, { revision, highestRevision, isFinal });
-}
-
-function logAddedMember(
-  options: MemberOptions,
-  bootstrap: BootstrapState,
-  { member }: MemberChange,
-): void {
-  options.log("added member", {
-    "cluster-id": formatId(bootstrap.clusterId),
-    "local-member-id": "0",
-    "added-peer-id": formatId(member.id),
-    "added-peer-peer-urls": `[${member.peerURLs.map(quote).join(" ")}]`,
-  });
 }
 
 async function writeWal(

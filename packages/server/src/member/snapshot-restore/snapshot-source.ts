@@ -1,5 +1,5 @@
 /** Makes a snapshot file the source of a restore. */
-import { AlarmMember, AlarmType, type StorageEngine } from "@kvorum/proto";
+import { AlarmMember, type StorageEngine } from "@kvorum/proto";
 import { FileSource } from "../../base/env/random-access-source.ts";
 import { createSha256 } from "../../base/env/sha256.ts";
 import { BUCKET_NAME } from "../../store/snapshot-file/buckets/names.ts";
@@ -12,6 +12,7 @@ import {
   RestoreImport,
 } from "../../store/snapshot-file/store-import.ts";
 import { formatId } from "../../store/membership/member.ts";
+import { alarmName } from "../../store/state/alarm-store.ts";
 import { createBulkLoader } from "../../store/storage/create-bulk-loader.ts";
 import type { Engines } from "../../store/storage/engine.ts";
 import { StoreBulkLoader } from "../../store/storage/store-bulk-loader.ts";
@@ -71,7 +72,7 @@ export function snapshotSource(
     // `load` reports a corrupt file, in etcdutl's words.
     preview: () => readFileSecurity(fs, snapshotPath).catch(() => undefined),
     async load(directory, log) {
-      const source = await FileSource.open(fs, snapshotPath);
+      await using source = await FileSource.open(fs, snapshotPath);
       const hash = createSha256(source.size);
       try {
         const digest = new ContentDigest(hash);
@@ -81,7 +82,6 @@ export function snapshotSource(
         return { revision, digest: await digest.finish(), security };
       } finally {
         hash.close();
-        await source.close();
       }
     },
   };
@@ -94,12 +94,8 @@ export async function importFile(
   directory: string,
   skipHashCheck = false,
 ): Promise<ImportResult> {
-  const source = await FileSource.open(env.fs, path);
-  try {
-    return await importSource(source, createImport(engines, directory), skipHashCheck);
-  } finally {
-    await source.close();
-  }
+  await using source = await FileSource.open(env.fs, path);
+  return await importSource(source, createImport(engines, directory), skipHashCheck);
 }
 
 function createImport(engines: Engines, directory: string, digest?: ContentDigest): BucketImport {
@@ -116,10 +112,9 @@ function withoutAlarms(target: BucketImport, log: RestoreOptions["log"]): Bucket
       if (bucket !== BUCKET_NAME.alarm) return target.write(bucket, entries);
       for (const { key } of entries) {
         const { memberID, alarm } = AlarmMember.decode(key);
-        const name = Object.entries(AlarmType).find(([, value]) => value === alarm)?.[0];
         log("cleared an alarm of the old cluster", {
           "member-id": formatId(memberID),
-          alarm: name ?? String(alarm),
+          alarm: alarmName(alarm),
         });
       }
     },

@@ -60,18 +60,14 @@ function describeLogin(root: Uint8Array | undefined): SourceSecurity["auth"] {
 /** Reads no keys, and ignores the digest. */
 export async function readFileSecurity(fs: FileSystem, path: string): Promise<SourceSecurity> {
   const { members, isAuthEnabled } = await readDescription(fs, path);
-  const source = await FileSource.open(fs, path);
-  try {
-    const image = await ImageReader.open(source);
-    const cluster = await readBucket(image, BUCKET_NAME.cluster);
-    const settings = cluster.get(clusterSettingsKey.toString());
-    return describeSecurity({
-      peerUrls: members.flatMap(({ peerUrls }) => peerUrls),
-      settings: settings === undefined ? new Map() : decodeSettings(settings),
-      isAuthEnabled,
-      root: (await readBucket(image, BUCKET_NAME.authUsers)).get("root"),
-    });
-  } finally {
-    await source.close();
-  }
+  await using source = await FileSource.open(fs, path);
+  const image = await ImageReader.open(source);
+  const cluster = await readBucket(image, BUCKET_NAME.cluster);
+  const settings = cluster.get(clusterSettingsKey.toString());
+  return describeSecurity({
+    peerUrls: members.flatMap(({ peerUrls }) => peerUrls),
+    settings: settings === undefined ? new Map() : decodeSettings(settings),
+    isAuthEnabled,
+    root: (await readBucket(image, BUCKET_NAME.authUsers)).get("root"),
+  });
 }

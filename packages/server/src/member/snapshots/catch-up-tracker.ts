@@ -181,11 +181,10 @@ export class CatchUpTracker {
   }
 
   #follower(id: NodeId): Follower {
-    let follower = this.#followers.get(id);
-    if (follower === undefined) {
+    return this.#followers.getOrInsertComputed(id, () => {
       const { env, node } = this.#options;
       const level = { atMs: env.clock.monotonicMs(), commit: node.raft.log.committed };
-      follower = {
+      return {
         match: 0,
         snapshotsBytes: 0,
         progressMs: level.atMs,
@@ -193,9 +192,7 @@ export class CatchUpTracker {
         level,
         transfer: undefined,
       };
-      this.#followers.set(id, follower);
-    }
-    return follower;
+    });
   }
 
   #createTransfer(): Transfer {

@@ -105,11 +105,11 @@ export class SnapshotTransfer {
       // By the next event-loop iteration, the previous snapshot is either being installed or was rejected and
       // can be discarded.
       await new Promise<void>((resolve) => this.#options.clock.defer(resolve));
-      await this.#discardReceived();
+      await this.discardRejected();
       const staged = await this.#options.stageStore();
       await writeStagedStore(staged, metadata, input);
       this.#received = { metadata, staged };
-      if (this.#isClosed) await this.#discardReceived();
+      if (this.#isClosed) await this.discardRejected();
     } finally {
       this.#progress = undefined;
     }
@@ -145,19 +145,15 @@ export class SnapshotTransfer {
   }
 
   /** Deletes a received snapshot that Raft rejected. Must not be called while one is being received or installed. */
-  discardRejected(): Promise<void> {
-    return this.#discardReceived();
+  async discardRejected(): Promise<void> {
+    const received = this.#received;
+    this.#received = undefined;
+    await received?.staged.discard();
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#discardReceived();
-  }
-
-  async #discardReceived(): Promise<void> {
-    const received = this.#received;
-    this.#received = undefined;
-    await received?.staged.discard();
+    await this.discardRejected();
   }
 }
 

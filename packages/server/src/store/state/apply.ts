@@ -150,7 +150,7 @@ export function handleCompaction(
 ): CompactionResult {
   checkCorruptAlarm(state);
   const removed = state.store.compact(request.revision);
-  return { header: header(state), removed };
+  return { header: currentHeader(state), removed };
 }
 
 /**
@@ -165,7 +165,7 @@ export function handlePurge(state: StateMachine, { key, rangeEnd }: PurgeRequest
   const earlier = state.purges.all;
   state.purges.add(record);
   const removed = state.history?.purge(record, state.store.state) ?? Promise.resolve(0);
-  return { header: header(state), removed, purge: record, earlier };
+  return { header: currentHeader(state), removed, purge: record, earlier };
 }
 
 export function handleLeaseGrant(
@@ -176,7 +176,11 @@ export function handleLeaseGrant(
   checkCorruptAlarm(state);
   checkNoSpaceAlarm(state);
   const lease = state.lessor.grant(request.ID, request.TTL, caller);
-  return LeaseGrantResponse.create({ header: header(state), ID: lease.id, TTL: lease.ttlSeconds });
+  return LeaseGrantResponse.create({
+    header: currentHeader(state),
+    ID: lease.id,
+    TTL: lease.ttlSeconds,
+  });
 }
 
 /** Revokes the lease and deletes its keys, in order and in a single revision. No protection stops an expiry. */
@@ -196,14 +200,14 @@ export function handleLeaseRevoke(
     );
     return () => {
       commit();
-      return LeaseRevokeResponse.create({ header: header(state) });
+      return LeaseRevokeResponse.create({ header: currentHeader(state) });
     };
   });
 }
 
 export function handleAlarm(state: StateMachine, request: AlarmRequest): AlarmResponse {
   const { action, memberID, alarm: type } = request;
-  const response = AlarmResponse.create({ header: header(state) });
+  const response = AlarmResponse.create({ header: currentHeader(state) });
   switch (action) {
     case AlarmRequest_AlarmAction.GET:
       response.alarms = state.alarms.list(type);
@@ -223,10 +227,10 @@ export function handleAlarm(state: StateMachine, request: AlarmRequest): AlarmRe
 }
 
 export function emptyResponse(state: StateMachine): EmptyResponse {
-  return { header: header(state) };
+  return { header: currentHeader(state) };
 }
 
-function header(state: StateMachine): ResponseHeader {
+export function currentHeader(state: StateMachine): ResponseHeader {
   return ResponseHeader.create({ revision: state.store.currentRevision });
 }
 

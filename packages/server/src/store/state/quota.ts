@@ -3,17 +3,13 @@
  * NOSPACE alarm for this member. The alarm is replicated, so it blocks writes on every member until an
  * operator frees space and disarms it.
  */
-import type { LeaseGrantRequest, PutRequest, RequestOp, TxnRequest } from "@kvorum/proto";
+import type { PutRequest, RequestOp, TxnRequest } from "@kvorum/proto";
 
 const PUT_OVERHEAD_BYTES = 256;
-const LEASE_BYTES = 64;
+export const LEASE_COST = 64;
 
 export function putCost(request: PutRequest): number {
   return PUT_OVERHEAD_BYTES + request.key.length + request.value.length;
-}
-
-export function leaseGrantCost(_request: LeaseGrantRequest): number {
-  return LEASE_BYTES;
 }
 
 /** Returns the cost of the more expensive branch, including nested transactions. */
