@@ -4,7 +4,7 @@
  */
 import { NodeFileSystem } from "../../packages/server/src/base/env/node-file-system.ts";
 import type { Entry, HardState } from "../../packages/server/src/consensus/raft/messages.ts";
-import { dumpWal } from "../../packages/server/src/consensus/wal/dump-wal.ts";
+import { dumpWal } from "../../packages/server/src/consensus/wal/testing/dump-wal.ts";
 
 const [directory = ""] = process.argv.slice(2);
 const entries: Entry[] = [];

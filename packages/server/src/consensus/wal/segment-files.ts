@@ -1,14 +1,9 @@
 /** Lists the segment files of a directory, checks that none is missing, and reads them. */
-import type { File, FileSystem } from "../../base/env/file-system.ts";
+import type { FileSystem } from "../../base/env/file-system.ts";
 import { readFully } from "../../base/env/file-io.ts";
 import { EMPTY } from "../../base/lib/bytes.ts";
 import { CorruptionError } from "../../base/lib/corruption-error.ts";
 import { parseSegmentName } from "./segment-header.ts";
-
-/** Programs implement this for `dumpWal`, so it must not grow with `FileSystem`. */
-export interface ReadOnlyFs extends Pick<FileSystem, "readdir"> {
-  open(path: string): Promise<Pick<File, "stat" | "read" | "close">>;
-}
 
 /** Prevents a bogus file size from causing a huge allocation. */
 const SEGMENT_BYTES_MAX = 2 ** 32;
@@ -24,7 +19,7 @@ export interface SegmentFile {
 }
 
 /** Returns the segments in ascending sequence order. */
-export async function listSegmentFiles(fs: ReadOnlyFs, directory: string): Promise<SegmentFile[]> {
+export async function listSegmentFiles(fs: FileSystem, directory: string): Promise<SegmentFile[]> {
   const segments: SegmentFile[] = [];
   for (const name of await fs.readdir(directory)) {
     const numbers = parseSegmentName(name);
@@ -34,7 +29,7 @@ export async function listSegmentFiles(fs: ReadOnlyFs, directory: string): Promi
 }
 
 /** Like `listSegmentFiles`, but rejects with `CorruptionError` if the sequence has a gap. */
-export async function listSegments(fs: ReadOnlyFs, directory: string): Promise<SegmentFile[]> {
+export async function listSegments(fs: FileSystem, directory: string): Promise<SegmentFile[]> {
   const segments = await listSegmentFiles(fs, directory);
   for (let i = 1; i < segments.length; i++) {
     const expected = segments[i - 1]!.sequence + 1;
@@ -47,7 +42,7 @@ export async function listSegments(fs: ReadOnlyFs, directory: string): Promise<S
 
 /** Overwrites the memory of `previous`, an earlier result, if it is large enough. */
 export async function readSegmentBytes(
-  fs: ReadOnlyFs,
+  fs: FileSystem,
   path: string,
   previous: Uint8Array = EMPTY,
 ): Promise<Uint8Array> {

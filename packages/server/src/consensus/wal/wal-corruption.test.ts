@@ -4,7 +4,7 @@ import { before, describe, test } from "node:test";
 import type { MemoryFileSystem } from "../../base/env/testing/memory-file-system.ts";
 import { CorruptionError } from "../../base/lib/corruption-error.ts";
 import { Prng } from "../../base/lib/testing/prng.ts";
-import { dumpWal } from "./dump-wal.ts";
+import { dumpWal } from "./testing/dump-wal.ts";
 import { WalError } from "./errors.ts";
 import { createWal } from "./open-wal.ts";
 import { segmentName } from "./segment-header.ts";

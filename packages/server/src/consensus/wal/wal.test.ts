@@ -4,7 +4,7 @@ import { FaultFileSystem, faultAt } from "../../base/env/testing/fault-file-syst
 import { CorruptionError } from "../../base/lib/corruption-error.ts";
 import { Prng } from "../../base/lib/testing/prng.ts";
 import type { Entry } from "../raft/messages.ts";
-import { dumpWal } from "./dump-wal.ts";
+import { dumpWal } from "./testing/dump-wal.ts";
 import { WalError } from "./errors.ts";
 import { createWal, hasWal, openWal, type WalEnv } from "./open-wal.ts";
 import type { Wal } from "./wal.ts";

@@ -38,7 +38,6 @@ export * from "./age.ts";
 export { openArchiveReader as openArchive } from "./create-deps.ts";
 export type { ArchiveReader as BackupArchive } from "../../features/backup/restore/archive-reader.ts";
 export type { FoundBackup, FoundSnapshot } from "./find-backup.ts";
-export { dumpWal, type WalDumpItem } from "../../consensus/wal/dump-wal.ts";
 export { openObject, type OpenedObject } from "./objects.ts";
 export { findGoRejection, type GoRejection } from "../../transport/tls/go-compatibility.ts";
 export type { MoveOptions, MoveResult } from "../../features/move/record-moves.ts";

@@ -1,8 +1,9 @@
-import { CorruptionError } from "../../base/lib/corruption-error.ts";
-import type { WalRecord } from "./record.ts";
-import { listSegments, type ReadOnlyFs, readSegmentBytes } from "./segment-files.ts";
-import { decodeHeader, type SegmentHeader } from "./segment-header.ts";
-import { readSegment } from "./segment-reader.ts";
+import type { FileSystem } from "../../../base/env/file-system.ts";
+import { CorruptionError } from "../../../base/lib/corruption-error.ts";
+import type { WalRecord } from "../record.ts";
+import { listSegments, readSegmentBytes } from "../segment-files.ts";
+import { decodeHeader, type SegmentHeader } from "../segment-header.ts";
+import { readSegment } from "../segment-reader.ts";
 
 export type WalDumpItem =
   | { readonly kind: "segment"; readonly path: string; readonly header: SegmentHeader }
@@ -16,11 +17,11 @@ export type WalDumpItem =
   | { readonly kind: "corrupt"; readonly path: string; readonly message: string };
 
 /**
- * Yields everything in the files of a log, including overwritten entries, for inspection tools. It does not
+ * Yields everything in the files of a log, including overwritten entries. It does not
  * modify the files. Corruption is reported as an item after the intact records of its file, and the following
  * files are still dumped.
  */
-export async function* dumpWal(fs: ReadOnlyFs, directory: string): AsyncGenerator<WalDumpItem> {
+export async function* dumpWal(fs: FileSystem, directory: string): AsyncGenerator<WalDumpItem> {
   const segments = await listSegments(fs, directory);
   for (const { path } of segments) {
     yield* dumpSegment(await readSegmentBytes(fs, path), path, path === segments.at(-1)!.path);
