@@ -68,6 +68,9 @@ function allowBuild(source: string): string[] {
   return source.startsWith("git+") ? [`--allow-build=kvorum@${source}`] : [];
 }
 
+/** The native modules are prebuilt, so their install scripts need no approval. */
+const PNPM_ADD = ["-y", "pnpm@12", "add", "--config.strict-dep-builds=false"];
+
 export type Installer = (source: string, dir: string) => Promise<string>;
 
 /** Each installer installs the package into the empty `dir`, and resolves to the directory of its binaries. */
@@ -87,14 +90,14 @@ export const INSTALLERS = {
     return join(dir, "bin");
   },
   pnpm: async (source, dir) => {
-    await mustRun("npx", ["-y", "pnpm@12", "add", ...allowBuild(source), source], { cwd: dir });
+    await mustRun("npx", [...PNPM_ADD, ...allowBuild(source), source], { cwd: dir });
     return join(dir, "node_modules/.bin");
   },
   "pnpm -g": async (source, dir) => {
-    const env = { PNPM_HOME: dir, PATH: `${dir}:${PATH}` };
-    const add = ["-y", "pnpm@12", "add", "-g", ...allowBuild(source), source];
+    const env = { PNPM_HOME: dir, PATH: `${join(dir, "bin")}:${PATH}` };
+    const add = [...PNPM_ADD, "-g", ...allowBuild(source), source];
     await mustRun("npx", add, { cwd: dir, env });
-    return dir;
+    return join(dir, "bin");
   },
 } satisfies Record<string, Installer>;
 
@@ -202,7 +205,7 @@ export async function checkLibrary(binDir: string, client?: string): Promise<voi
   const source = client ?? (await packClient(makeTempDir("tarball")));
   // npm cannot add to the node_modules of pnpm.
   if (existsSync(join(dir, "pnpm-lock.yaml"))) {
-    await mustRun("npx", ["-y", "pnpm@12", "add", source], { cwd: dir });
+    await mustRun("npx", [...PNPM_ADD, source], { cwd: dir });
   } else await mustRun("npm", ["install", source], { cwd: dir });
   await compile(dir, LIBRARY);
   const { stdout } = await mustRun("node", ["library.mjs"], { cwd: dir });
