@@ -32,7 +32,7 @@ const LIBRARIES: Readonly<Record<string, readonly Row[]>> = {
     ["zlib", "1.3.2", "Zlib", kept("zlib")],
     ["zstd", "1.5.7", "BSD-3-Clause", kept("zstd")],
   ],
-  "@koromix/koffi@3.5.1": [
+  "@koromix/koffi@3.6.0": [
     ["node-addon-api", undefined, "MIT", "node_modules/koffi/vendor/node-addon-api/LICENSE.md"],
   ],
   "@msgpackr-extract/msgpackr-extract@3.0.7": [],
