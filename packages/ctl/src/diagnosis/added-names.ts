@@ -19,7 +19,7 @@ export const nameOf = ({ name, addedName }: Named): string => addedName ?? name;
 export const listNames = (members: readonly Named[]): string =>
   members.map(({ name }) => name).join(", ");
 
-/** Sets `addedName` where it is known. Sends no request if all members have started, and needs no quorum.*/
+/** Sets `addedName` where it is known. Sends no request if all members have started, and needs no quorum. */
 export async function withAddedNames(
   members: readonly Member[],
   session: Session,

@@ -9,7 +9,7 @@ import { formatOsError } from "../io/os-error.ts";
 import { removeOnExit } from "../io/remove-on-exit.ts";
 
 export interface SpoolFile extends AsyncDisposable {
-  /** Valid only in this process, and only until `close`. */
+  /** Valid only in this process, and only until the file is disposed of. */
   readonly path: string;
   append(bytes: Uint8Array): Promise<void>;
 }

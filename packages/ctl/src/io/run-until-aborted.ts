@@ -91,7 +91,7 @@ async function runInTree(
   return await exited;
 }
 
-/** Passes signals on to a process group. Returns a function that ends this. */
+/** Passes signals on to a process group, until the result is disposed of. */
 function relaySignals(names: readonly NodeJS.Signals[], group: number): Disposable {
   const sentMs = new Map<NodeJS.Signals, number>();
   const relay = (name: NodeJS.Signals): void => {

@@ -215,6 +215,4 @@ export class KeyWriter {
     const resumeHint = (): string => "press u to restore the remaining keys";
     throw partialWriteError(error, { count, total: plan.length, isUncertain, resumeHint });
   }
-
-  /** Resolves to the revision of the change. */
 }
