@@ -152,7 +152,6 @@ class EngineRecordScanner implements RecordScanner {
   }
 
   async read(): Promise<boolean> {
-    // A store that fits into one read is not worth loading the library.
     this.#blocks = await (this.#prefetch ?? this.#inner.next(BLOCKS_PER_READ));
     this.#nextBlockIndex = 0;
     this.#prefetch = undefined;

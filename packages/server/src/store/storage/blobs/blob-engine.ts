@@ -340,7 +340,6 @@ class BlobEngine implements Engine {
     const { inline, changes } = await splitBatch(batch, index, this.#parts.options);
     const puts = changes.filter(({ value }) => value !== undefined);
     if (puts.length > 0) {
-      // A load that fills blob files needs many long checksums, both here and in the write-ahead log.
       const handles = await this.#appender.append(
         puts.map(({ key }) => key),
         puts.map(({ value }) => value!),

@@ -19,8 +19,6 @@ import { checkTable, type BlockFilter } from "./table-check.ts";
  * file.
  */
 export const ENOSPC_MARKER = "refused-write.tmp";
-/** Above this total table size, loading the native checksum implementation pays off. */
-const NATIVE_CHECKSUM_BYTES = 64 * 1024 * 1024;
 /** The size of Node's file I/O thread pool. */
 const CHECK_CONCURRENCY = 4;
 
@@ -83,8 +81,6 @@ async function checkTables(
   const shouldCheck = createBlockFilter(database.names, manifest);
   const present = filesByNumber(database.names, TABLE);
   const pending = [...tables.values()];
-  if (pending.reduce((sum, { bytes }) => sum + bytes, 0) > NATIVE_CHECKSUM_BYTES) {
-  }
   const files: LiveFile[] = [];
   const check = async (): Promise<void> => {
     for (let table = pending.pop(); table !== undefined; table = pending.pop()) {

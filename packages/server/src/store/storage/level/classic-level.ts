@@ -427,7 +427,6 @@ class ClassicLevelEngine implements Engine {
     try {
       const chained = this.#db.batch();
       for (let index = this.#addSlice(chained, batch, 0); index < batch.size;) {
-        // Large batches need many long checksums, both here and in the write-ahead log.
         await yieldToEventLoop(this.#clock);
         index = this.#addSlice(chained, batch, index);
       }
