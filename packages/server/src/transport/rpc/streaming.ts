@@ -249,7 +249,11 @@ export class StreamingCall
 
   /** Aborts the call, which notifies the handler so that it can release its resources. */
   #fail(error: unknown): void {
-    if (this.isOpen) this.abort(this.context.errorToStatus(error, this));
+    if (!this.isOpen) return;
+    const status = this.context.errorToStatus(error, this);
+    // A client does not resume after a malformed request, so it needs no last responses.
+    if (status.code === GrpcCode.Internal) this.abortNow(status);
+    else this.abort(status);
   }
 
   #awaitResult(result: AsyncResult<void>, requestBytes: number): void {
