@@ -227,7 +227,12 @@ describe("a program under a lock on a terminal", { skip }, () => {
     const shell = new Shell(t);
     shell.type("bash -c './ctl lead a --grace 60 -- bash program nothing 30; exit'\n");
     await shell.file("input");
-    shell.type(KEYS.ctrlZ);
+    // The command may continue the job before the shell has seen it stop, which leaves it in the foreground.
+    await shell.until(() => {
+      const { group, foregroundGroup } = readProcess(Number(shell.read("holder")))!;
+      if (group === foregroundGroup) shell.type(KEYS.ctrlZ);
+      return group !== foregroundGroup;
+    }, "move to the background");
     await shell.shows("cannot be suspended");
     shell.type("kill %1\n");
     await assertEnded(shell, "TERM");

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { createClient } from "@kvorum/client";
 import { EtcdError, Invitations } from "@kvorum/proto";
+import { VERSION } from "@kvorum/proto/version";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { type Ctl, kvorumctl } from "../harness/ctl.ts";
@@ -110,7 +111,12 @@ describe("unusable invitations", { skip }, () => {
     after(() => client.close());
     const yearMs = 365 * 24 * 3600 * 1000;
     const join = (time: number) =>
-      client.call(Invitations.join, { name: "late", peerUrls: ["127.0.0.1:1"], time });
+      client.call(Invitations.join, {
+        name: "late",
+        peerUrls: ["127.0.0.1:1"],
+        release: VERSION,
+        time,
+      });
     const members = await listMembers(ctl);
     for (const [time, direction] of [
       [Date.now() - yearMs, "behind"],
