@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { createClient } from "@kvorum/client";
 import { Invitations } from "@kvorum/proto";
+import { VERSION } from "@kvorum/proto/version";
 import { parseJoinToken } from "../../packages/server/src/base/lib/join-token.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
@@ -75,7 +76,15 @@ describe("the life of an invitation", { skip }, () => {
     after(() => client.close());
     const requests = [1, 2, 3, 4].map((port) => {
       const peerUrls = [`127.0.0.1:${port}`];
-      return { invitation, secret, clusterId, name: "n", peerUrls, time: Date.now() };
+      return {
+        invitation,
+        secret,
+        clusterId,
+        name: "n",
+        peerUrls,
+        release: VERSION,
+        time: Date.now(),
+      };
     });
     const joins = requests.map((request) => client.call(Invitations.join, request));
     const results = await Promise.allSettled(joins);

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { type Client, createClient, passwordToken } from "@kvorum/client";
 import * as rpc from "@kvorum/proto";
+import { VERSION } from "@kvorum/proto/version";
 import { type RunningMember, startMember } from "../../packages/server/src/daemon/embed/index.ts";
 
 const { Auth, Cluster, Election, EtcdErrors, Health, History, Invitations } = rpc;
@@ -33,7 +34,12 @@ const DENIALS = [
 const ID = 7n;
 const key = Buffer.from("key");
 const leader = rpc.LeaderKey.create({ name: key, key, lease: ID });
-const joiner = { name: "new", peerUrls: ["http://127.0.0.1:1"], time: Date.now() };
+const joiner = {
+  name: "new",
+  peerUrls: ["http://127.0.0.1:1"],
+  release: VERSION,
+  time: Date.now(),
+};
 
 function sample<Request>(
   method: rpc.ApiMethod<Request>,
