@@ -59,6 +59,13 @@ test("clients of one member outlast its stall and its restart", { skip }, async 
       assert.deepEqual(output().match(/^value-.*/gm), values);
     }
     assert.equal(await countCandidates(), 3);
+    // A standby that has yet to reconnect would be behind the next compaction.
+    const countWatchers = async () => {
+      const metrics = await (await fetch(`${member.clientUrl}/metrics`)).text();
+      return Number(/^etcd_debugging_mvcc_watcher_total (\d+)/m.exec(metrics)![1]);
+    };
+    const expected = outputs.length + standbys.length;
+    await waitFor(async () => (await countWatchers()) >= expected, "the standbys' watchers");
   };
   await expectEvent("value-first");
 
