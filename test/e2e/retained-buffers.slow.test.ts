@@ -4,6 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { connect } from "node:http2";
 import { after, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
@@ -12,13 +13,13 @@ import { createClient, Mutex, prefixRange } from "@kvorum/client";
 import { startMember } from "../../packages/server/src/daemon/embed/index.ts";
 
 const COUNT = 100;
+const EMPTY_MESSAGE = Buffer.alloc(5);
 
 setFlagsFromString("--expose-gc");
 const collectGarbage = runInNewContext("gc") as () => void;
 
 const member = await startMember();
-const connect = () => createClient({ endpoints: [member.endpoint] });
-const client = connect();
+const client = createClient({ endpoints: [member.endpoint] });
 const url = new URL(member.endpoint.includes("//") ? member.endpoint : `http://${member.endpoint}`);
 const closers: (() => unknown)[] = [];
 after(async () => {
@@ -45,12 +46,16 @@ function post(path: string, body: unknown, signal: AbortSignal | null = null): P
 }
 
 const KINDS: Record<string, (name: string) => Promise<unknown>> = {
-  async "an idle connection"(name) {
-    const idle = connect();
-    closers.push(() => idle.close());
-    await idle.kv.get(name);
-    startNewSlab();
-    await idle.kv.put({ key: name, value: "" });
+  // The library is not used here, because the test runner's record of its timers would retain its requests.
+  async "an idle connection"() {
+    const session = connect(url);
+    closers.push(() => session.destroy());
+    for (const method of ["Cluster/MemberList", "Lease/LeaseLeases", "Cluster/MemberList"]) {
+      const headers = { ":method": "POST", "content-type": "application/grpc", te: "trailers" };
+      const stream = session.request({ ...headers, ":path": `/etcdserverpb.${method}` });
+      await once(stream.resume().end(EMPTY_MESSAGE), "close");
+      startNewSlab();
+    }
   },
   async "a value that was read"(name) {
     await client.kv.put({ key: name, value: name });
