@@ -6,8 +6,8 @@ import zlib from "node:zlib";
 
 export const CRC32C_POLYNOMIAL = 0x82f63b78;
 const SLICES = 16;
-/** For shorter inputs, the overhead of the native call outweighs its speed. */
-const NATIVE_BYTES_MIN = 192;
+/** For shorter inputs, the native call gains little, and its view of the bytes is garbage for every record. */
+const NATIVE_BYTES_MIN = 1024;
 
 /** @types/node lacks this function. */
 const { crc32c: nativeCrc32c } = zlib as unknown as { crc32c: typeof zlib.crc32 };
