@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { burst, CALLS, startSecured } from "./burst.ts";
 
-test("watches in a namespace outlast a restart of their member, with mTLS and authentication", async (t) => {
+test("watches in a namespace survive a restart of their member, with mTLS and authentication", async (t) => {
   const { cluster, client } = await startSecured(t);
   const tenant = client.namespace("tenant/");
   const watchers = Array.from({ length: CALLS }, () => tenant.watch({ key: "config" }));

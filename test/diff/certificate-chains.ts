@@ -18,7 +18,7 @@ export interface ChainCase {
   readonly ca?: Issued | undefined;
   /** Default: 127.0.0.1. */
   readonly host?: string | undefined;
-  /** What the error must say. Undefined if the chain is valid. */
+  /** The error must match this. Undefined if the chain is valid. */
   readonly error?: RegExp | undefined;
   /** Set for a documented difference from etcdctl. */
   readonly differs?: true;

@@ -18,7 +18,7 @@ function etcdctl(endpoints: string): Ctl {
   return new Ctl("etcdctl", [tools.path.etcdctl], endpoints);
 }
 
-test("clients of one member outlast its stall and its restart", { skip }, async (t) => {
+test("clients of one member survive its stall and its restart", { skip }, async (t) => {
   const cluster = await startCluster(t, { size: 3, command: STALLED_DISK_COMMAND });
   const leader = await cluster.leader();
   const member = cluster.members.find((each) => each !== leader)!;

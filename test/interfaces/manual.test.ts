@@ -1,4 +1,4 @@
-/** What the last release's manual shows must still exist, unless the changelog names it since that release. */
+/** Each name in the last release's manual must still exist, unless the changelog lists its removal. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
